@@ -15,6 +15,12 @@ const { connect } = require('./lib/store.js')
  * @property {number} until when it expires
  * @property {number} life the lifetime that it was written with
  */
+/**
+ * @typedef {object} Predecessor the keys, as JSON, of a session whose ID a request has regenerated
+ * @property {Map<string, string>} loaded as the request loaded them
+ * @property {Map<string, string>} last with the request's own changes
+ * @property {Map<string, string>} stored with those of other requests
+ */
 
 const DAY_MS = 86_400_000
 /** How long an end marker outlives the session, for a write that is in progress. */
@@ -23,6 +29,22 @@ const MARGIN_MS = 120_000
 const EXACT_BELOW_MS = 4000
 /** express-session recomputes originalMaxAge from the clock at each request, so the number drifts. */
 const DRIFT_MS = 50
+
+/** The number of sessions that clear() ends with one request. */
+const BATCH = 1000
+
+/**
+ * Rounds up, so that the nodes' clocks alone decide when a record expires.
+ * @param {number} ms
+ */
+const secondsOf = ms => Math.ceil(ms / 1000)
+
+/**
+ * The marker that takes the place of a session.
+ * @param {SessionRecord} record
+ * @returns {SessionRecord}
+ */
+const markerOf = record => ({ life: (record.life ?? 0) * SPARE + MARGIN_MS, ended: true })
 
 /** @param {any} data */
 function snapshot(data) {
@@ -39,6 +61,23 @@ function sameSettings(a = {}, b = {}) {
   const slides = typeof a.originalMaxAge === 'number' && typeof b.originalMaxAge === 'number'
   if (slides && Math.abs(a.originalMaxAge - b.originalMaxAge) > Math.min(DRIFT_MS, b.originalMaxAge / 10)) return false
   return Object.keys({ ...a, ...b }).every(name => (slides && (name === 'originalMaxAge' || name === 'expires')) || a[name] === b[name])
+}
+
+/**
+ * Applies to a regenerated session what concurrent requests had changed in the old one, if the application has copied all of the old one.
+ * Otherwise the application wants to start afresh, perhaps for another user, and nothing is carried over.
+ * @param {any} data
+ * @param {Predecessor} old
+ */
+function inherit(data, { loaded, last, stored }) {
+  const { parts } = snapshot(data)
+  if (!last.size || [...last].some(([key, value]) => parts.get(key) !== value)) return
+  for (const key of new Set([...loaded.keys(), ...stored.keys()])) {
+    const value = stored.get(key)
+    if (value === loaded.get(key) || parts.get(key) !== loaded.get(key)) continue
+    if (value === undefined) delete data[key]
+    else data[key] = JSON.parse(value)
+  }
 }
 
 /** @param {any} why */
@@ -59,6 +98,8 @@ function sessionStore(session, options = {}) {
   const table = store.table(name, { values: codec, merge: joined })
   /** @type {WeakMap<object, Loaded>} */
   const loaded = new WeakMap()
+  /** @type {WeakMap<object, Predecessor>} until the new session is first saved */
+  const predecessors = new WeakMap()
 
   /**
    * In milliseconds. A cookie that lasts until the browser closes has null or false for both of its times.
@@ -99,7 +140,7 @@ function sessionStore(session, options = {}) {
     for (const form of forms) {
       entry.value = form
       try {
-        return await table.save(entry, { ttlMs: life * SPARE })
+        return await table.save(entry, { ttl: secondsOf(life * SPARE) })
       } catch (why) {
         entry.value = there
         if (!(why instanceof Rejected && why.code === CODES.INVALID_REQUEST) || form === forms.at(-1)) throw why
@@ -110,9 +151,8 @@ function sessionStore(session, options = {}) {
   /** @param {any} entry */
   async function markEnded(entry) {
     if (!entry.exists || entry.value.ended) return
-    const life = (entry.value.life ?? 0) * SPARE + MARGIN_MS
-    entry.value = { life, ended: true }
-    await table.save(entry, { ttlMs: life })
+    entry.value = markerOf(entry.value)
+    await table.save(entry, { ttl: secondsOf(entry.value.life) })
     await read(entry.key).catch(unlessOurs)
   }
 
@@ -144,6 +184,8 @@ function sessionStore(session, options = {}) {
    * @param {boolean} withKeys
    */
   async function save(id, data, withKeys) {
+    const predecessor = withKeys && predecessors.get(data)
+    if (predecessor && predecessors.delete(data)) inherit(data, predecessor)
     const was = loaded.get(data)
     const now = snapshot(data)
     const differs = withKeys ? [...now.parts].filter(([key, value]) => was?.parts.get(key) !== value) : []
@@ -170,6 +212,20 @@ function sessionStore(session, options = {}) {
     if (lifeBefore !== undefined && lifeBefore !== entry.value.life) await read(id).catch(unlessOurs)
   }
 
+  /**
+   * Ends a session, and returns what a new session may inherit from it.
+   * @param {string} id
+   * @param {any} data
+   * @returns {Promise<Predecessor | undefined>}
+   */
+  async function retire(id, data) {
+    const was = loaded.get(data)
+    const entry = await table.get(id)
+    const predecessor = was && isLive(entry) ? { loaded: was.parts, last: snapshot(data).parts, stored: snapshot(valuesOf(entry.value)).parts } : undefined
+    await markEnded(entry)
+    return predecessor
+  }
+
   /** The table may also hold sessions of other frameworks, which store no cookie. */
   async function * sessions() {
     for await (const entry of table.scan()) if (isLive(entry) && entry.value.keys.cookie) yield entry
@@ -187,8 +243,23 @@ function sessionStore(session, options = {}) {
     return count
   }
 
+  /**
+   * Like markEnded for each session. All markers live as long as the longest-lived one needs to.
+   * @param {any[]} entries
+   */
+  async function markAllEnded(entries) {
+    if (!entries.length) return
+    const marker = markerOf({ life: Math.max(...entries.map(entry => entry.value.life ?? 0)) })
+    const ids = entries.map(entry => entry.key)
+    await table.putMany(ids.map(id => [id, marker]), { ttl: secondsOf(marker.life) })
+    const stored = await table.getMany(ids).catch(unlessOurs) ?? []
+    for (const entry of stored) if (entry.siblings.length > 1) await read(entry.key).catch(unlessOurs)
+  }
+
   async function clear() {
-    for await (const entry of sessions()) await markEnded(entry)
+    const entries = []
+    for await (const entry of sessions()) if (entries.push(entry) === BATCH) await markAllEnded(entries.splice(0))
+    await markAllEnded(entries)
   }
 
   /**
@@ -196,7 +267,9 @@ function sessionStore(session, options = {}) {
    * @param {Promise<any>} work
    * @param {((why: any, found?: any) => void) | undefined} done
    */
-  const tell = (work, done = () => {}) => void work.then(found => setImmediate(done, null, found), why => setImmediate(done, why))
+  function tell(work, done = () => {}) {
+    work.then(found => done(null, found), done).catch(why => process.nextTick(() => { throw why }))
+  }
 
   /** @typedef {(why: any, found?: any) => void} Done */
   return new class AshlarStore extends session.Store {
@@ -214,6 +287,19 @@ function sessionStore(session, options = {}) {
     length(done) { tell(length(), done) }
     /** @param {Done} [done] */
     clear(done) { tell(clear(), done) }
+
+    /**
+     * As in the base class, the request gets a new session even if the old one could not be ended.
+     * @param {any} req
+     * @param {Done} done
+     */
+    regenerate(req, done) {
+      tell(retire(req.sessionID, req.session), (why, predecessor) => {
+        this.generate(req)
+        if (predecessor) predecessors.set(req.session, predecessor)
+        done(why)
+      })
+    }
 
     /**
      * Express makes of what get() gave the session that it hands to set().

@@ -25,8 +25,9 @@ export interface CallOptions {
 
 export interface WriteOptions extends CallOptions {
   /**
-   * The TTL in milliseconds, rounded up to whole seconds; 0 means no expiry. By default `put` uses the table's TTL, while `save` and `update`
-   * keep the value's expiry.
+   * The TTL in milliseconds; 0 means no expiry. By default `put` uses the table's TTL, while `save` and `update` keep the value's expiry.
+   * A TTL that is not a whole number of seconds is sent as an expiry time by this machine's clock, and is rounded up only if that time has
+   * passed when the write arrives.
    */
   ttlMs?: number | undefined
   /** The same in seconds. */
@@ -38,10 +39,20 @@ export interface IncrementOptions extends CallOptions {
   min?: number | bigint | undefined
   /** An inclusive upper bound on the result. */
   max?: number | bigint | undefined
-  /** The TTL in milliseconds if this call creates the key; 0 means no expiry. Defaults to the table's TTL. An existing key keeps its expiry. */
+  /**
+   * The TTL in milliseconds, which must be a whole number of seconds; 0 means no expiry. It applies only if the key has no expiry time yet,
+   * and then even if the result is out of bounds. Without it, a new key gets the table's TTL.
+   */
   ttlMs?: number | undefined
   /** The same in seconds. */
   ttl?: number | undefined
+}
+
+/** The result of `incrementWithExpiry`. */
+export interface Counted<N extends number | bigint = number> {
+  value: N
+  /** The milliseconds until the key expires, by the cluster's clock. Undefined if it never does, or if its leader runs a release before 0.13.0. */
+  expiresInMs: number | undefined
 }
 
 export interface GetOptions extends CallOptions {
@@ -147,7 +158,7 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
    * The timeout applies to each key.
    */
   removeAll(options: RangeOptions): Promise<number>
-  /** Removes the keys, and returns how many of them existed. The timeout applies to each key. */
+  /** Removes the keys, several at a time, and returns how many of them existed. The timeout applies to each key. */
   removeMany(keys: Iterable<Key>, options?: CallOptions): Promise<number>
   /** Creates a key in a serial table, or throws `KeyTaken` if it exists. Exactly one of several concurrent calls succeeds. */
   create(key: Key, value: In, options?: WriteOptions): Promise<StoreEntry<T>>
@@ -159,7 +170,13 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
   increment(key: Key, by?: number, options?: IncrementOptions): Promise<number>
   /** With a bigint as the amount, the result is a bigint and can use all 64 bits. */
   increment(key: Key, by: bigint, options?: IncrementOptions): Promise<bigint>
-  /** Acquires a lock in a serial table. Throws `KeyTaken` if another client still holds it after `waitMs`. */
+  /** Like `increment`, but also returns the time until the key expires, which a rate limiter needs for `Retry-After`. */
+  incrementWithExpiry(key: Key, by?: number, options?: IncrementOptions): Promise<Counted>
+  incrementWithExpiry(key: Key, by: bigint, options?: IncrementOptions): Promise<Counted<bigint>>
+  /**
+   * Acquires a lock in a serial table. Throws `KeyTaken` if another client still holds it after `waitMs`. The callers of one store get a
+   * lock in the order of their arrival.
+   */
   lock(key: Key, options: LockOptions): Promise<Lock>
   /**
    * Yields the key's present state, and then each state that differs from the one before. States in between may be skipped. Like
@@ -207,7 +224,7 @@ export type FeedEvent<T> = {
   readonly kind: 'snapshot_begin' | 'snapshot_end' | 'progress'
 })
 
-/** If its holder dies, the lock expires within `ttlMs` (rounded up to whole seconds) or `ttl` (in seconds). */
+/** If its holder dies, the lock expires within `ttlMs` (a multiple of 1,000) or `ttl` (in seconds). */
 export type LockOptions = ({ ttlMs: number } | { ttl: number }) & {
   /** How long to wait for the lock. Defaults to twice the TTL; 0 makes a single attempt. */
   waitMs?: number | undefined
@@ -331,7 +348,7 @@ export interface StoreOptions {
   datacentre?: string | undefined
   /** The maximum number of connections to each node: 2 by default, each with up to 128 concurrent calls. */
   connections?: number | undefined
-  /** A directory created by `ashlar cert client NAME`, or options for Node's `tls.connect`. Defaults to `ASHLAR_TLS_DIR`. */
+  /** A directory created by `ashlar cert client NAME`, or options for Node's `tls.connect`. Defaults to `ASHLAR_TLS_BUNDLE`, or else `ASHLAR_TLS_DIR`. */
   tls?: string | { ca?: unknown, cert?: unknown, key?: unknown, secureContext?: unknown, [option: string]: any } | undefined
   /** Called after each attempt of a call, for metrics. */
   onCall?: ((event: CallEvent) => void) | undefined
@@ -358,7 +375,7 @@ export interface NewTableOptions {
   /** With `'/'`, the part of a key before the first `/` is its partition key. */
   groupBy?: string | undefined
   replicas?: number | undefined
-  /** The default TTL of the table's values in milliseconds, rounded up to whole seconds. */
+  /** The default TTL of the table's values in milliseconds, which must be a whole number of seconds. */
   ttlMs?: number | undefined
   /** The same in seconds. */
   ttl?: number | undefined
@@ -416,6 +433,8 @@ export class KeyTaken extends Rejected {}
 export class OutOfBounds extends Rejected {
   /** The key's current value, of the same type as the amount. */
   readonly value: number | bigint
+  /** As in `Counted`. */
+  readonly expiresInMs?: number | undefined
 }
 
 /** The result of an increment would not fit into 64 bits, or into a safe integer if the amount is a number. Nothing changed. */
@@ -434,6 +453,8 @@ export class Unavailable extends AshlarError {}
 export class OutcomeUnknown extends AshlarError {
   /** The result of an increment, once `settle` has returned true. */
   readonly value?: number | bigint | undefined
+  /** With `value`: as in `Counted`. */
+  readonly expiresInMs?: number | undefined
   /**
    * For a single-key write to a serial table: returns true if the write was applied, and false if it was not and never will be. Throws another
    * `OutcomeUnknown` if the outcome cannot be determined.

@@ -5,12 +5,14 @@ const { Connection, Lost, whole } = require('./connection.js')
 const { CODES, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
 const { PASSING, cancelled } = require('./failure.js')
 const { Over } = require('./limit.js')
+const { Names } = require('./names.js')
 const { refusalOf, Writer } = require('./wire.js')
 
 const PORT = 7312
 const TIMEOUT_MS = 10_000 // all members agree on a new table
 const OPENING_MS = 2000
 const PAUSE_MS = 100
+const SHARES = 3 // of the timeout, at most: a node that hangs must leave time for the others
 const HEARD_MS = 10_000 // until every node must have heard of it
 
 /** @typedef {import('./caller.js').Caller} Caller */
@@ -65,15 +67,25 @@ function write(writer, number, name, { resolver, groupBy, replicas = 0, ttl }, m
  */
 function createTable(caller, name, facts) {
   const { admin, timeout = TIMEOUT_MS, signal } = facts
-  const ports = portsOf(admin, caller.options.nodes)
+  const names = new Names(portsOf(admin, caller.options.nodes))
   /** @type {import('./errors.js').Try[]} */
   const tries = []
   let landed = false
 
-  /** @param {string} node @param {Limit} limit */
-  async function ask(node, limit) {
-    const connection = new Connection(node, { tls: caller.options.tls, patience: OPENING_MS, changed: () => {} })
-    const opening = setTimeout(() => connection.close('timed out while connecting'), OPENING_MS)
+  /**
+   * Each address of a name is a node of its own.
+   * @param {Limit} limit
+   * @returns {Promise<string[]>}
+   */
+  function addresses(limit) {
+    names.forget()
+    return limit.wait(resolve => { Promise.all(names.named.map(one => names.lookUp(one) ?? [one])).then(found => resolve([...new Set(found.flat())])) })
+  }
+
+  /** @param {string} node @param {number} shareMs @param {Limit} limit */
+  async function ask(node, shareMs, limit) {
+    const connection = new Connection(node, { tls: caller.options.tls, name: names.nameOf(node), patience: OPENING_MS, changed: () => {} })
+    const opening = setTimeout(() => connection.close('timed out while connecting'), Math.min(OPENING_MS, shareMs))
     let sent = false
     try {
       await limit.wait((/** @type {(done: any) => void} */ resolve, reject) => { connection.ready.then(resolve, reject) })
@@ -81,8 +93,9 @@ function createTable(caller, name, facts) {
       sent = true
       return await limit.wait((/** @type {(answer: import('./wire.js').Answer) => void} */ resolve, reject) => {
         const writer = new Writer(128)
-        write(writer, connection.next(), name, facts, Math.max(Math.floor(limit.left), 1))
-        connection.send(writer, limit.left, resolve, reject)
+        const ms = Math.max(Math.floor(Math.min(limit.left, shareMs)), 1)
+        write(writer, connection.next(), name, facts, ms)
+        connection.send(writer, ms, resolve, reject)
       })
     } catch (why) {
       if (!(why instanceof Lost || why instanceof Over)) throw why
@@ -99,8 +112,9 @@ function createTable(caller, name, facts) {
   return caller.within({ timeout, signal }, async limit => {
     try {
       for (;;) {
+        const ports = await addresses(limit)
         for (const node of ports) {
-          const answer = await ask(node, limit)
+          const answer = await ask(node, timeout / Math.min(ports.length, SHARES), limit)
           if (!answer) continue
           const bad = answer.good ? undefined : refusalOf(answer)
           if (!bad || bad.code === CODES.CONFLICT) {

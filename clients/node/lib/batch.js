@@ -2,8 +2,9 @@
 
 const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
-const { AshlarError, CODES, isCrowded, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
+const { AshlarError, CODES, isCrowded, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
+const { exactExpiry, hasPassed } = require('./expiry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
 
@@ -14,7 +15,7 @@ const FIRST_PAUSE_MS = 20
 /** @typedef {import('./wire.js').Writer} Writer */
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
-/** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer }} Item */
+/** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer, rounded?: boolean }} Item `rounded` sends its TTL in whole seconds */
 /** @typedef {{ item: Item, code: number, why: string, unsure: boolean }} Failed */
 
 /**
@@ -203,42 +204,13 @@ class Batches {
   }
 
   /** @param {Item[]} items */
-  #read(items) {
+  read(items) {
     return this.#all(items, GET, (writer, part) => writer.strings(api.MultiGetRequest.keys, part.map(one => one.key)))
-  }
-
-  /**
-   * Where nodes take one key alone. Gives for how many keys `work` was true.
-   * @param {Buffer[]} keys
-   * @param {(key: Buffer) => Promise<boolean>} work
-   */
-  async one(keys, work) {
-    /** @type {Failed[]} */
-    const failed = []
-    let count = 0
-    for (const [at, key] of keys.entries()) {
-      try {
-        count += Number(await work(key))
-      } catch (why) {
-        if (!(why instanceof AshlarError)) throw why
-        if (why instanceof NotAuthorized) { // the right is one for the whole table
-          for (const other of keys.slice(at)) failed.push(failure({ key: other }, why))
-          break
-        }
-        failed.push(failure({ key }, why))
-        if (why instanceof Rejected) continue
-        // The others would have to wait as long.
-        for (const other of keys.slice(at + 1)) failed.push({ item: { key: other }, code: CODES.UNAVAILABLE, why: 'not sent', unsure: false })
-        break
-      }
-    }
-    if (failed.length) throw summary(failed, keys.length)
-    return count
   }
 
   /** @param {Item[]} items */
   async get(items) {
-    const { answers, failed } = await this.#read(items)
+    const { answers, failed } = await this.read(items)
     if (failed.length) throw summary(failed, items.length)
     return items.map(({ key }, at) => new Entry(this.kind, key, answers[at][api.MultiGetItem.values], answers[at][api.MultiGetItem.context]))
   }
@@ -249,7 +221,7 @@ class Batches {
    */
   async #withContexts(items) {
     const keys = items.map(({ key }) => ({ key }))
-    const read = await this.#read(keys)
+    const read = await this.read(keys)
     const unread = new Set(read.failed.map(one => one.item))
     // Copies of the contexts: what was received lies in a larger buffer, which they would keep.
     const ready = items.flatMap((item, at) =>
@@ -260,13 +232,13 @@ class Batches {
   /** @param {Item[]} items @param {() => Promise<void>} first what else is read before them */
   async put(items, first) {
     let failed = await this.#putAll(items, first)
-    const crowded = failed.filter(one => !one.unsure && isCrowded(one.code, one.why))
-    if (crowded.length) {
-      const again = await this.#putAll(crowded.map(one => one.item), first).catch(why => {
+    const curable = failed.filter(one => !one.unsure && (isCrowded(one.code, one.why) || hasPassed(one.code, one.why)))
+    if (curable.length) {
+      const again = await this.#putAll(curable.map(one => ({ ...one.item, rounded: hasPassed(one.code, one.why) })), first).catch(why => {
         if (!(why instanceof AshlarError)) throw why
-        return crowded.map(one => failure(one.item, why))
+        return curable.map(one => failure(one.item, why))
       })
-      const retried = new Set(crowded)
+      const retried = new Set(curable)
       failed = failed.filter(one => !retried.has(one)).concat(again)
     }
     if (failed.length) throw summary(failed, items.length)
@@ -288,9 +260,10 @@ class Batches {
       writer.bytes(api.PutItem.context, item.context)
       writer.flag(api.PutItem.overwrite, how.overwrites || undefined)
       writer.i64(api.PutItem.ttl_s, ttl)
+      writer.i64(api.PutItem.expires_us, item.rounded ? undefined : exactExpiry(this.options))
     }))
     return failed.concat(read?.failed ?? [])
   }
 }
 
-module.exports = { Batches, GET, PUT }
+module.exports = { Batches, GET, PUT, failure, summary }

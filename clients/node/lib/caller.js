@@ -4,6 +4,7 @@ const api = require('./api.js')
 const { Lost } = require('./connection.js')
 const { CODES, Rejected } = require('./errors.js')
 const { ELSEWHERE, failure, LATER } = require('./failure.js')
+const { Heartbeat } = require('./heartbeat.js')
 const { newId, settler } = require('./ids.js')
 const { Learner } = require('./learner.js')
 const { Limit, Over } = require('./limit.js')
@@ -170,7 +171,7 @@ class Caller {
     attempts: for (;;) {
       const isGuess = !only && !again && !dedicated?.node && this.ring.epoch === 0n
       /** @type {Node} */
-      const node = only ?? again ?? dedicated?.node ?? this.#choose(request, asked, knownFirst)
+      const node = only ?? again ?? dedicated?.node ?? this.#choose(request, asked, knownFirst, limit.urgent)
       again = undefined
       const tryMs = this.#tryMs(limit.timeout - waitMs)
       const answerMs = dedicated ? limit.timeout - waitMs : tryMs // A page that is always too slow for a part of the timeout would stall its feed.
@@ -201,6 +202,7 @@ class Caller {
         }
         const connection = found // without a pause until it is used: the next call sees its load
         const hello = /** @type {Fields} */ (connection.hello)
+        node.handshakeMs = Math.min(node.handshakeMs, connection.handshakeMs)
         node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
         const seen = hello[api.HelloResponse.epoch]
         if (!seen) throw new Lost(connection.close('the node has not joined a cluster yet'), false)
@@ -359,6 +361,22 @@ class Caller {
     return this.ring.all.some(one => this.#nodes.get(one)?.withoutTouch)
   }
 
+  /** Whether a node has failed and not responded since. */
+  get hasFailingNode() {
+    return this.ring.all.length > 1 && this.ring.all.some(one => this.#nodes.get(one)?.failing)
+  }
+
+  /**
+   * Calls `listener` soon after the node begins to hang, until the returned function is called. With no other node to turn to, it never does.
+   * @param {Node} node
+   * @param {() => void} listener
+   */
+  onHang(node, listener) {
+    if (this.ring.all.length < 2 || this.ring.epoch === 0n) return undefined
+    node.heartbeat ??= new Heartbeat(node, () => this.#rest(node, 'it does not respond to heartbeats'))
+    return node.heartbeat.listen(listener)
+  }
+
   /**
    * Whether the name of a node stands for several: then each address is one.
    * @param {string} name
@@ -398,8 +416,9 @@ class Caller {
    * @param {Request} request
    * @param {Set<string>} asked
    * @param {boolean} knownFirst those that have ever answered before others
+   * @param {boolean} urgent a node that has failed comes last even if it is time to try it again
    */
-  #choose(request, asked, knownFirst) {
+  #choose(request, asked, knownFirst, urgent) {
     const owners = this.#owners(request)
     const walk = request.local ? this.ring.local(owners ?? this.ring.all) : owners ?? this.ring.all
     const from = owners ? 0 : Math.floor(Math.random() * walk.length)
@@ -412,7 +431,7 @@ class Caller {
         if (asked.has(address)) continue
         const node = this.#node(address)
         if (known && !node.known) continue
-        if (!node.resting(now)) return node
+        if (!(urgent ? node.failing : node.resting(now))) return node
         last ??= node
       }
     }

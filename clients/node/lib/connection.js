@@ -82,7 +82,7 @@ class Connection {
     this.#socket.on('end', () => this.close('the node closed the connection'))
     this.#socket.on('close', () => this.close('the connection was closed'))
     // A process that hangs still takes connections. So nothing is sent before this is answered.
-    this.ready = client === undefined ? this.#connected(Boolean(keys)) : this.#greet(client, patience)
+    this.ready = client === undefined ? this.#connected(Boolean(keys)) : this.greet(client, patience)
     this.ready.catch(() => {})
   }
 
@@ -98,6 +98,8 @@ class Connection {
 
   /** Since when it is being opened. */
   begun = performance.now()
+  /** The time from then until the response to the first `hello`. */
+  handshakeMs = Infinity
 
   /** @param {boolean} secure @returns {Promise<any>} */
   #connected(secure) {
@@ -108,13 +110,14 @@ class Connection {
   }
 
   /** @param {string} client @param {number} patience @returns {Promise<Answer>} */
-  #greet(client, patience) {
+  greet(client, patience) {
     const writer = new Writer(64 + client.length)
     writer.begin('hello', this.next())
     writer.bytes(api.HelloRequest.client, Buffer.from(client))
     writer.i32(api.HelloRequest.api_version, api.API_VERSION)
     return new Promise((resolve, reject) => this.send(writer, patience, answer => {
       this.hello = answer.good
+      this.handshakeMs = Math.min(this.handshakeMs, performance.now() - this.begun)
       resolve(answer)
     }, reject))
   }

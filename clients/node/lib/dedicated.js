@@ -1,4 +1,4 @@
-// The connection of one watcher, follower or lock waiter. A node answers the requests of a connection in order, so a request that waits
+// The connection of one watcher, follower or lock queue. A node answers the requests of a connection in order, so a request that waits
 // would delay every call behind it.
 
 const { Unavailable } = require('./errors.js')
@@ -6,7 +6,7 @@ const { cancelled } = require('./failure.js')
 const { log } = require('./log.js')
 const { Node } = require('./node.js')
 
-/** The longest wait that is asked of a node. A node that hangs is noticed after this time plus the timeout. */
+/** The longest wait that is asked of a node. A node that hangs is noticed after this time plus the timeout, unless the wait is urgent. */
 const WAIT_MS = 10_000
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 500
@@ -19,6 +19,8 @@ class Dedicated {
   #pool
   #longest = FIRST_PAUSE_MS
   #afterMs = 0
+  /** @type {(() => void) | undefined} */
+  #stopListening
   /**
    * The addresses that moveOn() has left.
    * @type {Set<string>}
@@ -35,10 +37,18 @@ class Dedicated {
    */
   asked = new Set()
 
-  /** @param {import('./requests.js').Requests} requests @param {CallOptions} options */
+  /**
+   * @param {import('./requests.js').Requests} requests
+   * @param {CallOptions & { urgent?: boolean }} options `urgent` uses heartbeats to leave a node that hangs at once
+   */
   constructor(requests, options) {
     this.#requests = requests
     this.options = options
+  }
+
+  /** Whether the next request must find a node first. The in-memory store has none, and needs none. */
+  get isAdrift() {
+    return !this.node && this.#requests.caller.ring.epoch !== 0n
   }
 
   /**
@@ -49,7 +59,10 @@ class Dedicated {
   async call(request, waitMs) {
     const { caller, options } = this.#requests
     const timeout = (this.options.timeout ?? options.timeout ?? caller.options.timeout) + waitMs
-    const { good } = await caller.within({ timeout, signal: this.options.signal }, limit => caller.call({ ...request, dedicated: this, waitMs }, limit))
+    const { good } = await caller.within({ timeout, signal: this.options.signal }, limit => {
+      limit.urgent = this.options.urgent ?? false
+      return caller.call({ ...request, dedicated: this, waitMs }, limit)
+    })
     return good
   }
 
@@ -61,6 +74,7 @@ class Dedicated {
     if (this.#pool?.address === node.address) return this.#pool
     this.close()
     this.#requests.caller.dedicated.add(this)
+    if (this.options.urgent) this.#stopListening = this.#requests.caller.onHang(node, () => this.close())
     return this.#pool = new Node(node.address, { ...node.options, connections: 1 })
   }
 
@@ -101,15 +115,17 @@ class Dedicated {
     log(`table ${this.#requests.name}:`, `waiting for changes failed and will be retried: ${why.message}`)
   }
 
-  /**
-   * Pauses for a random time, which grows while there is no success.
-   * @param {number} [most] milliseconds
-   */
-  async backOff(most = Infinity) {
+  /** Returns the length of a pause, which is random and grows while there is no success. */
+  nextPause() {
     const ms = Math.max(Math.random() * this.#longest, this.#afterMs)
     this.#longest = Math.min(2 * this.#longest, PAUSE_MOST_MS)
     this.#afterMs = 0
-    await this.pause(Math.min(ms, most))
+    return ms
+  }
+
+  /** @param {number} [most] milliseconds */
+  async backOff(most = Infinity) {
+    await this.pause(Math.min(this.nextPause(), most))
   }
 
   /**
@@ -124,7 +140,8 @@ class Dedicated {
 
   close() {
     this.#pool?.close('the connection is no longer needed')
-    this.#pool = this.node = undefined
+    this.#stopListening?.()
+    this.#pool = this.node = this.#stopListening = undefined
     this.#requests.caller.dedicated.delete(this)
   }
 }

@@ -59,10 +59,11 @@ class KeyTaken extends Rejected {}
 const hideValue = error => Object.defineProperty(error, 'value', { enumerable: false })
 
 class OutOfBounds extends Rejected {
-  /** @param {string} message @param {number | bigint} value */
-  constructor(message, value) {
+  /** @param {string} message @param {number | bigint} value @param {number} [expiresInMs] */
+  constructor(message, value, expiresInMs) {
     super(message, CODES.CONFLICT)
     this.value = value
+    this.expiresInMs = expiresInMs
     hideValue(this)
   }
 }
@@ -79,12 +80,14 @@ const rejectionOf = code => code === CODES.NOT_AUTHORIZED ? NotAuthorized : Reje
 
 class Unavailable extends AshlarError {}
 
-/** @typedef {(options?: { timeout?: number, signal?: AbortSignal }) => Promise<{ applied: boolean, value?: number | bigint }>} Settle */
+/** @typedef {(options?: { timeout?: number, signal?: AbortSignal }) => Promise<{ applied: boolean, value?: number | bigint, expiresInMs?: number }>} Settle */
 
 class OutcomeUnknown extends AshlarError {
   #settle
   /** @type {number | bigint | undefined} the result of an increment, once settle() has returned true */
   value
+  /** @type {number | undefined} the time that its counter had left then */
+  expiresInMs
 
   /** @param {string} message @param {number} code @param {Try[]} [tries] @param {Settle} [settle] */
   constructor(message, code, tries, settle) {
@@ -96,8 +99,9 @@ class OutcomeUnknown extends AshlarError {
   /** @param {Parameters<Settle>[0]} [options] */
   async settle(options) {
     if (!this.#settle) throw new Rejected('only a single-key write to a serial table can be settled: read the key instead', CODES.UNSUPPORTED)
-    const { applied, value } = await this.#settle(options)
+    const { applied, value, expiresInMs } = await this.#settle(options)
     this.value = value
+    this.expiresInMs = expiresInMs
     return applied
   }
 }

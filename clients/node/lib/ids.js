@@ -38,8 +38,12 @@ function settler(caller, table, key, id, settled) {
           request(api.SettleRequest.options)
         }
       }, limit))
-      const value = good[api.SettleResponse.value]
-      return { applied: Boolean(good[api.SettleResponse.stored]), value: value === undefined ? undefined : settled?.(value) }
+      const [value, left] = [good[api.SettleResponse.value], good[api.SettleResponse.expires_in_ms]]
+      return {
+        applied: Boolean(good[api.SettleResponse.stored]),
+        value: value === undefined ? undefined : settled?.(value),
+        expiresInMs: left === undefined ? undefined : Number(left)
+      }
     } catch (why) {
       if (!(why instanceof AshlarError)) throw why
       throw new OutcomeUnknown(`the write may or may not have been applied, and settling it failed: ${why.message}`, why.code, why.tries, settle)

@@ -39,7 +39,7 @@ class Increment {
    * @param {import('./requests.js').Requests} requests
    * @param {Buffer} key
    * @param {import('./limit.js').Limit} limit
-   * @returns {Promise<number | bigint>}
+   * @returns {Promise<{ value: number | bigint, expiresInMs: number | undefined }>}
    */
   async apply(requests, key, limit) {
     await requests.onlySerial('increment', key, this.options, limit)
@@ -57,7 +57,8 @@ class Increment {
           request(api.IncrementRequest.options)
         }
       })
-      return this.#result(good[api.IncrementResponse.outcome], good[api.IncrementResponse.value] ?? 0n)
+      const left = good[api.IncrementResponse.expires_in_ms]
+      return this.#result(good[api.IncrementResponse.outcome], good[api.IncrementResponse.value] ?? 0n, left === undefined ? undefined : Number(left))
     } catch (why) {
       if (!(why instanceof OutcomeUnknown) || why.code !== CODES.UNSUPPORTED) throw why
       // One attempt was lost, and the next one met an older node. Older nodes can settle, which tells whether the first one counted.
@@ -65,7 +66,7 @@ class Increment {
         throw new Rejected(`${NOT_APPLIED} a node does not support it: ${why.tries.at(-1)?.why}`, CODES.UNSUPPORTED, why.tries)
       }
       if (why.value === undefined) throw why
-      return why.value
+      return { value: why.value, expiresInMs: why.expiresInMs }
     }
   }
 
@@ -74,26 +75,26 @@ class Increment {
     return this.wide ? value : Number(value)
   }
 
-  /** @param {number} outcome @param {bigint} value */
-  #result(outcome, value) {
+  /** @param {number} outcome @param {bigint} value @param {number | undefined} expiresInMs */
+  #result(outcome, value, expiresInMs) {
     switch (outcome) {
-      case api.INCREMENT_APPLIED: return this.#typed(value)
-      case api.INCREMENT_OUT_OF_BOUNDS: throw this.#outOfBounds(value)
+      case api.INCREMENT_APPLIED: return { value: this.#typed(value), expiresInMs }
+      case api.INCREMENT_OUT_OF_BOUNDS: throw this.#outOfBounds(value, expiresInMs)
       case api.INCREMENT_OVERFLOW: throw new Overflow(`${NOT_APPLIED} the result would not fit into a signed 64-bit integer`)
       case api.INCREMENT_NOT_A_NUMBER: throw new NotANumber(`${NOT_APPLIED} the key's value is not a 64-bit decimal integer`)
       default: throw new Rejected(`the increment was not applied, for a reason that this library does not know (outcome ${outcome})`)
     }
   }
 
-  /** @param {bigint} current */
-  #outOfBounds(current) {
+  /** @param {bigint} current @param {number | undefined} expiresInMs */
+  #outOfBounds(current, expiresInMs) {
     const below = this.min !== undefined && current + this.by < this.min
     const above = this.max !== undefined && current + this.by > this.max
     if (!this.wide && !((below || above) && isSafe(current))) {
       return new Overflow(`${NOT_APPLIED} the counter would be beyond Number.MAX_SAFE_INTEGER: pass the amount as a bigint`)
     }
     const bound = below ? `below the minimum of ${this.min}` : `above the maximum of ${this.max}`
-    return new OutOfBounds(`${NOT_APPLIED} the result would be ${bound}`, this.#typed(current))
+    return new OutOfBounds(`${NOT_APPLIED} the result would be ${bound}`, this.#typed(current), expiresInMs)
   }
 }
 

@@ -10,6 +10,17 @@ const FILES = [['authority.crt', 'client.crt', 'client.key'], ['ca.crt', 'tls.cr
 /** @typedef {import('node:tls').ConnectionOptions} ConnectionOptions */
 
 /**
+ * The CA may be an intermediate one, if this version of Node.js supports that.
+ * @param {string | Buffer} ca
+ * @param {string | Buffer} cert
+ * @param {string | Buffer} key
+ * @returns {ConnectionOptions}
+ */
+function contextOf(ca, cert, key) {
+  return { secureContext: tls.createSecureContext(/** @type {any} */ ({ ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: true })) }
+}
+
+/**
  * Asked for each new connection.
  * @param {string} folder
  * @returns {() => ConnectionOptions}
@@ -24,10 +35,8 @@ function keysOf(folder) {
     const now = paths.map(file => fs.statSync(file)).map(one => `${one.ino} ${one.mtimeMs} ${one.size}`).join()
     if (made && now === read) return made
     const [ca, cert, key] = paths.map(file => fs.readFileSync(file))
-    // The authority may be an intermediate one, where this Node.js can do that.
-    const secureContext = tls.createSecureContext(/** @type {any} */ ({ ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: true }))
+    made = contextOf(ca, cert, key)
     read = now
-    made = { secureContext }
     return made
   }
   try {
@@ -46,4 +55,4 @@ function keysOf(folder) {
   }
 }
 
-module.exports = { keysOf }
+module.exports = { contextOf, keysOf }

@@ -1,6 +1,6 @@
 // How long a call may take, and what ends it before.
 
-const { events } = require('./system.js')
+const { events, timers } = require('./system.js')
 
 /** Waited for longer by the client, so that it hears what the node says about a time-out. */
 const GRACE_MS = 100
@@ -22,6 +22,9 @@ function afterIdle(ms, work) {
   return () => clearTimeout(timer)
 }
 
+/** Returns in the next turn of the event loop. Unlike setImmediate, this works while a test mocks the timers. */
+const nextTurn = () => timers.scheduler.yield()
+
 class Limit {
   /** @type {((over: Over) => void) | undefined} */
   #interrupt
@@ -31,6 +34,10 @@ class Limit {
   /** @type {NodeJS.Timeout | undefined} */
   timer
   until = 0
+  /** The call never serves as the probe of whether a node that has failed is back, because that may take a quarter of its time. */
+  urgent = false
+  /** A pause that nothing can end early only yields. The in-memory store needs no back-off, and a test's timers may never run. */
+  skipsPauses = false
 
   /**
    * @param {number} timeout in milliseconds
@@ -100,7 +107,8 @@ class Limit {
     let timer
     try {
       await this.wait(resolve => {
-        timer = setTimeout(resolve, ms, undefined)
+        if (this.skipsPauses && !withWake) nextTurn().then(resolve)
+        else timer = setTimeout(resolve, ms, undefined)
         withWake?.(() => resolve(undefined))
       })
     } finally {
@@ -109,4 +117,4 @@ class Limit {
   }
 }
 
-module.exports = { GRACE_MS, Over, Limit, afterIdle }
+module.exports = { GRACE_MS, Over, Limit, afterIdle, nextTurn }

@@ -3,6 +3,7 @@
 const api = require('./api.js')
 const { Entry } = require('./entry.js')
 const { AshlarError, Rejected } = require('./errors.js')
+const { Removal } = require('./removal.js')
 const { keyBytes } = require('./values.js')
 
 const ASKED_MOST = 2 ** 31 - 1 // entries; a node gives as many as its pages have
@@ -109,19 +110,15 @@ class Cursor {
     if (!(this.prefix || this.from || this.to)) {
       throw new Rejected('removeAll requires a prefix or a range: to remove a whole table, use `ashlar table drop`')
     }
-    let removed = 0
+    const removal = new Removal(requests, options)
     try {
-      while (!this.ended) {
-        for (const one of await this.next()) {
-          const entry = this.entry(one)
-          removed += Number(await requests.limited(options, limit => requests.removeRead(entry.keyBytes, entry, options, limit)))
-        }
-      }
+      while (!this.ended) await removal.entries((await this.next()).map(one => this.entry(one)))
     } catch (why) {
-      if (removed && why instanceof AshlarError) why.message = `${removed} keys were removed before the call failed; call it again to remove the rest: ${why.message}`
+      const { count } = removal
+      if (count && why instanceof AshlarError) why.message = `${count} keys were removed before the call failed; call it again to remove the rest: ${why.message}`
       throw why
     }
-    return removed
+    return removal.count
   }
 }
 

@@ -3,14 +3,15 @@
 // The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is.
 
 const api = require('./api.js')
-const { Dedicated } = require('./dedicated.js')
 const { Entry, inside } = require('./entry.js')
 const { AshlarError, CODES, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { LockWaiter } = require('./lock-queue.js')
 const { log } = require('./log.js')
 const { crypto } = require('./system.js')
-const { expiryOf, Waiter } = require('./waiter.js')
+const { expiryOf } = require('./waiter.js')
 
 const PAUSE_MOST_MS = 500 // before a failed renewal is repeated, or an attempt that did not see the holder's lease
+const SLOW_MS = 300 // a node waits longer than this for a leader that hangs
 const TIMER_MOST_MS = 2 ** 31 - 1 // a longer one runs at once
 const RELEASES = 3 // tries while renewals that were under way arrive
 const GONE = 'it was removed or has expired'
@@ -54,16 +55,17 @@ class Lock {
   static async take(requests, key, options) {
     if (!options.ttl) throw new Rejected('lock requires a positive ttlMs option: the time after which the lock expires if its holder dies')
     const lock = new Lock(requests, key, options.ttl, options.timeout)
-    const dedicated = new Dedicated(requests, { timeout: options.timeout, signal: options.signal })
+    const waitMs = options.waitMs ?? 2000 * options.ttl
+    const waiter = waitMs ? new LockWaiter(requests, key, waitMs, options.signal) : undefined
     try {
-      await lock.#acquire(options, dedicated)
+      await lock.#acquire(options, waitMs, waiter)
       return lock
     } catch (why) {
       const unknown = why instanceof Error && why.cause instanceof OutcomeUnknown ? why.cause : lock.#unknown
       if (unknown) lock.#abandon(unknown).catch(() => {}) // Otherwise the lock ends with its TTL.
       throw why
     } finally {
-      dedicated.close()
+      waiter?.leave()
     }
   }
 
@@ -79,13 +81,16 @@ class Lock {
     })
   }
 
-  /** @param {LockOptions} options @param {Dedicated} dedicated */
-  async #acquire({ waitMs, timeout, signal }, dedicated) {
+  /**
+   * A caller whose time ends in the queue makes one attempt too, so that its error tells a lock that is held from an outage.
+   * @param {LockOptions} options
+   * @param {number} waitMs
+   * @param {LockWaiter | undefined} waiter
+   */
+  async #acquire({ timeout, signal }, waitMs, waiter) {
     const requests = this.#requests
-    const ms = waitMs ?? 2000 * this.#ttl
-    const end = performance.now() + ms
-    const waiter = new Waiter(requests, dedicated, this.#key)
-    for (let looks = false; ; looks = true) {
+    for (let looks = await waiter?.awaitTurn() ?? false; ;) {
+      const began = performance.now()
       /** @type {AshlarError | undefined} */
       let failure
       try {
@@ -95,17 +100,20 @@ class Lock {
         failure = why
         if (why instanceof OutcomeUnknown) this.#unknown = why
       }
-      const left = end - performance.now()
-      if (left <= 0) {
-        throw failure ? new Unavailable(`the lock was not acquired within ${ms} ms: ${failure.message}`, failure.code, failure.tries)
-          : new KeyTaken(`another client still holds the lock after ${ms} ms: try again later, or use a longer waitMs`, CODES.CONFLICT)
+      if (!waiter || waiter.isOver) {
+        throw failure ? new Unavailable(`the lock was not acquired within ${waitMs} ms: ${failure.message}`, failure.code, failure.tries)
+          : new KeyTaken(`another client still holds the lock after ${waitMs} ms: try again later, or use a longer waitMs`, CODES.CONFLICT)
       }
-      await (failure ? dedicated.backOff(left) : waiter.wait(Math.min(this.#expiry, end)))
+      const wasSlow = performance.now() - began > SLOW_MS
+      await (failure ? waiter.backOff() : waiter.awaitChange(this.#expiry))
+      // Each request is slow until the cluster has noticed that the key's leader hangs, so a read before the write would double the delay.
+      looks = this.#unknown !== undefined || !((wasSlow || !waiter.isSubscribed) && requests.caller.hasFailingNode)
     }
   }
 
   /** @param {boolean} looks first, which is cheaper where it is likely held @param {Limit} limit */
   async #try(looks, limit) {
+    limit.urgent = true
     await this.#requests.onlySerial('lock', this.#key, undefined, limit)
     const entry = looks ? await this.#read(limit) : this.#requests.nothing(this.#key)
     if (entry.exists && !this.#isMine(entry)) {

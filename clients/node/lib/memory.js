@@ -8,8 +8,10 @@ const { AshlarError, CODES, Rejected, Unavailable } = require('./errors.js')
 const { SPARE } = require('./expiry.js')
 const { cancelled } = require('./failure.js')
 const { FEED_LEVELS } = require('./feed.js')
+const { nextTurn } = require('./limit.js')
 const { Cell, now, sawNothing } = require('./memory-cell.js')
 const { MemoryFeed } = require('./memory-feed.js')
+const { incremented } = require('./memory-increment.js')
 const { changed, kindOf, shown, stepsOf } = require('./memory-merging.js')
 const { Reader, Writer } = require('./wire.js')
 
@@ -262,19 +264,8 @@ class Place {
    * @returns {Fields}
    */
   increment(wanted) {
-    const response = (/** @type {number} */ outcome, value = 0n) => ({ [api.IncrementResponse.outcome]: outcome, [api.IncrementResponse.value]: value })
-    const fits = (/** @type {bigint} */ number) => BigInt.asIntN(64, number) === number
     const table = this.entry(wanted)
-    const expires = table.end(wanted[api.IncrementRequest.ttl_s], undefined)
-    const [held] = table.cell(wanted[KEY]).alive()
-    const digits = held?.value?.toString('latin1') ?? '0'
-    if (!/^(0|-?[1-9]\d{0,18})$/.test(digits) || !fits(BigInt(digits))) return response(api.INCREMENT_NOT_A_NUMBER)
-    const value = BigInt(digits)
-    const sum = value + BigInt(wanted[api.IncrementRequest.amount])
-    if (!fits(sum)) return response(api.INCREMENT_OVERFLOW, value)
-    if (sum < (wanted[api.IncrementRequest.min] ?? sum) || sum > (wanted[api.IncrementRequest.max] ?? sum)) return response(api.INCREMENT_OUT_OF_BOUNDS, value)
-    this.write(table, wanted[KEY], Buffer.from(String(sum)), NOTHING, held ? held.expires : expires)
-    return response(api.INCREMENT_APPLIED, sum)
+    return incremented(table, wanted, (value, expires) => this.write(table, wanted[KEY], value, NOTHING, expires))
   }
 
   /** @param {Fields} wanted @returns {Fields} */
@@ -307,7 +298,8 @@ class Place {
           [KEY]: one[api.PutItem.key],
           [api.PutRequest.value]: one[api.PutItem.value],
           [api.PutRequest.context]: one[api.PutItem.context],
-          [api.PutRequest.ttl_s]: one[api.PutItem.ttl_s]
+          [api.PutRequest.ttl_s]: one[api.PutItem.ttl_s],
+          [api.PutRequest.expires_us]: one[api.PutItem.expires_us]
         })
         return { [api.MultiPutItem.context]: made[api.PutResponse.context] }
       }, PUT))
@@ -385,13 +377,23 @@ class MemoryCaller extends Caller {
 
   /**
    * @override
+   * @template T
+   * @param {{ timeout?: number, signal?: AbortSignal } | undefined} options
+   * @param {(limit: import('./limit.js').Limit) => Promise<T>} work
+   */
+  within(options, work) {
+    return super.within(options, limit => work(Object.assign(limit, { skipsPauses: true })))
+  }
+
+  /**
+   * @override
    * @param {import('./caller.js').Request} request
    * @param {import('./limit.js').Limit} limit
    */
   async call(request, limit) {
     const { call, table, waitMs = 0 } = request
     // Others go on meanwhile, as with a node.
-    await limit.wait((/** @type {(done: any) => void} */ resolve) => { setImmediate(resolve) }).catch(why => { throw interrupted(limit, why) })
+    await limit.wait((/** @type {(done: any) => void} */ resolve) => { nextTurn().then(resolve) }).catch(why => { throw interrupted(limit, why) })
     const writer = new Writer(request.size + 64)
     writer.begin(call, 0)
     request.fields(writer, () => {}, HELLO)
@@ -406,7 +408,9 @@ class MemoryCaller extends Caller {
         const good = /** @type {{ [call: string]: (wanted: Fields) => Fields }} */ (/** @type {any} */ (this.#place))[call](wanted)
         const left = began + waitMs - performance.now()
         if (left <= 0 || hasNews(call, good)) return { good, unsure: false }
-        await this.#sleep(this.#place.table(wanted).feed, left, limit)
+        if (await this.#sleep(this.#place.table(wanted).feed, left, limit)) continue
+        // A test may have advanced mocked timers and dates, but not performance.now(). A watcher then has to look for values that expired.
+        return { good: call === 'changes' ? good : { ...good, [api.WaitResponse.changed]: true }, unsure: false }
       }
     } catch (why) {
       if (why instanceof AshlarError) code = why.code
@@ -417,15 +421,20 @@ class MemoryCaller extends Caller {
   }
 
   /**
-   * Returns at the next write to the table, or after `ms`.
+   * Returns true at the next write to the table, or false after `ms`.
    * @param {MemoryFeed} feed
    * @param {number} ms
    * @param {import('./limit.js').Limit} limit
    */
   async #sleep({ sleepers }, ms, limit) {
     let wake = () => {}
+    let written = false
     try {
-      await limit.pause(ms, given => sleepers.add(wake = given))
+      await limit.pause(ms, end => sleepers.add(wake = () => {
+        written = true
+        end()
+      }))
+      return written
     } catch (why) {
       throw interrupted(limit, /** @type {Error} */ (why))
     } finally {

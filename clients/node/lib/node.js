@@ -18,6 +18,10 @@ const OPENING_MS = 2000 // however little time each call has
 class Node {
   /** Its last hello had an API version without touches. */
   withoutTouch = false
+  /** The shortest time in which a connection to it was opened, which tells how far away it is. */
+  handshakeMs = Infinity
+  /** @type {import('./heartbeat.js').Heartbeat | undefined} */
+  heartbeat
   /** @type {Connection[]} */
   #open = []
   /**

@@ -3,7 +3,7 @@
 const api = require('./api.js')
 const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { encoded, Entry, inside, removed, written } = require('./entry.js')
-const { expiry, lifetime, SPARE } = require('./expiry.js')
+const { exactExpiry, expiry, hasPassed, lifetime, SPARE } = require('./expiry.js')
 const { hookFailed } = require('./log.js')
 const { check } = require('./options.js')
 const { observe } = require('./timing.js')
@@ -225,7 +225,7 @@ class Requests {
 
   /** @param {Buffer} key @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async overwrite(key, data, options, limit) {
-    await this.call('put', key, options, limit, {
+    await this.#exactly(options, chosen => this.call('put', key, chosen, limit, {
       write: true,
       overwrites: true,
       achieved: PUT.achieved,
@@ -235,7 +235,22 @@ class Requests {
         writer.flag(api.PutRequest.overwrite, true)
         writer.i64(PUT.ttl, options?.ttl)
         request(PUT.options)
+        writer.i64(PUT.expires, exactExpiry(chosen))
       }
+    }))
+  }
+
+  /**
+   * Repeats a write with its TTL in whole seconds if the exact expiry time had passed on arrival. It must still replace the old value.
+   * @template T
+   * @param {WriteOptions | undefined} options
+   * @param {(options: WriteOptions | undefined) => Promise<T>} write
+   */
+  #exactly(options, write) {
+    if (options?.ttlMs === undefined) return write(options)
+    return write(options).catch(why => {
+      if (!(why instanceof Rejected && hasPassed(why.code, why.message))) throw why
+      return write({ ...options, ttlMs: undefined })
     })
   }
 
@@ -272,10 +287,10 @@ class Requests {
    * @param {Limit} limit
    * @param {true} [onlySerial]
    */
-  async send(at, entry, data, options, limit, onlySerial) {
+  async #send(at, entry, data, options, limit, onlySerial) {
     const { key, expires: kept } = inside(entry)
     const context = this.serial && !entry.exists ? NOTHING : inside(entry).context
-    const expires = expiry(options?.ttl, kept)
+    let expires = expiry(options?.ttl, kept)
     await this.ready(key, options, limit)
     const { good, unsure } = await this.call(at.call, key, options, limit, {
       write: true,
@@ -287,7 +302,9 @@ class Requests {
         writer.bytes(at.context, context)
         writer.i64(at.ttl, options?.ttl ?? life.ttl)
         request(at.options)
-        writer.i64(at.expires, options?.ttl === undefined ? life.expires : undefined)
+        const exact = exactExpiry(options)
+        writer.i64(at.expires, options?.ttl === undefined ? life.expires : exact)
+        expires = exact ?? expires
         writer.flag(api.PutIfRequest.only_serial, onlySerial)
       }
     })
@@ -301,7 +318,7 @@ class Requests {
       if (await this.replaceIfUnchanged(entry, data, options, limit)) return
       throw new Rejected('nothing was written, because the key has changed since the entry was read: read it again, or use update()', CODES.CONFLICT)
     }
-    const { good, expires } = await this.send(PUT, entry, data, options, limit)
+    const { good, expires } = await this.#exactly(options, chosen => this.#send(PUT, entry, data, chosen, limit))
     written(entry, data, good[api.PutResponse.context], expires)
   }
 
@@ -314,7 +331,7 @@ class Requests {
    * @returns {Promise<boolean>}
    */
   async replaceIfUnchanged(entry, data, options, limit, onlySerial) {
-    const { good, unsure, expires } = await this.send(PUT_IF, entry, data, options, limit, onlySerial)
+    const { good, unsure, expires } = await this.#exactly(options, chosen => this.#send(PUT_IF, entry, data, chosen, limit, onlySerial))
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
     else if (unsure && !this.serial) { // there a repeat is answered as the first try was

@@ -2,12 +2,13 @@
 
 const { createTable } = require('./admin.js')
 const api = require('./api.js')
+const { tlsOfBundle } = require('./bundle.js')
 const { Caller } = require('./caller.js')
 const { whole } = require('./connection.js')
 const { Rejected } = require('./errors.js')
 const { keysOf } = require('./keys.js')
 const { ADDRESS, MemoryCaller } = require('./memory.js')
-const { check, inSeconds } = require('./options.js')
+const { check, inWholeSeconds } = require('./options.js')
 const { Requests } = require('./requests.js')
 const { Table } = require('./table.js')
 const { VERSION } = require('./version.js')
@@ -64,7 +65,7 @@ class Store {
   /** @param {string} name @param {import('./admin.js').TableFacts & import('./table.js').WriteOptions} [options] */
   async createTable(name, options) {
     check(options, 'createTable')
-    const facts = inSeconds(options) ?? {}
+    const facts = inWholeSeconds(options, 'a table') ?? {}
     if (facts.resolver === 'crdt' && facts.ttl) return this.#refuseCrdtTtl(name, facts)
     return this.#caller instanceof MemoryCaller ? this.#caller.createTable(name, facts) : createTable(this.#caller, name, facts)
   }
@@ -95,10 +96,14 @@ if (Symbol.asyncDispose) {
   Object.defineProperty(Store.prototype, Symbol.asyncDispose, { value: async function () { this.close() } })
 }
 
+function tlsOfEnvironment() {
+  const { ASHLAR_TLS_BUNDLE, ASHLAR_TLS_DIR, ASHLAR_KEYS } = process.env
+  return ASHLAR_TLS_BUNDLE?.trim() ? tlsOfBundle(ASHLAR_TLS_BUNDLE) : ASHLAR_TLS_DIR || ASHLAR_KEYS || undefined
+}
+
 /** @param {string | string[]} [nodes] @param {any} [options] */
 function connect(nodes, options = {}) {
-  const { ASHLAR_ENDPOINTS, ASHLAR_TLS_DIR, ASHLAR_KEYS } = process.env
-  return new Store(nodes ?? (ASHLAR_ENDPOINTS || '127.0.0.1'), { ...options, tls: options.tls ?? (ASHLAR_TLS_DIR || ASHLAR_KEYS || undefined) })
+  return new Store(nodes ?? (process.env.ASHLAR_ENDPOINTS || '127.0.0.1'), { ...options, tls: options.tls ?? tlsOfEnvironment() })
 }
 
 module.exports = { Store, connect }

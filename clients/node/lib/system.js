@@ -19,6 +19,8 @@ module.exports = {
   get net() { return given.net ?? require('node:net') },
   /** @returns {typeof import('node:path')} */
   get path() { return given.path ?? require('node:path') },
+  /** @returns {typeof import('node:timers/promises')} */
+  get timers() { return given.timers ?? require('node:timers/promises') },
   /** @returns {typeof import('node:tls')} */
   get tls() { return given.tls ?? require('node:tls') },
   /** @returns {typeof import('node:util')} */

@@ -11,7 +11,8 @@ const { Increment } = require('./increment.js')
 const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
-const { check, inSeconds } = require('./options.js')
+const { check, inSeconds, inWholeSeconds } = require('./options.js')
+const { Removal } = require('./removal.js')
 const { PUT, Requests } = require('./requests.js')
 const { stream } = require('./stream.js')
 const { keyBytes } = require('./values.js')
@@ -124,17 +125,22 @@ class Table {
   }
 
   /** @param {string | Uint8Array} key @param {number | bigint} [by] @param {import('./increment.js').IncrementOptions} [given] */
-  async increment(key, by = 1, given) {
+  async increment(key, by, given) {
+    return (await this.incrementWithExpiry(key, by, given)).value
+  }
+
+  /** @param {string | Uint8Array} key @param {number | bigint} [by] @param {import('./increment.js').IncrementOptions} [given] */
+  async incrementWithExpiry(key, by = 1, given) {
     check(given, 'increment')
     const bytes = keyBytes(key)
-    const increment = new Increment(by, inSeconds(given))
+    const increment = new Increment(by, inWholeSeconds(given, 'a counter'))
     return this.#requests.within('increment', 'increment', increment.options, limit => increment.apply(this.#requests, bytes, limit))
   }
 
   /** @param {string | Uint8Array} key @param {import('./lock.js').LockOptions} options */
   async lock(key, options) {
     check(options, 'lock')
-    return this.#requests.told('lock', () => Lock.take(this.#requests, keyBytes(key), inSeconds(options) ?? {}))
+    return this.#requests.told('lock', () => Lock.take(this.#requests, keyBytes(key), inWholeSeconds(options, 'a lock') ?? {}))
   }
 
   /** @param {Entry} entry @param {WriteOptions} [given] @returns {Promise<boolean>} */
@@ -154,15 +160,13 @@ class Table {
   }
 
   /**
-   * One after the other, each with the whole time.
    * @param {Iterable<string | Uint8Array>} keys
    * @param {CallOptions} [options]
    */
   async removeMany(keys, options) {
     check(options, 'read')
     const wanted = new Map([...keys].map(key => [keyBytes(key).toString('latin1'), keyBytes(key)]))
-    return this.#requests.told('removeMany', () => this.#batches(options).one([...wanted.values()], key =>
-      this.#requests.limited(options, limit => this.#requests.remove(key, undefined, options, limit))))
+    return this.#requests.told('removeMany', () => new Removal(this.#requests, options).keys([...wanted.values()]))
   }
 
   /** @param {Iterable<string | Uint8Array>} keys @param {CallOptions} [options] */

@@ -8,6 +8,11 @@ const UNREAD_MS = 60_000 // until a write tries again to read a table that it ma
 class Tables {
   contention = new Contention()
   /**
+   * By table and key.
+   * @type {Map<string, import('./lock-queue.js').LockQueue>}
+   */
+  lockQueues = new Map()
+  /**
    * Of each table, as its gets tell: whether the latest write wins.
    * @type {Map<string, boolean>}
    */

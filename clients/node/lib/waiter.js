@@ -45,6 +45,11 @@ class Waiter {
     this.#group = group
   }
 
+  /** Whether the next wait ends as soon as the key is written. */
+  get isSubscribed() {
+    return this.#mark !== undefined && !this.#dedicated.isAdrift
+  }
+
   /**
    * Returns when the key may have been written since the previous call returned, and at `due` at the latest. The first call does not wait.
    * If a wait fails or the node is too old for it, this call pauses instead, so that the caller polls.

@@ -1,0 +1,71 @@
+// Notices within half a second that a node hangs while lock waiters wait there.
+//
+// A silent wait proves nothing, because a healthy node is silent too. So a store sends `hello` to that node several times a second, on
+// one connection for all its waiters.
+
+const { Connection } = require('./connection.js')
+const { afterIdle } = require('./limit.js')
+
+const INTERVAL_MS = 200
+/** For a response, in addition to twice the time in which the node has opened a connection. */
+const SLACK_MS = 200
+const UNMEASURED_MS = 2000
+
+class Heartbeat {
+  #node
+  #onSilence
+  /** @type {Set<() => void>} */
+  #listeners = new Set()
+  /** @type {Connection | undefined} */
+  #connection
+  #cancel = () => {}
+
+  /** @param {import('./node.js').Node} node @param {() => void} onSilence is called before the listeners */
+  constructor(node, onSilence) {
+    this.#node = node
+    this.#onSilence = onSilence
+  }
+
+  /**
+   * Calls `listener` if the node stops responding, until the returned function is called.
+   * @param {() => void} listener
+   */
+  listen(listener) {
+    if (this.#listeners.add(listener).size === 1) this.#schedule()
+    return () => {
+      if (this.#listeners.delete(listener) && !this.#listeners.size) this.#stop()
+    }
+  }
+
+  #schedule() {
+    const timer = setTimeout(() => this.#beat(), INTERVAL_MS)
+    this.#cancel = () => clearTimeout(timer)
+  }
+
+  /** Only silence counts. A node that refuses or breaks this connection is running, or else it has broken those of the waiters too. */
+  #beat() {
+    const { address, options, handshakeMs } = this.#node
+    const ms = Math.min(SLACK_MS + 2 * handshakeMs, SLACK_MS + UNMEASURED_MS)
+    const patience = 2 * ms + UNMEASURED_MS
+    const open = this.#connection?.closed === undefined ? this.#connection : undefined
+    const connection = this.#connection = open ?? new Connection(address, { ...options, patience, changed: () => {} })
+    const cancel = this.#cancel = afterIdle(ms, () => {
+      this.#onSilence()
+      for (const listener of [...this.#listeners]) listener()
+    })
+    const next = () => {
+      if (this.#connection !== connection) return
+      cancel()
+      this.#schedule()
+    }
+    (open ? open.greet(options.client, patience) : connection.ready).then(next, next)
+  }
+
+  #stop() {
+    this.#cancel()
+    this.#connection?.close('the connection is no longer needed')
+    this.#connection = undefined
+  }
+}
+
+module.exports = { Heartbeat }

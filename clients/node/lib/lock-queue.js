@@ -1,0 +1,147 @@
+// The callers of one store that wait for the same lock.
+//
+// Only the first of them sends requests, so a release wakes one waiter however many there are. The queue has one connection on which it
+// waits for writes to the key, and passes it from each caller to the next.
+
+const { Dedicated } = require('./dedicated.js')
+const { cancelled } = require('./failure.js')
+const { Waiter } = require('./waiter.js')
+
+const POLL_MS = 250 // between two attempts while no node has promised to report the release
+const SLEEP_MOST_MS = 2 ** 30 // Node.js runs a timer at once if it is more than twice as long
+
+/** @typedef {import('./requests.js').Requests} Requests */
+
+class LockQueue {
+  /** @type {Set<LockWaiter>} */
+  waiters = new Set()
+  #stop = new AbortController()
+  /** Whether a wait for a write is under way, or has ended without the first caller having noticed yet. */
+  #waiting = false
+  /** @type {{ error?: unknown } | undefined} how that wait has ended */
+  #outcome
+
+  /** @param {Requests} requests @param {Buffer} key */
+  constructor(requests, key) {
+    this.dedicated = new Dedicated(requests, { signal: this.#stop.signal, urgent: true })
+    this.waiter = new Waiter(requests, this.dedicated, key)
+  }
+
+  /** @returns {LockWaiter | undefined} */
+  get first() {
+    return this.waiters.values().next().value
+  }
+
+  /**
+   * Starts a wait that wakes the first caller, unless one is under way. It belongs to no caller, because a node may take half a second
+   * to return a mark while another node hangs, and the lock may become free meanwhile.
+   * @param {number} due
+   */
+  watch(due) {
+    if (this.#waiting) return
+    this.#waiting = true
+    this.waiter.wait(due).then(() => ({}), error => ({ error })).then(outcome => {
+      this.#outcome = outcome
+      this.first?.wake()
+    })
+  }
+
+  /** Returns whether the wait has ended since the last call, or throws its error. */
+  takeNews() {
+    const outcome = this.#outcome
+    if (!outcome) return false
+    this.#outcome = undefined
+    this.#waiting = false
+    if ('error' in outcome) throw outcome.error
+    return true
+  }
+
+  close() {
+    this.#stop.abort()
+    this.dedicated.close()
+  }
+}
+
+/** One call of lock() that is prepared to wait. It must call leave() in the end. */
+class LockWaiter {
+  #caller
+  #subject
+  #queue
+  #signal
+  #end
+  #deadline
+  wake = () => {}
+
+  /** @param {Requests} requests @param {Buffer} key @param {number} waitMs @param {AbortSignal | undefined} signal */
+  constructor(requests, key, waitMs, signal) {
+    const { lockQueues } = requests.caller.tables
+    this.#caller = requests.caller
+    this.#subject = `${requests.name} ${key.toString('latin1')}`
+    this.#queue = lockQueues.get(this.#subject) ?? new LockQueue(requests, key)
+    lockQueues.set(this.#subject, this.#queue)
+    this.#queue.waiters.add(this)
+    this.#signal = signal
+    this.#end = performance.now() + waitMs
+    // The timer decides, as well as the clock, because a test may mock only one of them.
+    this.#deadline = waitMs > SLEEP_MOST_MS ? undefined : setTimeout(() => {
+      this.#end = 0
+      this.wake()
+    }, waitMs)
+  }
+
+  get isOver() {
+    return performance.now() >= this.#end
+  }
+
+  /** Whether a node will report the next write to the key. */
+  get isSubscribed() {
+    return this.#queue.waiter.isSubscribed
+  }
+
+  /** Returns once this caller is the first or its time is over, and tells whether it had to wait. */
+  async awaitTurn() {
+    const waits = this.#queue.first !== this
+    while (this.#queue.first !== this && !this.isOver) await this.#sleep(Infinity)
+    return waits
+  }
+
+  /**
+   * Returns when another attempt may succeed.
+   * @param {number} expiry of the holder's lease
+   */
+  async awaitChange(expiry) {
+    if (this.#queue.takeNews()) return
+    this.#queue.watch(expiry)
+    await this.#sleep(Math.min(expiry - performance.now(), this.isSubscribed ? Infinity : POLL_MS))
+    this.#queue.takeNews()
+  }
+
+  /** Pauses after an attempt that has failed. */
+  backOff() {
+    return this.#sleep(this.#queue.dedicated.nextPause())
+  }
+
+  /**
+   * Ends early at wake(), and if the store is closed, which the next call reports.
+   * @param {number} ms
+   */
+  async #sleep(ms) {
+    const signal = this.#signal
+    const most = Math.max(Math.min(Math.ceil(ms), this.#deadline ? Infinity : this.#end - performance.now(), SLEEP_MOST_MS), 0)
+    await this.#caller.within({ timeout: most + POLL_MS, signal }, limit => limit.pause(most, wake => { this.wake = wake }).catch(() => {}))
+    if (signal?.aborted) throw cancelled(signal)
+  }
+
+  leave() {
+    clearTimeout(this.#deadline)
+    const queue = this.#queue
+    const wasFirst = queue.first === this
+    queue.waiters.delete(this)
+    if (wasFirst) queue.first?.wake()
+    if (queue.waiters.size) return
+    this.#caller.tables.lockQueues.delete(this.#subject)
+    queue.close()
+  }
+}
+
+module.exports = { LockQueue, LockWaiter }

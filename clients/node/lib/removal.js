@@ -1,0 +1,116 @@
+// Removes many keys. Nodes take one key in each remove, so the keys are read in batches and the removes are sent concurrently.
+
+const api = require('./api.js')
+const { Batches, failure, summary } = require('./batch.js')
+const { Entry } = require('./entry.js')
+const { AshlarError, CODES, NotAuthorized, Rejected } = require('./errors.js')
+
+/** The first keys are removed one at a time, so that a missing permission or an outage fails one request instead of many. */
+const ALONE = 8
+const CONCURRENT = 32
+const BATCH = 1000
+
+/** @typedef {import('./batch.js').Failed} Failed */
+/** @typedef {import('./table.js').CallOptions} CallOptions */
+
+/**
+ * Calls `work` for each item, at most `width` at a time. After an error it starts no more, and throws once the others have ended.
+ * @template T
+ * @param {T[]} items
+ * @param {number} width
+ * @param {(item: T) => Promise<unknown>} work
+ */
+async function concurrently(items, width, work) {
+  /** @type {unknown[]} */
+  const errors = []
+  let next = 0
+  await Promise.all(Array.from({ length: Math.min(width, items.length) }, async () => {
+    while (next < items.length && !errors.length) await work(items[next++]).catch(why => errors.push(why))
+  }))
+  if (errors.length) throw errors[0]
+}
+
+/** One call of removeMany or removeAll. Each request has the whole timeout. */
+class Removal {
+  #requests
+  #options
+  #begun = 0
+  /** @type {Map<Buffer, Failed>} */
+  #failed = new Map()
+  /** @type {AshlarError | undefined} why no more requests are sent */
+  #stopped
+  /** The number of keys that had a value and were removed. */
+  count = 0
+
+  /** @param {import('./requests.js').Requests} requests @param {CallOptions | undefined} options */
+  constructor(requests, options) {
+    this.#requests = requests
+    this.#options = options
+  }
+
+  /**
+   * Removes the versions that the entries were read from, and stops at the first error.
+   * @param {Entry[]} entries
+   */
+  async entries(entries) {
+    const alone = Math.max(ALONE - this.#begun, 0)
+    this.#begun += entries.length
+    await concurrently(entries.slice(0, alone), 1, entry => this.#remove(entry.keyBytes, entry))
+    await concurrently(entries.slice(alone), CONCURRENT, entry => this.#remove(entry.keyBytes, entry))
+  }
+
+  /**
+   * Removes the current values. The error names every key that may be left.
+   * @param {Buffer[]} keys
+   */
+  async keys(keys) {
+    for (const key of keys.slice(0, ALONE)) await this.#attempt(key, undefined)
+    for (let from = ALONE; from < keys.length; from += BATCH) {
+      const part = keys.slice(from, from + BATCH)
+      const entries = await this.#read(part)
+      await concurrently(part, CONCURRENT, key => this.#attempt(key, entries?.get(key)))
+    }
+    if (this.#failed.size) throw summary(keys.flatMap(key => this.#failed.get(key) ?? []), keys.length)
+    return this.count
+  }
+
+  /**
+   * Returns the entries that one batch could read. Any other key is read when it is removed, if that is needed, which reports the error.
+   * @param {Buffer[]} keys
+   */
+  async #read(keys) {
+    if (this.#stopped) return undefined
+    const { caller, kind, name, options } = this.#requests
+    const batches = new Batches(caller, kind, { ...options, ...this.#options })
+    const read = await caller.tables.before(name, () => batches.read(keys.map(key => ({ key })))).catch(why => {
+      if (!(why instanceof AshlarError)) throw why
+    })
+    const unread = new Set(read ? read.failed.map(one => one.item.key) : keys)
+    return new Map(keys.flatMap((key, at) => !read || unread.has(key) ? []
+      : [[key, new Entry(kind, key, read.answers[at][api.MultiGetItem.values], read.answers[at][api.MultiGetItem.context])]]))
+  }
+
+  /** @param {Buffer} key @param {Entry | undefined} entry */
+  async #attempt(key, entry) {
+    if (this.#stopped) return void this.#failed.set(key, failure({ key }, this.#stopped))
+    try {
+      if (!entry || entry.exists) await this.#remove(key, entry)
+    } catch (why) {
+      if (!(why instanceof AshlarError)) throw why
+      this.#failed.set(key, failure({ key }, why))
+      // A permission applies to the whole table, and after an outage the other keys would have to wait as long.
+      if (why instanceof NotAuthorized) this.#stopped ??= why
+      else if (!(why instanceof Rejected)) this.#stopped ??= new AshlarError('not sent', CODES.UNAVAILABLE)
+    }
+  }
+
+  /** @param {Buffer} key @param {Entry | undefined} entry */
+  async #remove(key, entry) {
+    const [requests, options] = [this.#requests, this.#options]
+    const existed = await requests.limited(options, limit =>
+      entry ? requests.removeRead(key, entry, options, limit) : requests.remove(key, undefined, options, limit))
+    if (existed) ++this.count
+  }
+}
+
+module.exports = { Removal }

@@ -1,0 +1,156 @@
+// What only this library has to get right, tried on its in-memory store. tests/process/cases_node_and_go.py runs this file.
+import assert from 'node:assert/strict'
+import { mock, test } from 'node:test'
+import { connect, KeyTaken, OutOfBounds, Rejected } from '../index.js'
+import { sessionStore } from '../express-session.js'
+
+let stores = 0
+
+async function open(resolver, options) {
+  const address = `memory://${++stores}`
+  const store = connect(address, { timeout: 60_000, ...options })
+  await store.createTable('t', { resolver })
+  return { address, store, table: store.table('t', { values: 'json' }) }
+}
+
+/** Node.js can mock timers and dates together since version 20.11. */
+function withMockedTimers(name, work) {
+  const [major, minor] = process.versions.node.split('.').map(Number)
+  test(name, { skip: major < 20 || (major === 20 && minor < 11) }, async () => {
+    mock.timers.enable({ now: 1_900_000_000_000 })
+    try {
+      await work(ms => mock.timers.tick(ms))
+    } finally {
+      mock.timers.reset()
+    }
+  })
+}
+
+/** Lets the calls that are under way run until they wait. */
+async function settle(table) {
+  for (let turn = 0; turn < 20; ++turn) await table.get('other')
+}
+
+withMockedTimers('a TTL is exact in every write', async tick => {
+  for (const resolver of [undefined, 'serial']) {
+    const { table } = await open(resolver)
+    const ttl = { ttlMs: 200 }
+    await table.put('put', 1, ttl)
+    await table.putMany({ many: 1 }, ttl)
+    const updated = await table.update('update', () => 1, ttl)
+    await table.saveIfUnchanged(Object.assign(await table.get('unchanged'), { value: 1 }), ttl)
+    assert.equal(updated.expires - Date.now(), 200)
+    tick(199)
+    assert.equal(await table.count(), 4)
+    tick(1)
+    assert.equal(await table.count(), 0)
+  }
+})
+
+test('a TTL that cannot be exact is refused', async () => {
+  const { store, table } = await open('serial')
+  for (const ttlMs of [200, 1500]) {
+    await assert.rejects(table.increment('a', 1, { ttlMs }), /a counter must be a whole number of seconds/)
+    await assert.rejects(table.lock('a', { ttlMs }), /a lock must be a whole number of seconds/)
+    await assert.rejects(store.createTable('new', { ttlMs }), /a table must be a whole number of seconds/)
+  }
+  await assert.rejects(table.put('a', 1, { ttlMs: -200 }), Rejected)
+  assert.equal(await table.count(), 0)
+})
+
+withMockedTimers('updates that conflict need no timer', async () => {
+  const { address, table } = await open('serial')
+  const tables = [table, connect(address, { timeout: 60_000 }).table('t', { values: 'json' })]
+  await Promise.all(Array.from({ length: 20 }, (_, at) => tables[at % 2].update('a', old => (old ?? 0) + 1)))
+  assert.equal((await table.get('a')).value, 20)
+})
+
+withMockedTimers('a watch and a feed follow mocked time', async tick => {
+  const { table } = await open()
+  await table.put('a', 1, { ttlMs: 3_600_000 })
+  const [watch, feed] = [table.watch('a'), table.changes({ fromNow: true })]
+  assert.equal((await watch.next()).value.value, 1)
+  assert.equal((await feed.next()).value.kind, 'progress')
+  const [expired, changed] = [watch.next(), feed.next()]
+  await settle(table)
+  tick(3_600_000)
+  assert.equal((await expired).value.exists, false)
+  await table.put('b', 2)
+  assert.equal((await changed).value.key, 'b')
+  await Promise.all([watch.return(), feed.return()])
+})
+
+withMockedTimers('lock waiters follow mocked time', async tick => {
+  const { table } = await open('serial')
+  await table.put('a', 'a holder that has died', { ttlMs: 30_000 })
+  const [patient, hasty] = [3_600_000, 5000].map(waitMs => table.lock('a', { ttlMs: 60_000, waitMs }))
+  await settle(table)
+  tick(5000)
+  await assert.rejects(hasty, KeyTaken)
+  tick(25_000)
+  const [lock, next] = [await patient, table.lock('a', { ttlMs: 60_000 })]
+  await settle(table)
+  await lock.release()
+  await (await next).release()
+})
+
+withMockedTimers('the session store needs no timer, and clears in batches', async () => {
+  const calls = []
+  const { store } = await open(undefined, { onCall: event => calls.push(event.call) })
+  const sessions = sessionStore({ Store: class {} }, { store, table: 't' })
+  const ask = (name, ...given) => new Promise((resolve, reject) => sessions[name](...given, (why, found) => why ? reject(why) : resolve(found)))
+  for (let id = 0; id < 50; ++id) await ask('set', `id-${id}`, { cookie: { originalMaxAge: 60_000 }, user: id })
+  assert.equal((await ask('get', 'id-7')).user, 7)
+  calls.length = 0
+  await ask('clear')
+  assert.deepEqual(calls, ['scan', 'multi_get', 'multi_put', 'multi_get'])
+  await ask('set', 'id-7', { cookie: { originalMaxAge: 60_000 }, user: 7 })
+  assert.equal(await ask('length'), 0)
+})
+
+test('waiters get a lock in order, and those that give up hold nobody up', async () => {
+  const { table } = await open('serial')
+  const holder = await table.lock('a', { ttlMs: 3_600_000 })
+  const [order, stop] = [[], new AbortController()]
+  const waiters = [{ signal: stop.signal }, {}, { signal: stop.signal }, { waitMs: 1 }, {}, { waitMs: Infinity }].map((options, at) =>
+    table.lock('a', { ttlMs: 3_600_000, ...options }).then(lock => order.push(at) && lock.release(), why => why.name))
+  assert.equal(await waiters[3], 'KeyTaken')
+  stop.abort()
+  assert.deepEqual([await waiters[0], await waiters[2]], ['AbortError', 'AbortError'])
+  await holder.release()
+  await Promise.all(waiters)
+  assert.deepEqual(order, [1, 4, 5])
+})
+
+test('closing a store ends all its lock waiters', async () => {
+  const { store, table } = await open('serial')
+  await table.put('a', 'another holder')
+  const waiters = Array.from({ length: 3 }, () => assert.rejects(table.lock('a', { ttlMs: 3_600_000 }), /closed/))
+  await settle(table)
+  store.close()
+  await Promise.all(waiters)
+})
+
+test('an iterator never repeats an item', async () => {
+  const { table } = await open()
+  await table.putMany({ a: 1, b: 2, c: 3 })
+  for (const items of [table.scan(), table.keys(), table.watch('a'), table.changes()]) {
+    for await (const _ of items) break
+    assert.equal((await items.next()).done, true)
+  }
+  const keys = table.keys()
+  const found = [(await keys.next()).value]
+  for await (const key of keys) found.push(key)
+  assert.deepEqual(found.sort(), ['a', 'b', 'c'])
+})
+
+withMockedTimers('a rate limiter admits again after the time that it was told', async tick => {
+  const { table } = await open('serial')
+  const count = () => table.incrementWithExpiry('a', 1, { max: 1, ttlMs: 60_000 })
+  await table.put('a', 1)
+  await assert.rejects(count(), why => why instanceof OutOfBounds && why.expiresInMs === 60_000)
+  tick(59_000)
+  await assert.rejects(count(), { expiresInMs: 1000 })
+  tick(1000)
+  assert.deepEqual(await count(), { value: 1, expiresInMs: 60_000 })
+})

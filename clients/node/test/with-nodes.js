@@ -1,0 +1,76 @@
+// Tests that need the nodes in ASHLAR_ENDPOINTS, with the tables of tests/process/cases_node_and_go.py, which runs this file.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { connect, OutOfBounds } from '../index.js'
+
+function open(name, { address, ...options } = {}) {
+  const calls = []
+  const store = connect(address, { timeout: 60_000, onCall: event => event.code === undefined && calls.push(event.call), ...options })
+  return { calls, store, table: store.table(name, { values: 'json' }) }
+}
+
+test('a turn at a lock costs few requests, however many wait', async () => {
+  const { calls, table } = open('serial')
+  let inside = 0
+  await Promise.all(Array.from({ length: 100 }, async () => {
+    const lock = await table.lock('node/crowd', { ttlMs: 600_000 })
+    assert.equal(++inside, 1)
+    await sleep(5)
+    --inside
+    await lock.release()
+  }))
+  console.log(`${calls.length / 100} requests a turn`)
+  assert.ok(calls.length <= 1500)
+})
+
+test('the function of update can use a store with one connection', async () => {
+  const { table } = open('serial', { connections: 1 })
+  await Promise.all(Array.from({ length: 200 }, (_, at) => table.update(`node/update-${at}`, async () => (await table.get('node/none')).exists)))
+})
+
+test('a TTL with a fraction of a second is sent exactly', async () => {
+  for (const name of ['default', 'serial']) {
+    const { table } = open(name)
+    const writes = [(key, ttl) => table.put(key, 'new', ttl), (key, ttl) => table.putMany([[key, 'new']], ttl), (key, ttl) => table.update(key, () => 'new', ttl)]
+    for (const [at, write] of writes.entries()) {
+      const [key, before] = [`node/ttl-${at}`, Date.now()]
+      await write(key, { ttlMs: 3_600_001 })
+      const written = (await table.get(key)).expires - 3_600_001
+      assert.ok(before <= written && written <= Date.now())
+      // If this machine's clock is behind, the node refuses the expiry time. The old value must be replaced anyway.
+      await table.put(key, 'old')
+      const { now } = Date
+      Date.now = () => now() - 200_000
+      await write(key, { ttlMs: 199_001 }).finally(() => { Date.now = now })
+      assert.equal((await table.get(key)).value, 'new')
+    }
+  }
+})
+
+test('many keys are read in batches and removed', async () => {
+  for (const name of ['default', 'serial']) {
+    const { calls, table } = open(name)
+    const keys = Array.from({ length: 120 }, (_, at) => `node/many-${at}`)
+    await table.putMany(keys.map(key => [key, 1]))
+    calls.length = 0
+    assert.equal(await table.removeMany([...keys.slice(0, 60), 'node/none']), 60)
+    assert.ok(calls.filter(call => call !== 'remove').length <= 10, String(calls))
+    await assert.rejects(table.removeMany([...keys.slice(60, 80), '', keys[80]]), why => why.failed.length === 1 && why.failed[0].key === '')
+    assert.equal(await table.removeAll({ prefix: 'node/many-' }), 39)
+    assert.equal(await table.count({ prefix: 'node/many-' }), 0)
+  }
+})
+
+test('an increment tells when its counter expires, in memory as on nodes', async () => {
+  for (const address of ['memory://', undefined]) {
+    const { store, table } = open('hourly', { address })
+    if (address) await store.createTable('hourly', { resolver: 'serial', ttl: 3600 })
+    const hours = ({ value, expiresInMs }) => [value, expiresInMs && Math.round(expiresInMs / 3_600_000)]
+    const count = (key, options) => table.incrementWithExpiry(`node/${key}`, 1, options).then(hours, why => [why instanceof OutOfBounds, ...hours(why)])
+    await table.putMany({ 'node/reset': 0, 'node/full': 5 }, { ttl: 0 })
+    assert.deepEqual([await count('new', { max: 0, ttl: 7200 }), await count('new'), await count('new', { ttl: 7200 })], [[true, 0, undefined], [1, 1], [2, 1]])
+    assert.deepEqual([await count('reset'), await count('reset', { ttl: 0 }), await count('reset', { ttl: 7200 })], [[1, undefined], [2, undefined], [3, 2]])
+    assert.deepEqual([await count('full', { max: 5 }), await count('full', { max: 5, ttl: 7200 }), await count('full')], [[true, 5, undefined], [true, 5, 2], [6, 2]])
+  }
+})
