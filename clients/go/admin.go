@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	adminPort  = "7312"
-	madeWithin = 10 * time.Second       // all members agree on a new table
-	heard      = 10 * time.Second       // until every node must have heard of it
-	adminPause = 100 * time.Millisecond // before all are asked again
+	adminShares = 3 // of the timeout, at most: a node that hangs must leave time for the others
+	adminPort   = "7312"
+	madeWithin  = 10 * time.Second       // all members agree on a new table
+	heard       = 10 * time.Second       // until every node must have heard of it
+	adminPause  = 100 * time.Millisecond // before all are asked again
 )
 
 // NewTable holds the settings for CreateTable.
@@ -22,7 +23,7 @@ type NewTable struct {
 	Resolver string // the conflict resolver, such as "crdt" or "serial"; defaults to the nodes' setting
 	GroupBy  string // with "/", the part of a key before the first "/" is its partition key
 	Replicas int
-	TTL      TTL    // the default TTL of the table's values; 0 means no expiry
+	TTL      TTL    // the default TTL of the table's values, in whole seconds; 0 means no expiry
 	Admin    string // the nodes' admin addresses, "n1:7312,n2:7312"; defaults to ASHLAR_ADMIN, or else port 7312 on the nodes
 }
 
@@ -44,17 +45,24 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 		return false, l.cancelled()
 	case how.TTL < 0:
 		return false, rejected("the TTL of a table must be a positive duration, or 0 for no expiry, not %v", time.Duration(how.TTL))
+	case time.Duration(how.TTL)%time.Second != 0:
+		return false, refuseFraction("a table", time.Duration(how.TTL))
 	case how.Resolver == crdt && how.TTL > 0:
 		return false, s.refuseCrdtTTL(l, name)
 	case c.memory != nil:
 		return c.memory.createTable(name, how)
 	}
-	ports := c.adminPorts(how.Admin)
+	names, timeout := c.adminPorts(how.Admin), l.left()
 	var tries []Try
 	landed := false
 	for {
+		ports := c.eachAddress(l, names)
+		share := timeout / adminShares
+		if len(ports) > 0 && len(ports) < adminShares {
+			share = timeout / time.Duration(len(ports))
+		}
 		for _, port := range ports {
-			bad, sent, why := c.createTable(l, port, name, how)
+			bad, sent, why := c.createTable(&limit{ctx: ctx, end: l.after(share)}, port, name, how)
 			if bad == nil && why == nil || bad != nil && bad.code == CodeConflict {
 				c.made.Store(name, time.Now().Add(heard))
 				return bad == nil || landed, nil
@@ -106,6 +114,24 @@ func (c *caller) adminPorts(given string) (out []*node) {
 	}
 	for _, one := range addressesOf(given, adminPort) {
 		out = append(out, c.node(one))
+	}
+	return out
+}
+
+// eachAddress returns a node for each address of the names.
+func (c *caller) eachAddress(l *limit, names []*node) (out []*node) {
+	seen := map[string]bool{}
+	for _, name := range names {
+		found := &lookup{done: make(chan struct{})}
+		if found.ask(l.ctx, name.address); len(found.addresses) < 2 {
+			found.addresses = []string{name.address}
+		}
+		for _, address := range found.addresses {
+			if !seen[address] {
+				one := c.node(address)
+				one.host, seen[address], out = name.host, true, append(out, one)
+			}
+		}
 	}
 	return out
 }

@@ -1,6 +1,10 @@
 package ashlar
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+	"time"
+)
 
 // version is a VersionValue of the API.
 type version struct {
@@ -11,23 +15,24 @@ type version struct {
 
 // found is what a node has of a key, or says of a write. All responses are made of these fields.
 type found struct {
-	key      []byte
-	versions []version
-	context  []byte
-	epoch    int64
-	timing   *Timing
-	yes      bool     // put_if, settle: stored; remove: there was a value; wait_for_write: changed; changes: caught up
-	failure  *failure // of an item of a batch
-	items    []found  // of a batch or a page
-	page     []byte   // scan: the page token; wait_for_write: the mark; changes: the position
-	begins   bool     // a snapshot, before this page of a feed
-	ends     bool     // a snapshot, after this page
-	lacking  int      // the number of nodes whose change logs could not be read for this page
-	wins     bool     // the latest write, in this table
-	serial   bool     // this table
-	outcome  int32    // of an increment
-	written  int64    // put_if in a serial table: when, in microseconds since 1970
-	sum      *int64   // of a counter, where the node tells it; the value of an increment
+	key       []byte
+	versions  []version
+	context   []byte
+	epoch     int64
+	timing    *Timing
+	yes       bool          // put_if, settle: stored; remove: there was a value; wait_for_write: changed; changes: caught up
+	failure   *failure      // of an item of a batch
+	items     []found       // of a batch or a page
+	page      []byte        // scan: the page token; wait_for_write: the mark; changes: the position
+	begins    bool          // a snapshot, before this page of a feed
+	ends      bool          // a snapshot, after this page
+	lacking   int           // the number of nodes whose change logs could not be read for this page
+	wins      bool          // the latest write, in this table
+	serial    bool          // this table
+	outcome   int32         // of an increment
+	written   int64         // put_if in a serial table: when, in microseconds since 1970
+	sum       *int64        // of a counter, where the node tells it; the value of an increment
+	expiresIn time.Duration // the time that the key of an increment has left; 0 if the node does not tell
 }
 
 // failure is a StoreError.
@@ -69,15 +74,15 @@ func (r *reader) items(read func() found) (all []found) {
 }
 
 // layout tells at which numbers a response has its fields; 0: nowhere.
-type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends, lacking int }
+type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends, lacking, expiresIn int }
 
 var layouts = map[string]layout{
 	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins, serial: getResponseSerial},
 	"put":       {context: putResponseContext, epoch: putResponseAchieved, sum: putResponseSum},
 	"remove":    {context: removeResponseContext, epoch: removeResponseAchieved, yes: removeResponseFound},
 	"put_if":    {yes: putIfResponseStored, context: putIfResponseContext, epoch: putIfResponseAchieved, written: putIfResponseWrittenUs},
-	"settle":    {yes: settleResponseStored, sum: settleResponseValue},
-	"increment": {outcome: incrementResponseOutcome, sum: incrementResponseValue, epoch: incrementResponseAchieved},
+	"settle":    {yes: settleResponseStored, sum: settleResponseValue, expiresIn: settleResponseExpiresInMs},
+	"increment": {outcome: incrementResponseOutcome, sum: incrementResponseValue, epoch: incrementResponseAchieved, expiresIn: incrementResponseExpiresInMs},
 	"multi_get": {items: multiGetResponseItems},
 	"multi_put": {items: multiPutResponseItems},
 	"scan":      {items: scanResponseEntries, page: scanResponsePage, epoch: scanResponseAchieved},
@@ -129,6 +134,8 @@ func (r *reader) response(call string) (f found) {
 		case at.sum:
 			sum := r.i64()
 			f.sum = &sum
+		case at.expiresIn:
+			f.expiresIn = milliseconds(r.i64())
 		case at.outcome:
 			f.outcome = int32(r.i32())
 		default:
@@ -136,6 +143,14 @@ func (r *reader) response(call string) (f found) {
 		}
 	}
 	return f
+}
+
+// milliseconds saturates, because a TTL can be longer than the 292 years of a Duration.
+func milliseconds(count int64) time.Duration {
+	if count > int64(math.MaxInt64/time.Millisecond) {
+		return math.MaxInt64
+	}
+	return time.Duration(count) * time.Millisecond
 }
 
 // entry reads a ScanEntry.

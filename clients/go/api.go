@@ -92,9 +92,10 @@ const (
 	incrementRequestTtlS    = 6
 	incrementRequestOptions = 8
 
-	incrementResponseOutcome  = 2
-	incrementResponseValue    = 3
-	incrementResponseAchieved = 4
+	incrementResponseOutcome     = 2
+	incrementResponseValue       = 3
+	incrementResponseAchieved    = 4
+	incrementResponseExpiresInMs = 5
 
 	multiGetItemStatus       = 1
 	multiGetItemKey          = 2
@@ -143,6 +144,7 @@ const (
 	putItemContext   = 3
 	putItemOverwrite = 4
 	putItemTtlS      = 5
+	putItemExpiresUs = 6
 
 	putRequestValue     = 3
 	putRequestContext   = 4
@@ -215,8 +217,9 @@ const (
 	settleRequestRequestId = 3
 	settleRequestOptions   = 4
 
-	settleResponseStored = 2
-	settleResponseValue  = 6
+	settleResponseStored      = 2
+	settleResponseValue       = 6
+	settleResponseExpiresInMs = 7
 
 	storeErrorErrorCode     = 1
 	storeErrorDetail        = 2

@@ -29,9 +29,9 @@ type Options struct {
 	Datacentre string
 	// Connections is the maximum number of connections to each node, 64 by default. Each serves one call at a time; further calls wait.
 	Connections int
-	// TLS configures the client certificate and the CA. By default they are read from ASHLAR_TLS_DIR, if that is set. See Keys.
+	// TLS configures the client certificate and the CA. By default they come from ASHLAR_TLS_BUNDLE, or else from ASHLAR_TLS_DIR. See Keys.
 	TLS *tls.Config
-	// OnCall is called after each attempt of a call, for metrics. It must return quickly.
+	// OnCall is called after each attempt of a call, for metrics. It must return quickly, and may be called from several goroutines at once.
 	OnCall func(Event)
 	// Trace returns the W3C traceparent to send with a call.
 	Trace func(context.Context) string
@@ -75,12 +75,8 @@ func Open(nodes string, options ...Options) (*Store, error) {
 			nodes = "127.0.0.1"
 		}
 	}
-	folder := os.Getenv("ASHLAR_TLS_DIR")
-	if folder == "" {
-		folder = os.Getenv("ASHLAR_KEYS")
-	}
-	if folder != "" && chosen.TLS == nil {
-		keys, err := Keys(folder)
+	if chosen.TLS == nil {
+		keys, err := tlsOfEnvironment()
 		if err != nil {
 			return nil, err
 		}

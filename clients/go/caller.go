@@ -86,6 +86,8 @@ type limit struct {
 	ctx   context.Context
 	end   time.Time
 	share time.Duration // of one try
+	// An urgent call never serves as the probe of whether a node that has failed is back, because that may take its whole share.
+	urgent bool
 }
 
 func (l *limit) left() time.Duration { return time.Until(l.end) }
@@ -118,6 +120,7 @@ type caller struct {
 	spreadAt time.Time // when that was looked up
 
 	contention contention
+	locks      lockQueues
 
 	budget  atomic.Int64
 	far     atomic.Bool     // an address that never answered was silent: perhaps none is within reach but those that did
@@ -135,6 +138,7 @@ func newCaller(addresses []string, options Options) *caller {
 	c.closing, c.close = context.WithCancel(context.Background())
 	c.budget.Store(budgetMax)
 	c.contention.queues, c.contention.windows = map[subject]*updateQueue{}, map[subject]lastUpdate{}
+	c.locks.all = map[subject]*lockQueue{}
 	for _, address := range addresses {
 		one := c.node(address)
 		one.named = net.ParseIP(one.host) == nil
@@ -298,13 +302,17 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 }
 
 // choose gives the first owner of the key that was not asked yet. Nodes that failed lately come last.
-// knownFirst: those that have ever answered before others.
-func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
+// knownFirst: those that have ever answered before others. urgent: see limit.
+func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *node {
+	avoids := (*node).resting
+	if urgent {
+		avoids = (*node).failing
+	}
 	ring := c.ring.Load()
 	nodes := ring.candidates(q)
 	if knownFirst {
 		for _, one := range nodes {
-			if one.known.Load() && !contains(asked, one) && !one.resting() {
+			if one.known.Load() && !contains(asked, one) && !avoids(one) {
 				return one
 			}
 		}
@@ -314,7 +322,7 @@ func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
 		if contains(asked, n) || q.local && !contains(nodes, n) {
 			return false
 		}
-		if n != last && !n.resting() {
+		if n != last && !avoids(n) {
 			return true
 		}
 		if last == nil {

@@ -8,17 +8,18 @@ import (
 )
 
 const (
-	waitMax    = 10 * time.Second // asked of a node; a node that hangs is noticed after this time plus the store's timeout
+	waitMax    = 10 * time.Second // asked of a node; a node that hangs is noticed after this time plus the store's timeout, unless urgent
 	backOffMax = 500 * time.Millisecond
 	waitsSince = 9 // the first API version with wait_for_write and changes
 )
 
-// dedicated is the connection of one watcher, follower or lock waiter. A request that waits at the node would occupy a pooled connection
-// for seconds, and look like a node that hangs. Only close may be called concurrently with the other methods.
+// dedicated is the connection of one watcher, follower or lock queue. A request that waits at the node would occupy a pooled connection
+// for seconds, and look like a node that hangs. Only close and interruption may be called concurrently with the other methods.
 type dedicated struct {
 	caller *caller
 	closed context.Context
 	cancel context.CancelFunc
+	urgent bool // it uses heartbeats to leave a node that hangs at once
 
 	node       *node   // that answered the last request; requests stay with it, because a mark is valid only there
 	asked      []*node // that have failed since the last success
@@ -116,7 +117,7 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		out, _, err = c.memory.send(c, l, q)
 		return out, err
 	}
-	q.dedicated = d
+	q.dedicated, l.urgent = d, d.urgent
 	s := sending{caller: c, l: l, q: q, next: d.node, asked: d.asked, knownFirst: d.knownFirst}
 	if c.options.Trace != nil {
 		s.trace = c.traceparent(ctx)
@@ -166,6 +167,18 @@ func (l *lost) isBusy() bool { return l != nil && l.busy }
 
 // try takes the place of caller.try.
 func (d *dedicated) try(l *limit, n *node, q *request, trace string, out *found) (*failure, int, *lost) {
+	if !d.urgent {
+		return d.exchange(l, n, q, trace, out)
+	}
+	ctx, stop := context.WithCancel(l.ctx)
+	defer stop()
+	defer n.onHang(stop)()
+	watched := *l
+	watched.ctx = ctx
+	return d.exchange(&watched, n, q, trace, out)
+}
+
+func (d *dedicated) exchange(l *limit, n *node, q *request, trace string, out *found) (*failure, int, *lost) {
 	c := d.caller
 	made, why := d.connect(l, n)
 	if why != nil {

@@ -3,6 +3,7 @@ package ashlar
 import (
 	"bytes"
 	"math"
+	"strings"
 	"time"
 )
 
@@ -42,31 +43,41 @@ func (l lifetime) time() time.Time {
 
 // span is how long the next value lives.
 type span struct {
-	seconds int64    // that the program asks for, counted from the write; 0: until end
-	end     lifetime // that of the value before it
+	seconds int64         // that the program asks for, counted from the write; 0: until end
+	exact   time.Duration // what the program asks for, if seconds had to be rounded up
+	end     lifetime      // that of the value before it
 }
 
-// lastSecond is for a value whose end came before it was written: the least that nodes take.
-var lastSecond = span{seconds: 1}
+// rounded is for a value whose expiry time passed before it was written. It must still replace the old value, and a second is the least
+// that nodes take.
+func (s span) rounded() span {
+	if s.seconds > 0 {
+		return span{seconds: s.seconds}
+	}
+	return span{seconds: 1}
+}
 
 // until is when a value ends that was written now.
 func (s span) until() lifetime {
-	if s.seconds > 0 {
+	if s.exact > 0 {
+		return lifetime(time.Now().UnixMicro() + s.exact.Microseconds())
+	} else if s.seconds > 0 {
 		return lifetime(time.Now().UnixMicro() + s.seconds*1e6)
 	}
 	return s.end
 }
 
-// isOver tells that the node refuses the end of the value before, which has passed by its clock.
+// isOver tells that the node refuses the expiry time, which has passed by its clock.
 func (s span) isOver(err error) bool {
 	known, is := err.(*Error)
-	return is && s.end > 0 && known.kind == ErrRejected && known.Code == CodeInvalidRequest
+	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest &&
+		(s.end > 0 || s.exact > 0 && strings.Contains(known.Error(), "expires_us"))
 }
 
-// expires writes expires_us, where the value shall end when the one before it would have.
+// expires writes expires_us, where the TTL is not in whole seconds or the value shall end when the one before it would have.
 func (s span) expires(w *writer, id int) {
-	if s.end > 0 {
-		w.i64(id, int64(s.end))
+	if s.end > 0 || s.exact > 0 {
+		w.i64(id, int64(s.until()))
 	}
 }
 

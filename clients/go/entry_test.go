@@ -1,6 +1,8 @@
 package ashlar
 
 import (
+	"context"
+	"errors"
 	"math"
 	"testing"
 	"time"
@@ -8,10 +10,28 @@ import (
 
 // A value that shall expire has at least a second: without one, that of the table would count.
 func TestTTLInSeconds(t *testing.T) {
-	for ttl, seconds := range map[TTL]int64{60: 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2, TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
+	for ttl, seconds := range map[TTL]int64{TTL(time.Millisecond): 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2, TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
+		before := time.Now()
 		life, err := lifeOf(never, []TTL{ttl})
-		if err != nil || life.seconds != seconds || !life.until().time().After(time.Now()) {
+		if err != nil || life.seconds != seconds || !life.until().time().After(before) {
 			t.Errorf("%v gives %v until %v: %v", time.Duration(ttl), life, life.until().time(), err)
+		}
+	}
+}
+
+func TestTTLThatCannotBeExactIsRefused(t *testing.T) {
+	ctx, store := context.Background(), storeOfTest(t, "memory://refused", Options{})
+	_, err := store.CreateTable(ctx, "jobs", NewTable{Resolver: serial})
+	succeeds(t, err)
+	jobs := store.Table("jobs")
+	for _, ttl := range []time.Duration{60, 200 * time.Millisecond, 1500 * time.Millisecond} {
+		_, ofCounter := jobs.Increment(ctx, "a", 1, TTL(ttl))
+		_, ofLock := jobs.Lock(ctx, "a", ttl, 0)
+		_, ofTable := store.CreateTable(ctx, "new", NewTable{TTL: TTL(ttl)})
+		for _, err := range []error{ofCounter, ofLock, ofTable, jobs.Put(ctx, "a", nil, 60)} {
+			if !errors.Is(err, ErrRejected) {
+				t.Error(ttl, err)
+			}
 		}
 	}
 }

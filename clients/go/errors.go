@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 )
 
 // The kinds of error, grouped by what the caller should do next. Test for them with errors.Is.
@@ -69,6 +70,8 @@ type Error struct {
 	Failed map[string]error
 	// Value is the key's current value if the error is ErrOutOfBounds.
 	Value int64
+	// ExpiresIn is the time that the key has left if the error is ErrOutOfBounds, as in Counted.
+	ExpiresIn time.Duration
 
 	kind   error // one of those above
 	why    string
@@ -108,6 +111,29 @@ func (e *Error) Is(target error) bool {
 
 // Unwrap returns the underlying error, if any, such as context.Canceled or context.DeadlineExceeded.
 func (e *Error) Unwrap() error { return e.cause }
+
+var errorTypes = []struct {
+	kind error
+	name string
+}{
+	{ErrNotAuthorized, "NotAuthorized"}, {ErrKeyTaken, "KeyTaken"}, {ErrOutOfBounds, "OutOfBounds"}, {ErrOverflow, "Overflow"},
+	{ErrNotANumber, "NotANumber"}, {ErrRejected, "Rejected"}, {ErrLockLost, "LockLost"}, {ErrUnavailable, "Unavailable"},
+	{ErrOutcomeUnknown, "OutcomeUnknown"}, {ErrSiblings, "Siblings"},
+}
+
+// ErrorType names the most specific kind of an error, such as "KeyTaken" for ErrKeyTaken, for metrics and OpenTelemetry's error.type. It
+// returns "_OTHER" for an error that is not the library's, and the empty string for nil.
+func ErrorType(err error) string {
+	if err == nil {
+		return ""
+	}
+	for _, one := range errorTypes {
+		if errors.Is(err, one.kind) {
+			return one.name
+		}
+	}
+	return "_OTHER"
+}
 
 func rejected(format string, values ...any) error {
 	return &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: fmt.Sprintf(format, values...)}

@@ -4,7 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 )
+
+// Counted is the result of an increment.
+type Counted struct {
+	Value int64
+	// ExpiresIn is the time that the key has left, by the cluster's clock. It is 0 if the key has no expiry time, or if its leader runs a
+	// release before 0.13.0.
+	ExpiresIn time.Duration
+}
 
 // Min is an inclusive lower bound on the result of an Increment.
 type Min int64
@@ -41,7 +50,9 @@ func incrementOf(by int64, options []IncrementOption) (in incrementArgs, err err
 	if len(in.min) > 0 && len(in.max) > 0 && int64(in.min[0]) > int64(in.max[0]) {
 		return in, rejected("Min (%d) must not be greater than Max (%d)", in.min[0], in.max[0])
 	}
-	in.life, err = lifeOf(ofTheTable, in.ttl)
+	if in.life, err = lifeOf(ofTheTable, in.ttl); err == nil {
+		err = refuseFraction("a counter", in.life.exact)
+	}
 	return in, err
 }
 
@@ -56,7 +67,7 @@ func (in *incrementArgs) write(w *writer) {
 	in.life.ttl(w, incrementRequestTtlS)
 }
 
-func (in *incrementArgs) result(out found) (int64, error) {
+func (in *incrementArgs) result(out found) (Counted, error) {
 	const notApplied = "the increment was not applied, because "
 	var value int64
 	if out.sum != nil {
@@ -64,15 +75,16 @@ func (in *incrementArgs) result(out found) (int64, error) {
 	}
 	switch out.outcome {
 	case incrementApplied:
-		return value, nil
+		return Counted{value, out.expiresIn}, nil
 	case incrementOutOfBounds:
-		return 0, &Error{Code: CodeConflict, Value: value, kind: ErrOutOfBounds, why: notApplied + "the result would be " + in.crossed(value)}
+		return Counted{}, &Error{Code: CodeConflict, Value: value, ExpiresIn: out.expiresIn, kind: ErrOutOfBounds,
+			why: notApplied + "the result would be " + in.crossed(value)}
 	case incrementOverflow:
-		return 0, &Error{Code: CodeInvalidRequest, kind: ErrOverflow, why: notApplied + "the result would not fit into an int64"}
+		return Counted{}, &Error{Code: CodeInvalidRequest, kind: ErrOverflow, why: notApplied + "the result would not fit into an int64"}
 	case incrementNotANumber:
-		return 0, &Error{Code: CodeInvalidRequest, kind: ErrNotANumber, why: notApplied + "the key's value is not a 64-bit decimal integer"}
+		return Counted{}, &Error{Code: CodeInvalidRequest, kind: ErrNotANumber, why: notApplied + "the key's value is not a 64-bit decimal integer"}
 	}
-	return 0, rejected("the increment was not applied, for a reason that this library does not know (outcome %d)", out.outcome)
+	return Counted{}, rejected("the increment was not applied, for a reason that this library does not know (outcome %d)", out.outcome)
 }
 
 // crossed names the bound that refused the increment of the current value.
@@ -88,22 +100,29 @@ func (in *incrementArgs) crossed(current int64) string {
 // Increment atomically adds by, which may be negative, to the integer under a key of a serial table, and returns the new value. A
 // missing key counts as 0. Concurrent increments never conflict, and a retry counts once.
 //
-// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL applies only if this call creates
-// the key. The value is stored as decimal text, so a Text or JSON[int64] table can read it.
+// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL, which must be a whole number of
+// seconds, applies only if the key has no expiry time yet, and then even if the result is out of bounds. The value is stored as decimal
+// text, so a Text or JSON[int64] table can read it.
 //
 //	used, err := limits.Increment(ctx, "ann", 1, ashlar.Max(100), ashlar.TTL(time.Minute))
 func (t *Table[T]) Increment(ctx context.Context, key string, by int64, options ...IncrementOption) (value int64, err error) {
+	counted, err := t.IncrementWithExpiry(ctx, key, by, options...)
+	return counted.Value, err
+}
+
+// IncrementWithExpiry is like Increment, but also returns the time until the key expires, which a rate limiter needs for Retry-After.
+func (t *Table[T]) IncrementWithExpiry(ctx context.Context, key string, by int64, options ...IncrementOption) (counted Counted, err error) {
 	defer t.caller.begin(&ctx, "Increment", t.name).end(&err)
 	in, err := incrementOf(by, options)
 	if err != nil {
-		return 0, err
+		return Counted{}, err
 	}
 	l, err := t.caller.limit(ctx)
 	if err == nil {
 		err = t.onlySerial(l, "Increment", key)
 	}
 	if err != nil {
-		return 0, err
+		return Counted{}, err
 	}
 	q := t.request("increment", key, incrementRequestOptions, in.write)
 	q.write = true
@@ -111,34 +130,40 @@ func (t *Table[T]) Increment(ctx context.Context, key string, by int64, options 
 	if unknown, is := err.(*Error); is && unknown.settle != nil && unknown.Code == CodeUnsupported {
 		return settleUnsupported(l, unknown)
 	} else if err != nil {
-		return 0, err
+		return Counted{}, err
 	}
 	return in.result(out)
 }
 
 // settleUnsupported resolves an increment of which one attempt was lost and the next one met an older node. Older nodes can settle.
-func settleUnsupported(l *limit, unknown *Error) (int64, error) {
+func settleUnsupported(l *limit, unknown *Error) (Counted, error) {
 	ctx, stop := context.WithDeadline(l.ctx, l.end)
 	defer stop()
-	value, applied, err := SettleIncrement(ctx, unknown)
+	counted, applied, err := SettleIncrementWithExpiry(ctx, unknown)
 	if err == nil && !applied {
 		err = &Error{Code: CodeUnsupported, Tries: unknown.Tries, kind: ErrRejected, why: "the increment was not applied, because a node does not support it"}
 	}
-	return value, err
+	return counted, err
 }
 
 // SettleIncrement is Settle for an ErrOutcomeUnknown from Increment. If the increment was applied, it also returns its result. If the
 // node confirms the increment but does not report the result, applied is true and err is the original error.
 func SettleIncrement(ctx context.Context, unknown error) (value int64, applied bool, err error) {
+	counted, applied, err := SettleIncrementWithExpiry(ctx, unknown)
+	return counted.Value, applied, err
+}
+
+// SettleIncrementWithExpiry is like SettleIncrement, but also returns the time until the key expires.
+func SettleIncrementWithExpiry(ctx context.Context, unknown error) (counted Counted, applied bool, err error) {
 	var known *Error
 	if !errors.As(unknown, &known) || known.settle == nil {
-		return 0, false, cannotSettle()
+		return Counted{}, false, cannotSettle()
 	}
 	out, err := known.settle(ctx)
 	if err != nil || !out.yes {
-		return 0, false, err
+		return Counted{}, false, err
 	} else if out.sum == nil {
-		return 0, true, unknown
+		return Counted{}, true, unknown
 	}
-	return *out.sum, true, nil
+	return Counted{*out.sum, out.expiresIn}, true, nil
 }

@@ -158,33 +158,13 @@ func (t *Table[T]) RemoveAll(ctx context.Context, keys Range) (count int, err er
 	if keys.Prefix == "" && keys.From == "" && keys.To == "" {
 		return 0, rejected("RemoveAll requires a prefix or a range: to remove a whole table, use `ashlar table drop`")
 	}
-	err = t.removeListed(ctx, t.cursor(keys, true), &count)
+	r := &removal{table: t.bare()}
+	err = r.listed(ctx, t.cursor(keys, true))
+	count = r.count
 	if known, is := err.(*Error); is && count > 0 {
 		known.why = fmt.Sprintf("%d keys were removed before the call failed; call it again to remove the rest: %s", count, known.why)
 	}
 	return count, err
-}
-
-func (t *Table[T]) removeListed(ctx context.Context, c *cursor, count *int) error {
-	for !c.ended {
-		some, err := c.next(ctx)
-		if err != nil {
-			return err
-		}
-		for _, one := range some {
-			l, err := t.caller.limit(ctx)
-			if err != nil {
-				return err
-			}
-			_, was, err := t.remove(l, string(one.key), one.context)
-			if err != nil {
-				return err
-			} else if was {
-				*count++
-			}
-		}
-	}
-	return nil
 }
 
 // Scanner iterates over the entries of a table. See Scan.

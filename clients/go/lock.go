@@ -14,6 +14,7 @@ import (
 
 const (
 	lockPauseMax = 500 * time.Millisecond // before a failed renewal is repeated, or an attempt that did not see the holder's lease
+	lockSlow     = 300 * time.Millisecond // a node waits longer than this for a leader that hangs
 	releases     = 3                      // tries while renewals that were under way arrive
 	lockGone     = "it was removed or has expired"
 )
@@ -37,11 +38,15 @@ type Lock struct {
 	released bool
 }
 
-// Lock acquires a lock in a serial table. If its holder dies, the lock expires within ttl, rounded up to whole seconds. The error is
-// ErrKeyTaken if another client still holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock.
+// Lock acquires a lock in a serial table. If its holder dies, the lock expires within ttl, which must be a whole number of seconds. The
+// error is ErrKeyTaken if another client still holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock.
+// The callers of one store get a lock in the order of their arrival.
 func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration) (lock *Lock, err error) {
 	defer t.caller.begin(&ctx, "Lock", t.name).end(&err)
 	seconds, err := wholeSeconds("the TTL of a lock", ttl)
+	if err == nil {
+		err = refuseFraction("a lock", ttl)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -59,11 +64,23 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 			go k.abandon(unknown)
 		}
 	}()
-	waiting := &waiter{dedicated: newDedicated(t.caller), table: t.name, key: key}
-	defer waiting.close()
-	for looks := false; ; looks = true {
+	var waiting *lockWaiter
+	looks := false
+	if wait > 0 {
+		waiting, looks = t.caller.queueUp(subject{t.name, key}, end)
+		defer waiting.leave()
+		// A caller whose time ends in the queue makes one attempt too, so that its error tells a lock that is held from an outage.
+		if waiting.awaitTurn(ctx); ctx.Err() != nil && waiting.queue.isTaken.Load() {
+			return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "another client still held the lock when the context ended", cause: ctx.Err()}
+		}
+	}
+	for {
+		began := time.Now()
 		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, looks) })
 		known, is := err.(*Error)
+		if waiting != nil && ctx.Err() == nil {
+			waiting.queue.isTaken.Store(err == nil || errors.Is(err, ErrKeyTaken))
+		}
 		switch {
 		case err == nil:
 			go k.keep()
@@ -74,14 +91,17 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 		if known.settle != nil {
 			unknown = known.settle
 		}
-		if time.Now().Before(end) {
-			stopped := waiting.run(ctx, func(ctx context.Context) error {
-				if known.kind != ErrKeyTaken {
-					return waiting.backOff(ctx, end)
-				}
-				return waiting.wait(ctx, earlier(k.expiry, end))
-			})
+		if waiting != nil && time.Now().Before(end) {
+			wasSlow := time.Since(began) > lockSlow
+			stopped := waiting.queue.waiter.interruption(ctx)
+			if stopped == nil && known.kind == ErrKeyTaken {
+				stopped = waiting.awaitChange(ctx, k.expiry)
+			} else if stopped == nil {
+				stopped = waiting.backOff(ctx)
+			}
 			if stopped == nil {
+				// Each request is slow until the cluster has noticed that the key's leader hangs, so a read before the write would double the delay.
+				looks = unknown != nil || !((wasSlow || !waiting.queue.isSubscribed) && t.caller.hasFailingNode())
 				continue
 			} else if errors.Is(stopped, ErrRejected) {
 				return nil, stopped
@@ -136,6 +156,7 @@ func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit)
 
 // try looks first where the lock is likely held, which is cheaper.
 func (k *Lock) try(l *limit, looks bool) error {
+	l.urgent = true
 	err := k.table.onlySerial(l, "Lock", k.key)
 	var there found
 	if err == nil && looks {

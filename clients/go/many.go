@@ -232,23 +232,32 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 	if err != nil {
 		return err
 	}
-	var crowded []item
-	for _, one := range items {
-		if isCrowded(failed[one.key]) {
-			crowded = append(crowded, one)
-		}
-	}
-	if len(crowded) > 0 {
-		again, err := t.putAll(ctx, crowded, life)
-		for _, one := range crowded {
-			if delete(failed, one.key); err != nil {
-				failed[one.key] = err
-			} else if again[one.key] != nil {
-				failed[one.key] = again[one.key]
-			}
-		}
+	t.putAgain(ctx, items, failed, isCrowded, life)
+	if life.exact > 0 {
+		t.putAgain(ctx, items, failed, life.isOver, life.rounded())
 	}
 	return summary(failed, len(items))
+}
+
+// putAgain repeats the items whose error is curable, and updates failed.
+func (t *Table[T]) putAgain(ctx context.Context, items []item, failed map[string]error, isCurable func(error) bool, life span) {
+	var curable []item
+	for _, one := range items {
+		if isCurable(failed[one.key]) {
+			curable = append(curable, one)
+		}
+	}
+	if len(curable) == 0 {
+		return
+	}
+	again, err := t.putAll(ctx, curable, life)
+	for _, one := range curable {
+		if delete(failed, one.key); err != nil {
+			failed[one.key] = err
+		} else if again[one.key] != nil {
+			failed[one.key] = again[one.key]
+		}
+	}
 }
 
 // putAll reads the keys and replaces what it found. It returns the keys that failed.
@@ -268,6 +277,7 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, life span) (map[str
 				w.bytes(putItemContext, one.context)
 			}
 			life.ttl(w, putItemTtlS)
+			life.expires(w, putItemExpiresUs)
 			w.stop()
 		}
 	})
@@ -315,33 +325,4 @@ func (t *Table[T]) withContexts(ctx context.Context, items []item) (ready []item
 		}
 	}
 	return ready, unread, nil
-}
-
-// RemoveMany removes the keys one at a time, and returns how many of them existed. The store's timeout applies to each key.
-func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, err error) {
-	defer t.caller.begin(&ctx, "RemoveMany", t.name).end(&err)
-	failed, wanted := map[string]error{}, map[string]bool{}
-	var stopped error
-	for _, key := range keys {
-		if wanted[key] {
-			continue
-		}
-		wanted[key] = true
-		if stopped != nil {
-			failed[key] = stopped
-			continue
-		}
-		was, err := t.removeNow(ctx, key)
-		if was {
-			count++
-		}
-		if err != nil {
-			if failed[key] = err; errors.Is(err, ErrNotAuthorized) { // the right is one for the whole table
-				stopped = err
-			} else if !errors.Is(err, ErrRejected) { // the others would have to wait as long
-				stopped = &Error{Code: CodeUnavailable, kind: ErrUnavailable, why: "not sent"}
-			}
-		}
-	}
-	return count, summary(failed, len(wanted))
 }

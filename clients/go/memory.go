@@ -208,7 +208,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 			item := map[int]any{keyField: one}
 			if fields, is := one.(map[int]any); is {
 				item = map[int]any{keyField: fields[putItemKey], putRequestValue: fields[putItemValue],
-					putRequestContext: fields[putItemContext], putRequestTtlS: fields[putItemTtlS]}
+					putRequestContext: fields[putItemContext], putRequestTtlS: fields[putItemTtlS], putRequestExpiresUs: fields[putItemExpiresUs]}
 			}
 			answer, err := m.one(t, strings.TrimPrefix(call, "multi_"), item)
 			if err != nil {

@@ -18,11 +18,12 @@ type memoryFeed struct {
 	id           int64
 	writes       int64
 	keys, groups map[string]int64 // the number of the last write to each
-	written      chan struct{}    // closed at the next write; nil while nobody waits
+	// Each wait has a channel of its own, which the next write closes. A shared one could outlive the testing/synctest bubble that made it.
+	sleepers map[chan struct{}]bool
 }
 
 func newMemoryFeed() memoryFeed {
-	return memoryFeed{id: random(math.MaxInt64), keys: map[string]int64{}, groups: map[string]int64{}}
+	return memoryFeed{id: random(math.MaxInt64), keys: map[string]int64{}, groups: map[string]int64{}, sleepers: map[chan struct{}]bool{}}
 }
 
 // memoryPosition has the number of the last write that was delivered. During a snapshot, Snapshot is the number of the last write before
@@ -63,9 +64,9 @@ func (t *memoryTable) record(key string) {
 	f := &t.feed
 	f.writes++
 	f.keys[key], f.groups[t.groupOf(key)] = f.writes, f.writes
-	if f.written != nil {
-		close(f.written)
-		f.written = nil
+	for written := range f.sleepers {
+		close(written)
+		delete(f.sleepers, written)
 	}
 }
 
@@ -80,10 +81,8 @@ func (m *memory) await(l *limit, q *request, wanted map[int]any) (out found, err
 			return out, err
 		}
 		feed := &m.tables[q.table].feed
-		if feed.written == nil {
-			feed.written = make(chan struct{})
-		}
-		written, timer := feed.written, time.NewTimer(time.Until(end))
+		written, timer := make(chan struct{}), time.NewTimer(time.Until(end))
+		feed.sleepers[written] = true
 		m.Unlock()
 		select {
 		case <-written:
@@ -92,6 +91,7 @@ func (m *memory) await(l *limit, q *request, wanted map[int]any) (out found, err
 		}
 		timer.Stop()
 		m.Lock()
+		delete(feed.sleepers, written)
 		if err := l.cancelled(); err != nil {
 			return found{}, err
 		}

@@ -1,6 +1,9 @@
 package ashlar
 
-import "strconv"
+import (
+	"strconv"
+	"time"
+)
 
 // increment applies an IncrementRequest to a key of the in-memory store.
 func (m *memory) increment(t *memoryTable, cell *memoryCell, wanted map[int]any) (out found, err error) {
@@ -9,22 +12,37 @@ func (m *memory) increment(t *memoryTable, cell *memoryCell, wanted map[int]any)
 		return out, err
 	}
 	var value int64
+	gainsExpiry := false
 	for _, held := range cell.alive() {
 		value, err = strconv.ParseInt(string(held.value), 10, 64)
 		if err != nil || strconv.FormatInt(value, 10) != string(held.value) {
 			return found{outcome: incrementNotANumber}, nil
 		}
-		end = held.expires
+		// An existing number without an expiry time gets the TTL of the call, but not that of the table.
+		ttl, _ := wanted[incrementRequestTtlS].(int64)
+		if gainsExpiry = held.expires == 0 && ttl > 0; !gainsExpiry {
+			end = held.expires
+		}
 	}
 	amount := wanted[incrementRequestAmount].(int64)
 	low, hasLow := wanted[incrementRequestMin].(int64)
 	high, hasHigh := wanted[incrementRequestMax].(int64)
-	sum := value + amount
-	if (sum < value) != (amount < 0) {
+	out = found{outcome: incrementApplied, sum: &value}
+	if sum := value + amount; (sum < value) != (amount < 0) {
 		return found{outcome: incrementOverflow, sum: &value}, nil
 	} else if hasLow && sum < low || hasHigh && sum > high {
-		return found{outcome: incrementOutOfBounds, sum: &value}, nil
+		out.outcome = incrementOutOfBounds
+	} else {
+		value = sum
 	}
-	_, err = m.write(t, cell, nil, memoryVersion{version: version{value: strconv.AppendInt(nil, sum, 10), expires: end}})
-	return found{outcome: incrementApplied, sum: &sum}, err
+	if out.outcome == incrementApplied || gainsExpiry {
+		_, err = m.write(t, cell, nil, memoryVersion{version: version{value: strconv.AppendInt(nil, value, 10), expires: end}})
+	}
+	now := time.Now().UnixMicro()
+	for _, held := range cell.alive() {
+		if held.expires > 0 {
+			out.expiresIn = milliseconds((held.expires - now + 999) / 1000)
+		}
+	}
+	return out, err
 }

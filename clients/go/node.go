@@ -50,6 +50,8 @@ type node struct {
 	known   atomic.Bool // it has answered once
 	noTouch atomic.Bool // its last hello had an API version without touches
 
+	heartbeat heartbeat
+
 	mutex     sync.Mutex
 	idle      []*connection // the one used last is at the end
 	busy      map[*connection]bool
@@ -334,22 +336,17 @@ func (n *node) dial(until time.Time) (*connection, *lost) {
 
 // connect opens a connection. A process that hangs still takes connections: so nothing is sent before it has answered hello.
 func (n *node) connect(until time.Time) (*connection, *lost) {
+	began := time.Now()
 	made, why := n.dial(until)
 	if why != nil {
 		return nil, why
 	}
-	made.out.begin("hello", made.next())
-	made.out.greet()
-	made.out.end()
-	bad, err := made.ask(n.caller.closing, until, func(r *reader) { made.hello = r.hello() })
-	switch {
-	case bad != nil:
-		why = &lost{why: bad.detail, said: bad}
-	case err != nil:
-		why = &lost{why: reason(err)}
+	switch why = made.greet(n.caller.closing, until); {
+	case why != nil:
 	case made.hello.epoch == 0:
 		why = &lost{why: "the node has not joined a cluster yet"}
 	default:
+		n.heartbeat.noteHandshake(time.Since(began))
 		n.noTouch.Store(made.hello.apiVersion < touchSince)
 		if n.heard(); !n.known.Swap(true) {
 			n.answered()
@@ -358,6 +355,20 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 	}
 	made.Close()
 	return nil, why
+}
+
+// greet sends hello, and keeps what the node says of itself.
+func (c *connection) greet(ctx context.Context, until time.Time) *lost {
+	c.out.begin("hello", c.next())
+	c.out.greet()
+	c.out.end()
+	bad, err := c.ask(ctx, until, func(r *reader) { c.hello = r.hello() })
+	if bad != nil {
+		return &lost{why: bad.detail, said: bad}
+	} else if err != nil {
+		return &lost{why: reason(err)}
+	}
+	return nil
 }
 
 // greet says who calls.

@@ -81,7 +81,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		}
 		isGuess := n == nil && s.ring.Load().epoch == 0
 		if n == nil {
-			n = s.choose(s.q, s.asked, s.knownFirst)
+			n = s.choose(s.q, s.asked, s.knownFirst, s.l.urgent)
 		}
 		if s.spread(s.l, n) {
 			continue

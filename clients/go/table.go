@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"math"
 	"time"
 )
 
@@ -62,8 +61,11 @@ func (t *Table[T]) With(level Consistency) *Table[T] {
 // Name returns the name of the table.
 func (t *Table[T]) Name() string { return t.name }
 
-// TTL is the time to live of a write, such as ashlar.TTL(time.Hour). It is rounded up to whole seconds, and 0 means no expiry. Without
-// one, Put uses the table's TTL, while Save and Update keep the value's expiry.
+// TTL is the time to live of a write, such as ashlar.TTL(time.Hour); 0 means no expiry. Without one, Put uses the table's TTL, while Save
+// and Update keep the value's expiry.
+//
+// Nodes count TTLs in whole seconds. Any other TTL of a value is sent as an expiry time by this machine's clock, and is rounded up only if
+// that time has passed when the write arrives. Counters, locks and tables refuse such a TTL.
 type TTL time.Duration
 
 // lifeOf is how long the next value lives: as asked, or else as the last one.
@@ -75,8 +77,22 @@ func lifeOf(kept lifetime, ttl []TTL) (span, error) {
 		return span{}, rejected("a call takes at most one TTL, which must be positive, or 0 for no expiry")
 	case ttl[0] == 0:
 		return span{end: never}, nil
+	case ttl[0] < TTL(time.Millisecond):
+		return span{}, rejected("a TTL must be at least a millisecond, not %v: write ashlar.TTL(60*time.Second) for 60 seconds", time.Duration(ttl[0]))
 	}
-	return span{seconds: int64(math.Ceil(time.Duration(ttl[0]).Seconds()))}, nil
+	life := time.Duration(ttl[0])
+	if life%time.Second == 0 {
+		return span{seconds: int64(life / time.Second)}, nil
+	}
+	return span{seconds: int64(life/time.Second) + 1, exact: life}, nil
+}
+
+// refuseFraction checks the TTL of a call that cannot send an exact expiry time.
+func refuseFraction(what string, ttl time.Duration) error {
+	if ttl%time.Second == 0 {
+		return nil
+	}
+	return rejected("the TTL of %s must be a whole number of seconds, not %v: round it up to %ds", what, ttl, int64(ttl/time.Second)+1)
 }
 
 func (t *Table[T]) request(call, key string, options int, fields func(w *writer)) *request {
@@ -207,17 +223,22 @@ func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (er
 	if err = t.putOnce(l, key, data, life); isCrowded(err) {
 		err = t.putOnce(l, key, data, life)
 	}
+	if life.isOver(err) {
+		err = t.putOnce(l, key, data, life.rounded())
+	}
 	return err
 }
 
 func (t *Table[T]) putOnce(l *limit, key string, data []byte, life span) error {
 	before, blind, err := t.before(l, key)
 	if blind {
-		_, err = t.overwrite(l, t.request("put", key, putRequestOptions, func(w *writer) {
+		q := t.request("put", key, putRequestOptions, func(w *writer) {
 			w.bytes(putRequestValue, data)
 			w.flag(putRequestOverwrite)
 			life.ttl(w, putRequestTtlS)
-		}))
+		})
+		q.after = func(w *writer) { life.expires(w, putRequestExpiresUs) }
+		_, err = t.overwrite(l, q)
 	} else if err == nil {
 		_, err = t.write(l, key, data, before.context, life)
 	}
@@ -275,7 +296,7 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	}
 	context, err := t.write(l, e.Key, data, e.context, life)
 	if life.isOver(err) {
-		life = lastSecond
+		life = life.rounded()
 		context, err = t.write(l, e.Key, data, e.context, life)
 	}
 	if err == nil {

@@ -1,0 +1,119 @@
+package ashlar
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
+	"os"
+	"strings"
+)
+
+// tlsOfEnvironment returns nil if no variable names any certificates.
+func tlsOfEnvironment() (*tls.Config, error) {
+	if bundle := os.Getenv("ASHLAR_TLS_BUNDLE"); strings.TrimSpace(bundle) != "" {
+		return tlsOfBundle(bundle)
+	}
+	for _, name := range []string{"ASHLAR_TLS_DIR", "ASHLAR_KEYS"} {
+		if folder := os.Getenv(name); folder != "" {
+			return Keys(folder)
+		}
+	}
+	return nil, nil
+}
+
+// badBundle must never be given any of the bundle's text, which contains a key.
+func badBundle(why string) error {
+	return rejected("ASHLAR_TLS_BUNDLE %s. Set it to the output of `ashlar cert client NAME --bundle`", why)
+}
+
+// blocksOf returns the PEM blocks of the text, or of the text that it encodes in base64.
+func blocksOf(text string) (blocks []*pem.Block, err error) {
+	const begin, end = "-----BEGIN ", "-----END "
+	// Some platforms store a line break as a backslash and a letter.
+	lineBreaks := strings.NewReplacer(`\r\n`, "\n", `\n`, "\n", `\r`, "\n", "\r\n", "\n")
+	text = lineBreaks.Replace(text)
+	if decoded, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.Join(strings.Fields(text), ""), "=")); err == nil {
+		text = lineBreaks.Replace(string(decoded))
+	}
+	for _, part := range strings.Split(text, begin)[1:] {
+		block, _ := pem.Decode([]byte(begin + strings.ReplaceAll(strings.TrimSpace(part), end, "\n"+end)))
+		if block == nil {
+			return nil, badBundle("contains an incomplete PEM block")
+		}
+		blocks = append(blocks, block)
+	}
+	if len(blocks) == 0 {
+		return nil, badBundle("is neither PEM text nor the base64 encoding of PEM text")
+	}
+	return blocks, nil
+}
+
+// partsOf returns the bundle's private key as PEM text, and its certificates.
+func partsOf(text string) (key []byte, certificates []*x509.Certificate, err error) {
+	blocks, err := blocksOf(text)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, block := range blocks {
+		switch {
+		case block.Type == "CERTIFICATE":
+			one, err := x509.ParseCertificate(block.Bytes)
+			if err != nil {
+				return nil, nil, badBundle("contains a damaged certificate")
+			}
+			certificates = append(certificates, one)
+		case !strings.HasSuffix(block.Type, "PRIVATE KEY"):
+		case key != nil:
+			return nil, nil, badBundle("contains several private keys instead of one")
+		case strings.Contains(block.Type+block.Headers["Proc-Type"], "ENCRYPTED"):
+			return nil, nil, badBundle("contains a private key that is protected by a password")
+		default:
+			key = pem.EncodeToMemory(block)
+		}
+	}
+	if key == nil {
+		return nil, nil, badBundle("contains no private key")
+	}
+	return key, certificates, nil
+}
+
+// tlsOfBundle takes the certificate that belongs to the key for the client's, and trusts all others as CAs.
+func tlsOfBundle(text string) (*tls.Config, error) {
+	key, certificates, err := partsOf(text)
+	if err != nil {
+		return nil, err
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
+	var authorities []*x509.Certificate
+	for _, one := range certificates {
+		own, err := tls.X509KeyPair(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: one.Raw}), key)
+		if err != nil {
+			authorities = append(authorities, one)
+			config.RootCAs.AddCert(one)
+		} else if own.Leaf = one; config.Certificates == nil {
+			config.Certificates = []tls.Certificate{own}
+		}
+	}
+	if config.Certificates == nil {
+		return nil, badBundle("contains no certificate that belongs to its private key")
+	} else if len(authorities) == 0 {
+		return nil, badBundle("contains no CA certificate")
+	}
+	addIntermediates(&config.Certificates[0], authorities)
+	return config, nil
+}
+
+// addIntermediates completes the chain that the client sends, because a node may know only the root.
+func addIntermediates(own *tls.Certificate, authorities []*x509.Certificate) {
+	last := own.Leaf
+	for range authorities {
+		for _, one := range authorities {
+			if one != last && !bytes.Equal(one.RawSubject, one.RawIssuer) && last.CheckSignatureFrom(one) == nil {
+				own.Certificate, last = append(own.Certificate, one.Raw), one
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package ashlar
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	beatInterval = 200 * time.Millisecond
+	beatSlack    = 200 * time.Millisecond // for a response, in addition to twice the time in which the node has opened a connection
+)
+
+// heartbeat notices within half a second that a node hangs while lock waiters wait there. A silent wait proves nothing, because a healthy
+// node is silent too. So a store sends hello to that node several times a second, on one connection for all its waiters.
+type heartbeat struct {
+	handshake atomic.Int64 // the shortest time in which a connection was opened, which tells how far away the node is; 0 if unknown
+
+	mutex     sync.Mutex
+	listeners map[*func()]bool
+	stop      context.CancelFunc
+}
+
+func (h *heartbeat) noteHandshake(took time.Duration) {
+	if known := h.handshake.Load(); known == 0 || int64(took) < known {
+		h.handshake.Store(int64(took))
+	}
+}
+
+func (h *heartbeat) patience() time.Duration {
+	if known := time.Duration(h.handshake.Load()); known > 0 {
+		return beatSlack + shorter(2*known, openingMin)
+	}
+	return beatSlack + openingMin
+}
+
+// onHang calls listener soon after the node begins to hang, until the returned function is called. With no other node to turn to, it
+// never does.
+func (n *node) onHang(listener func()) (cancel func()) {
+	if ring := n.caller.ring.Load(); len(ring.nodes) < 2 || ring.epoch == 0 {
+		return func() {}
+	}
+	h := &n.heartbeat
+	h.mutex.Lock()
+	defer h.mutex.Unlock()
+	if len(h.listeners) == 0 {
+		ctx, stop := context.WithCancel(n.caller.closing)
+		h.listeners, h.stop = map[*func()]bool{}, stop
+		go n.beat(ctx)
+	}
+	h.listeners[&listener] = true
+	return func() {
+		h.mutex.Lock()
+		defer h.mutex.Unlock()
+		if delete(h.listeners, &listener); len(h.listeners) == 0 {
+			h.stop()
+		}
+	}
+}
+
+// beat counts only silence. A node that refuses or breaks this connection is running, or else it has broken those of the waiters too.
+func (n *node) beat(ctx context.Context) {
+	var made *connection
+	for n.caller.pause(&limit{ctx: ctx}, beatInterval) == nil {
+		var why *lost
+		until := time.Now().Add(n.heartbeat.patience() - grace)
+		if made == nil {
+			made, why = n.connect(until)
+		} else if why = made.greet(ctx, until); why != nil {
+			made.Close()
+			made = nil
+		}
+		if why != nil && why.why == noAnswer && ctx.Err() == nil {
+			n.caller.rest(n, "it does not respond to heartbeats")
+			n.heartbeat.alert()
+		}
+	}
+	if made != nil {
+		made.Close()
+	}
+}
+
+func (h *heartbeat) alert() {
+	h.mutex.Lock()
+	defer h.mutex.Unlock()
+	for listener := range h.listeners {
+		(*listener)()
+	}
+}
+
+// hasFailingNode reports whether one of several nodes has failed and not responded since.
+func (c *caller) hasFailingNode() bool {
+	nodes := c.ring.Load().nodes
+	for _, one := range nodes {
+		if len(nodes) > 1 && one.failing() {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,115 @@
+package ashlar
+
+import (
+	"container/list"
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const lockPoll = 250 * time.Millisecond // between two attempts while no node has promised to report the release
+
+// lockQueues has the queues of one store, by table and key.
+type lockQueues struct {
+	sync.Mutex
+	all map[subject]*lockQueue
+}
+
+// lockQueue holds the callers of one store that wait for the same lock. Only the first of them sends requests, so a release wakes one
+// waiter however many there are. The queue has one connection on which it waits for writes to the key, and passes it from each caller to
+// the next.
+type lockQueue struct {
+	turns   list.List   // for each caller, a channel that is closed when it is the first; guarded by lockQueues
+	isTaken atomic.Bool // the latest attempt found a holder or acquired the lock, as opposed to failing
+
+	// Only the first caller uses the remaining fields. While news is not nil, waiter belongs to the goroutine that will send to it.
+	waiter       *waiter
+	news         chan error
+	isSubscribed bool // a node will report the next write to the key
+}
+
+// lockWaiter is one call of Lock that is prepared to wait. It must call leave in the end.
+type lockWaiter struct {
+	caller *caller
+	subject
+	queue   *lockQueue
+	place   *list.Element
+	end     time.Time
+	longest time.Duration // of the next pause after a failure
+}
+
+// queueUp also reports whether other callers are ahead of the new one.
+func (c *caller) queueUp(lock subject, end time.Time) (w *lockWaiter, isBehind bool) {
+	c.locks.Lock()
+	defer c.locks.Unlock()
+	queue, isBehind := c.locks.all[lock]
+	turn := make(chan struct{})
+	if !isBehind {
+		line := newDedicated(c)
+		line.urgent = true
+		queue = &lockQueue{waiter: &waiter{dedicated: line, table: lock.table, key: lock.key}}
+		c.locks.all[lock] = queue
+		close(turn)
+	}
+	return &lockWaiter{caller: c, subject: lock, queue: queue, place: queue.turns.PushBack(turn), end: end, longest: firstPause}, isBehind
+}
+
+// awaitTurn returns when this caller is the first, its time is over, its context has ended or the store is closed. Only in the first case
+// may it call awaitChange.
+func (w *lockWaiter) awaitTurn(ctx context.Context) {
+	timer := time.NewTimer(time.Until(w.end))
+	defer timer.Stop()
+	select {
+	case <-w.place.Value.(chan struct{}):
+	case <-timer.C:
+	case <-ctx.Done():
+	case <-w.caller.closing.Done():
+	}
+}
+
+// awaitChange returns when another attempt may succeed, and when the holder's lease expires at the latest. The wait at the node belongs to
+// no caller, because a node may take half a second to return a mark while another node hangs, and the lock may become free meanwhile.
+func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time) error {
+	q := w.queue
+	if q.news == nil {
+		q.news = make(chan error, 1)
+		go func(news chan<- error) {
+			news <- q.waiter.run(context.Background(), func(ctx context.Context) error { return q.waiter.wait(ctx, expiry) })
+		}(q.news)
+	}
+	due := earlier(expiry, w.end)
+	if !q.isSubscribed {
+		due = earlier(due, time.Now().Add(lockPoll))
+	}
+	timer := time.NewTimer(time.Until(due))
+	defer timer.Stop()
+	select {
+	case err := <-q.news:
+		q.news, q.isSubscribed = nil, q.waiter.mark != nil
+		return err
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return q.waiter.interruption(ctx)
+}
+
+// backOff pauses after an attempt that has failed, for a random time that grows.
+func (w *lockWaiter) backOff(ctx context.Context) error {
+	_ = w.caller.pause(&limit{ctx: ctx}, shorter(time.Duration(random(int64(w.longest))), time.Until(w.end)))
+	w.longest = shorter(2*w.longest, backOffMax)
+	return w.queue.waiter.interruption(ctx)
+}
+
+func (w *lockWaiter) leave() {
+	w.caller.locks.Lock()
+	defer w.caller.locks.Unlock()
+	turns := &w.queue.turns
+	wasFirst := turns.Front() == w.place
+	if turns.Remove(w.place); turns.Len() == 0 {
+		delete(w.caller.locks.all, w.subject)
+		w.queue.waiter.close()
+	} else if wasFirst {
+		close(turns.Front().Value.(chan struct{}))
+	}
+}

@@ -1,0 +1,185 @@
+package ashlar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// The tests in this file need the nodes in ASHLAR_TEST_NODES, with the tables of tests/process/cases_node_and_go.py, which runs them.
+
+func nodesOfTest(t *testing.T) string {
+	nodes := os.Getenv("ASHLAR_TEST_NODES")
+	if nodes == "" {
+		t.Skip("ASHLAR_TEST_NODES is not set")
+	}
+	return nodes
+}
+
+func storeOfTest(t *testing.T, nodes string, options Options) *Store {
+	options.Timeout = time.Minute
+	store, err := Open(nodes, options)
+	succeeds(t, err)
+	t.Cleanup(func() { store.Close() })
+	return store
+}
+
+func succeeds(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func atOnceInTest(t *testing.T, count int, work func(at int) error) {
+	errs := make([]error, count)
+	var all sync.WaitGroup
+	for at := range errs {
+		all.Add(1)
+		go func(at int) {
+			defer all.Done()
+			errs[at] = work(at)
+		}(at)
+	}
+	all.Wait()
+	for _, err := range errs {
+		succeeds(t, err)
+	}
+}
+
+func TestNodesServeATurnAtALockWithFewRequests(t *testing.T) {
+	var requests, inside atomic.Int64
+	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{OnCall: func(e Event) {
+		if !e.Failed {
+			requests.Add(1)
+		}
+	}}).Table("serial")
+	atOnceInTest(t, 100, func(int) error {
+		lock, err := table.Lock(ctx, "go/crowd", time.Hour, time.Hour)
+		if err != nil {
+			return err
+		} else if inside.Add(1) != 1 {
+			t.Error("two callers hold the lock")
+		}
+		time.Sleep(5 * time.Millisecond)
+		inside.Add(-1)
+		return lock.Release(ctx)
+	})
+	if t.Log(float64(requests.Load())/100, "requests a turn"); requests.Load() > 1500 {
+		t.Fail()
+	}
+}
+
+func TestNodesServeTheFunctionOfUpdateOnOneConnection(t *testing.T) {
+	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{Connections: 1}).Table("serial")
+	atOnceInTest(t, 50, func(at int) error {
+		_, err := table.Update(ctx, fmt.Sprint("go/update-", at), func([]byte) ([]byte, error) {
+			_, err := table.Get(ctx, fmt.Sprint("go/update-", at))
+			return []byte("new"), err
+		})
+		return err
+	})
+}
+
+func TestNodesGetAnExactTTL(t *testing.T) {
+	const life = time.Hour + time.Millisecond
+	for _, nodes := range []string{"memory://exact", nodesOfTest(t)} {
+		ctx, store := context.Background(), storeOfTest(t, nodes, Options{})
+		if strings.HasPrefix(nodes, memoryAddress) {
+			_, err := store.CreateTable(ctx, "serial", NewTable{Resolver: serial})
+			succeeds(t, err)
+		}
+		for _, table := range []*Table[string]{Text(store.Table("default")), Text(store.Table("serial"))} {
+			for _, write := range []func(TTL) error{
+				func(ttl TTL) error { return table.Put(ctx, "go/ttl", "new", ttl) },
+				func(ttl TTL) error { return table.PutMany(ctx, map[string]string{"go/ttl": "new"}, ttl) },
+				func(ttl TTL) error {
+					_, err := table.Update(ctx, "go/ttl", func(string) (string, error) { return "new", nil }, ttl)
+					return err
+				},
+			} {
+				before := time.Now().Truncate(time.Microsecond)
+				succeeds(t, write(TTL(life)))
+				e, err := table.Get(ctx, "go/ttl")
+				succeeds(t, err)
+				if written := e.Expires.Add(-life); written.Before(before) || written.After(time.Now()) {
+					t.Errorf("a value written at %v expires at %v", before, e.Expires)
+				}
+				// This expiry time may have passed on arrival. The old value must be replaced anyway.
+				succeeds(t, table.Put(ctx, "go/ttl", "old"))
+				succeeds(t, write(TTL(time.Millisecond)))
+				if e, err = table.Get(ctx, "go/ttl"); err != nil || e.Value == "old" {
+					t.Error(e, err)
+				}
+				succeeds(t, table.Put(ctx, "go/ttl", "old"))
+			}
+		}
+	}
+}
+
+func TestNodesRemoveManyKeysWithFewReads(t *testing.T) {
+	for _, name := range []string{"default", "serial"} {
+		var reads atomic.Int64
+		ctx, table := context.Background(), Text(storeOfTest(t, nodesOfTest(t), Options{OnCall: func(e Event) {
+			if !e.Failed && e.Call != "remove" {
+				reads.Add(1)
+			}
+		}}).Table(name))
+		keys, values := make([]string, 120), map[string]string{}
+		for at := range keys {
+			keys[at] = fmt.Sprint("go/many-", at)
+			values[keys[at]] = "tea"
+		}
+		succeeds(t, table.PutMany(ctx, values))
+		reads.Store(0)
+		if count, err := table.RemoveMany(ctx, append(keys[:60:60], "go/none", keys[0])...); count != 60 || err != nil || reads.Load() > 10 {
+			t.Error(count, err, reads.Load())
+		}
+		var refused *Error
+		if count, err := table.RemoveMany(ctx, append(keys[60:80:80], "", keys[80])...); count != 21 || !errors.As(err, &refused) ||
+			len(refused.Failed) != 1 || refused.Failed[""] == nil {
+			t.Error(count, err)
+		}
+		if count, err := table.RemoveAll(ctx, Range{Prefix: "go/many-"}); count != 39 || err != nil {
+			t.Error(count, err)
+		}
+	}
+}
+
+func TestNodesAndMemoryTellWhenACounterExpires(t *testing.T) {
+	const twoHours = TTL(2 * time.Hour)
+	for _, nodes := range []string{"memory://expiry", nodesOfTest(t)} {
+		ctx, store := context.Background(), storeOfTest(t, nodes, Options{})
+		if strings.HasPrefix(nodes, memoryAddress) {
+			_, err := store.CreateTable(ctx, "hourly", NewTable{Resolver: serial, TTL: TTL(time.Hour)})
+			succeeds(t, err)
+		}
+		table := Text(store.Table("hourly"))
+		succeeds(t, table.PutMany(ctx, map[string]string{"go/reset": "0", "go/full": "5"}, 0))
+		expect := func(wanted, key string, options ...IncrementOption) {
+			t.Helper()
+			counted, err := table.IncrementWithExpiry(ctx, "go/"+key, 1, options...)
+			if refused, is := err.(*Error); is {
+				counted = Counted{refused.Value, refused.ExpiresIn}
+			}
+			if got := fmt.Sprint(ErrorType(err), counted.Value, " ", counted.ExpiresIn.Round(time.Hour).Hours()); got != wanted {
+				t.Errorf("%s gives %q instead of %q", nodes, got, wanted)
+			}
+		}
+		expect("OutOfBounds0 0", "new", Max(0), twoHours)
+		expect("1 1", "new")
+		expect("2 1", "new", twoHours)
+		expect("1 0", "reset")
+		expect("2 0", "reset", TTL(0))
+		expect("3 2", "reset", twoHours)
+		expect("OutOfBounds5 0", "full", Max(5))
+		expect("OutOfBounds5 2", "full", Max(5), twoHours)
+		expect("6 2", "full")
+	}
+}
