@@ -152,6 +152,7 @@ await tracer.startActiveSpan('request', async request => {
   await store.table('none').put('ann', Buffer.from('tea')).catch(why => console.log(why.name))
   for (const one of spans.getFinishedSpans()) {
     console.log(one.name, one.status.code === SpanStatusCode.ERROR, one.parentSpanContext?.spanId === request.spanContext().spanId)
+    console.log(['db.system.name', 'db.operation.name', 'db.collection.name', 'error.type', 'db.response.status_code'].map(name => one.attributes[name]).join())
   }
 })
 """
@@ -331,7 +332,8 @@ class Packages(Project):
         example, = examples("node", "mjs")
         folder = self.with_library("traces", {"program.js": TRACED % example.replace("around:", "timeout: 30_000, around:")})
         os.symlink(os.path.join(MODULES, "@opentelemetry"), os.path.join(folder, "node_modules", "@opentelemetry"))
-        self.assertEqual(self.run_in(folder, "node", "program.js").splitlines(), ["Rejected", "get playground false false", "put none true true"])
+        self.assertEqual(self.run_in(folder, "node", "program.js").splitlines(),
+                         ["Rejected", "get playground false false", "ashlar,get,playground,,", "put none true true", "ashlar,put,none,Rejected,11"])
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
     def test_node_was_busy(self):
