@@ -29,7 +29,7 @@ func (m *memory) increment(t *memoryTable, cell *memoryCell, wanted map[int]any)
 	high, hasHigh := wanted[incrementRequestMax].(int64)
 	out = found{outcome: incrementApplied, sum: &value}
 	if sum := value + amount; (sum < value) != (amount < 0) {
-		return found{outcome: incrementOverflow, sum: &value}, nil
+		out.outcome = incrementOverflow
 	} else if hasLow && sum < low || hasHigh && sum > high {
 		out.outcome = incrementOutOfBounds
 	} else {

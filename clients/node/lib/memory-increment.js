@@ -31,12 +31,11 @@ function incremented(table, wanted, write) {
   if (!/^(0|-?[1-9]\d{0,18})$/.test(digits) || !fits(BigInt(digits))) return response(api.INCREMENT_NOT_A_NUMBER, 0n, undefined)
   const value = BigInt(digits)
   const sum = value + BigInt(wanted[api.IncrementRequest.amount])
-  if (!fits(sum)) return response(api.INCREMENT_OVERFLOW, value, held?.expires)
   // An existing number without an expiry time gets the TTL of the call, but not that of the table.
   const expires = !held || (!held.expires && ttl) ? fresh : held.expires
-  if (sum < (wanted[api.IncrementRequest.min] ?? sum) || sum > (wanted[api.IncrementRequest.max] ?? sum)) {
+  if (!fits(sum) || sum < (wanted[api.IncrementRequest.min] ?? sum) || sum > (wanted[api.IncrementRequest.max] ?? sum)) {
     if (held && expires !== held.expires) write(Buffer.from(digits), expires)
-    return response(api.INCREMENT_OUT_OF_BOUNDS, value, held && expires)
+    return response(fits(sum) ? api.INCREMENT_OUT_OF_BOUNDS : api.INCREMENT_OVERFLOW, value, held && expires)
   }
   write(Buffer.from(String(sum)), expires)
   return response(api.INCREMENT_APPLIED, sum, expires)
