@@ -221,7 +221,7 @@ FAULTS: dict[str, list[Patch]] = {
     "crdt-table-with-a-ttl-is-refused": [("_admin.py", 'if resolver != "crdt" or', "if True or")],
     "lock-that-cannot-be-removed": [("_locks.py", "            removed = True\n", "")],
     "lock-is-handed-over-without-polling": [("_locks.py", "min(left, until_expiry([entry]))", "min(left, 0.1)")],
-    "lock-waiter-wakes-when-the-lease-expires": [("_locks.py", "min(left, until_expiry([entry]))", "min(left, 3)")],
+    "lock-waiter-wakes-when-the-lease-expires": [("_locks.py", "min(left, until_expiry([entry]))", "left")],
     "wait-frames-as-written": [("_feed.py", "SHARE, share[0])", "SHARE, share[0] - 1)")],
     "watch-yields-each-state-that-differs": [("_watches.py", "self.must_read, self.expires_at = False, 0.0", "self.must_read, self.expires_at = True, 0.0")],
     "watch-sees-expiry": [("_watches.py", "clock() + until_expiry(entries)", "clock() + 3")],

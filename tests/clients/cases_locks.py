@@ -147,6 +147,8 @@ def lock_waiter_wakes_when_the_lease_expires(t: Trial) -> None:
     t.ask("lock", key="a", ttl_s=3600, wait_ms=600_000)
     longest = max((one.request["wait_ms"] for one in t.calls("wait_for_write")), default=0)
     expect(longest <= 2500, f"it asked to wait {longest} ms for a lease that had a second left")
+    late = [one for one in t.calls("wait_for_write") if one.request["wait_ms"] and one.at > end - time.time() + time.monotonic()]
+    expect(len(late) <= 3, f"it began {len(late)} waits after the lease had expired")
     table.store(b"b", b"of another")
     end = time.time() + 0.5
     table.fates(wait_for_write=[error("OVERLOADED")])
