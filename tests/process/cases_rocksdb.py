@@ -15,7 +15,7 @@ from load import Load
 from monitoring import metrics
 from traffic import ALL, ONE_OWNER, TWO, level, lost, make_sure, value_of
 
-MODULE = os.path.join(BUILD, "plugins", "storage_engine", "rocksdb", "storage_engine_rocksdb.so")
+MODULE = os.environ.get("ASHLAR_ROCKSDB_MODULE", os.path.join(BUILD, "plugins", "storage_engine", "rocksdb", "storage_engine_rocksdb.so"))
 
 
 def load_tests(_loader, cases, _pattern):

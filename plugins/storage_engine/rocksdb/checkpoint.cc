@@ -61,7 +61,7 @@ Result<void> write_checkpoint(Database& database, const std::string& directory) 
     if (auto created = database.disk().make_directory(directory); !created) return created;
     (void)database.db().DisableFileDeletions();
     const Result<void> copied = copy_live_files(database, directory);
-    (void)database.db().EnableFileDeletions(false);
+    (void)enable_file_deletions(database.db());
     if (!copied) return copied;
     if (auto synced = database.disk().sync_directory(directory); !synced) return synced;
     // If this sync fails, the names of the engine's own files are in doubt as well.

@@ -28,6 +28,10 @@ public:
     Status Sync(const rocksdb::IOOptions&, rocksdb::IODebugContext*) override { return Status::OK(); }
     Status Flush(const rocksdb::IOOptions&, rocksdb::IODebugContext*) override { return Status::OK(); }
     Status Close(const rocksdb::IOOptions&, rocksdb::IODebugContext*) override { return Status::OK(); }
+    std::uint64_t GetFileSize(const rocksdb::IOOptions&, rocksdb::IODebugContext*) override {
+        const std::lock_guard lock(mutex_);
+        return segment_->bytes;
+    }
 
 private:
     std::mutex& mutex_;

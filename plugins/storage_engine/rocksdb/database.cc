@@ -11,6 +11,7 @@
 
 #include "errors.h"
 #include "join_operator.h"
+#include "open_with_queue.h"
 #include "read_scope.h"
 
 namespace ashlar::rocks {
@@ -135,6 +136,7 @@ void Database::configure(Host& host, const Tuning& tuning) {
     options_.max_bgerror_resume_count = 0;
     options_.stats_dump_period_sec = options_.stats_persist_period_sec = 0;
     options_.db_host_id.clear();
+    require_options_file(options_, false);
 }
 
 Result<std::shared_ptr<Database>> Database::open(Host& host, const Tuning& tuning) {
@@ -154,12 +156,8 @@ Result<std::shared_ptr<Database>> Database::open(Host& host, const Tuning& tunin
     auto database = std::make_shared<Database>(host);
     database->configure(host, tuning);
     database->options_.create_if_missing = is_new;
-    rocksdb::DB* db = nullptr;
-    if (auto status = rocksdb::DB::Open(database->options_, std::string(database_path), &db); !status.ok())
-        return refusal_to_start(error_of(status));
-    database->db_.reset(db);
-    // These jobs delete the replayed log files.
-    while (database->jobs_.run(JobQueue::flush)) continue;
+    const auto opened = open_with_queue(database->options_, std::string(database_path), database->jobs_, database->db_);
+    if (!opened.ok()) return refusal_to_start(error_of(opened));
     database->files_->end_recovery();
     if (auto summarised = database->summarise(); !summarised) return refusal_to_start(summarised.error());
 

@@ -1,7 +1,6 @@
 // An open RocksDB database with everything that it depends on. The engine, its snapshots and its Work share it.
 #pragma once
 
-#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 
 #include <atomic>
@@ -17,6 +16,7 @@
 #include "job_queue.h"
 #include "keys.h"
 #include "tuning.h"
+#include "versions.h"
 
 namespace ashlar::rocks {
 

@@ -8,6 +8,7 @@
 #include "manifest_check.h"
 #include "read_scope.h"
 #include "seals.h"
+#include "versions.h"
 
 namespace ashlar::rocks {
 namespace {
@@ -20,6 +21,11 @@ using Debug = HostFiles::Debug;
 std::string file_name(const std::string& path) {
     const std::size_t begin = path.find_first_not_of('/', database_path.size());
     return begin == std::string::npos ? std::string() : path.substr(begin);
+}
+
+/// RocksDB saves a copy of its options under a temporary name, verifies it, renames it, and never reads it again.
+bool is_options_file(const std::string& name) {
+    return name.starts_with("OPTIONS") && name.ends_with(".dbtmp");
 }
 
 Slice copy_to(char* scratch, const Bytes& bytes) {
@@ -69,10 +75,41 @@ private:
     std::uint64_t at_ = 0, end_;
 };
 
+class MemoryFile final : public ReadFile {
+public:
+    explicit MemoryFile(Bytes bytes) : bytes_(std::move(bytes)) {}
+    Result<void> read(std::uint64_t offset, std::size_t length, Bytes& out) const noexcept override {
+        out.assign(bytes_, std::min<std::uint64_t>(offset, bytes_.size()), length);
+        return {};
+    }
+    bool read_now(std::uint64_t offset, std::size_t length, Bytes& out) const noexcept override {
+        return read(offset, length, out) && out.size() == length;
+    }
+    std::uint64_t size() const noexcept override { return bytes_.size(); }
+
+private:
+    Bytes bytes_;
+};
+
 class UnbufferedOutput : public rocksdb::FSWritableFile {
 public:
     IOStatus Flush(Io, Debug) override { return IOStatus::OK(); }
     IOStatus Close(Io, Debug) override { return IOStatus::OK(); }
+};
+
+class MemoryOutput final : public UnbufferedOutput {
+public:
+    explicit MemoryOutput(Bytes& bytes) : bytes_(bytes) { bytes_.clear(); }
+    using FSWritableFile::Append;
+    IOStatus Append(const Slice& bytes, Io, Debug) override {
+        bytes_.append(bytes.data(), bytes.size());
+        return IOStatus::OK();
+    }
+    IOStatus Sync(Io, Debug) override { return IOStatus::OK(); }
+    std::uint64_t GetFileSize(Io, Debug) override { return bytes_.size(); }
+
+private:
+    Bytes& bytes_;
 };
 
 class PlainOutput final : public UnbufferedOutput {
@@ -126,6 +163,10 @@ private:
 /// RocksDB reads logs and manifests only at a start, and only those that it still needs.
 IOStatus HostFiles::NewSequentialFile(Path path, Options, std::unique_ptr<rocksdb::FSSequentialFile>* out, Debug) {
     const std::string name = file_name(path);
+    if (is_options_file(name)) {
+        *out = std::make_unique<SequentialInput>(std::make_unique<MemoryFile>(options_file_), options_file_.size());
+        return IOStatus::OK();
+    }
     const auto seals = list_seals(metadata_, name);
     if (!seals) return status_of(seals);
     std::uint64_t sealed = 0;
@@ -151,8 +192,11 @@ IOStatus HostFiles::NewWritableFile(Path path, Options, std::unique_ptr<rocksdb:
         *out = log_.create(name);
         return IOStatus::OK();
     }
-    // RocksDB carries on without a copy of its options, which it never reads.
-    if (name.starts_with("OPTIONS")) return IOStatus::NotSupported();
+    if (is_options_file(name)) {
+        if (!always_needs_options_file) return IOStatus::NotSupported();
+        *out = std::make_unique<MemoryOutput>(options_file_);
+        return IOStatus::OK();
+    }
     // RocksDB expects to overwrite a file that a crash has left behind, but a Disk only creates new files.
     const auto old = metadata_.open(name);
     if (!old && old.error().code != Code::not_found) return status_of(old);
@@ -200,12 +244,20 @@ IOStatus HostFiles::DeleteFile(Path path, Io, Debug) {
 }
 
 IOStatus HostFiles::GetFileSize(Path path, Io, std::uint64_t* out, Debug) {
+    if (is_options_file(file_name(path))) {
+        *out = options_file_.size();
+        return IOStatus::OK();
+    }
     const auto file = metadata_.open(file_name(path));
     if (file) *out = (*file)->size();
     return status_of(file);
 }
 
 IOStatus HostFiles::RenameFile(Path from, Path to, Io, Debug) {
+    if (is_options_file(file_name(from))) {
+        Bytes().swap(options_file_);
+        return IOStatus::OK();
+    }
     // This file has no checksum and is not needed, so it is not kept.
     if (file_name(to) == "IDENTITY") return status_of(metadata_.remove(file_name(from)));
     return status_of(metadata_.rename(file_name(from), file_name(to)));
