@@ -8,6 +8,8 @@
 %global __provides_exclude_from ^(%{plugins}%{?own_libraries:|%{own_libraries}.*})/.*$
 %{?ashlar_build:%global __requires_exclude ^lib(boost_|bz2|fmt|gflags|rocksdb|spdlog|thrift|yaml-cpp)}
 %{?ashlar_build:%global needs_libraries Requires: ashlar-libs%{?_isa} = %{version}-%{release}}
+# A build from the source has the rocksdb engine only for the versions that plugins/storage_engine/rocksdb/check_version accepts.
+%global has_rocksdb %(pkg-config --exists 'rocksdb >= 7.8, rocksdb < 7.9' || pkg-config --exists 'rocksdb >= 9.9, rocksdb < 11.9' && echo 1 || echo 0)
 %{!?_unitdir:%global _unitdir /usr/lib/systemd/system}
 %{!?_sysusersdir:%global _sysusersdir /usr/lib/sysusers.d}
 
@@ -66,12 +68,14 @@ simulator ashlar-sim.
 Summary: C++ client library for the Ashlar distributed key-value store
 Group: Development/Libraries/C and C++
 Provides: ashlar-client-static = %{version}-%{release}
+Provides: bundled(thrift) = %(pkg-config --modversion thrift 2>/dev/null || echo 0)
 Requires: /usr/bin/pkg-config, pkgconfig(libssl) >= 3, pkgconfig(libcrypto)
 
 %description client-devel
 This package contains the header, the static library, and the pkg-config and
 CMake files with which a C++20 program reads and writes keys in an Ashlar
 cluster. The library handles TLS, safe retries and fail-over between nodes.
+It includes a private copy of the parts of Apache Thrift that it uses.
 
 %if 0%{?ashlar_build:1}
 %package libs
@@ -90,7 +94,11 @@ distributions. They are installed in a directory that only Ashlar uses.
 
 %build
 %if 0%{!?ashlar_build:1}
-%meson -Dunity=on -Dunity_size=10 -Db_pch=false -Dwerror=false
+%global rocksdb_option disabled
+%if %{has_rocksdb}
+%global rocksdb_option enabled
+%endif
+%meson -Dunity=on -Dunity_size=10 -Db_pch=false -Dwerror=false -Drocksdb=%{rocksdb_option}
 %meson_build
 %endif
 
@@ -190,7 +198,7 @@ fi
 /usr/lib*/%{?ashlar_triplet:%{ashlar_triplet}/}pkgconfig/ashlar-plugin.pc
 
 %files client-devel
-%license LICENSE
+%license LICENSE packaging/client/NOTICE
 %doc docs/examples/cpp/*
 %dir %{_includedir}/ashlar
 %{_includedir}/ashlar/client.h
@@ -203,7 +211,9 @@ fi
 %license licenses/*
 %{own_libraries}
 %endif
+%if 0%{?ashlar_build:1} || %{has_rocksdb}
 @OWN_PLUGINS@
+%endif
 
 %changelog
 * @DATE@ @MAINTAINER@ - @VERSION@-1
