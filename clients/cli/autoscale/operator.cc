@@ -31,7 +31,7 @@ std::int64_t time_of_day() {
 /// older ones, which know no notes.
 std::vector<thrift::ChangeRingResponse> ask_each(const Session& session, const thrift::ChangeRingRequest& request) {
     std::vector<thrift::ChangeRingResponse> out;
-    for (const Endpoint& endpoint : session.admin_route.endpoints) {
+    for (const Endpoint& endpoint : each_node(session.admin_route.endpoints)) {
         Route route = session.admin_route;
         route.endpoints = {endpoint};
         route.timeout_ms = note_ms;

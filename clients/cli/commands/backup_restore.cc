@@ -215,7 +215,7 @@ Result<thrift::HelloResponse> greet(Connection<thrift::AshlarClient>& connection
 /// one, or where a key was removed.
 Result<Done> check_versions(const Session& session) {
     constexpr std::int32_t knows_age = 5;
-    for (const Endpoint& endpoint : session.data_route.endpoints) {
+    for (const Endpoint& endpoint : each_node(session.data_route.endpoints)) {
         Route route = session.data_route;
         route.endpoints = {endpoint};
         Connection<thrift::AshlarClient> connection(std::move(route));

@@ -92,8 +92,9 @@ Exit run(const Bench& wanted, Session& session) {
     const auto protocol = protocol_of(wanted);
     if (wanted.workload.share[static_cast<std::size_t>(bench::Step::scan)] != 0 && !protocol->can_scan())
         return session.fail(misused("Redis does not support ordered scans: choose a workload other than e"));
+    if (!asks_others && session.data_route.keyless) return session.fail(*session.data_route.keyless);
     bench::Target target;
-    target.endpoints = asks_others ? wanted.others : session.data_route.endpoints;
+    target.endpoints = asks_others ? wanted.others : each_node(session.data_route.endpoints);
     if (!asks_others) target.keys = session.data_route.keys;
     target.timeout_ms = static_cast<int>(session.data_route.timeout_ms);
     target.connections = wanted.connections;

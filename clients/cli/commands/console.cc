@@ -15,7 +15,9 @@ Exit run(const ConsoleOpen&, Session& session) {
     auto page = parse_endpoints(answer->address, 0);
     if (!page) return session.fail(misused(page.error().detail));
     Endpoint& at = page->front();
-    const std::string asked = session.admin.where().host;
+    // Only the node that has issued the ticket accepts it.
+    const Endpoint& issuer = session.admin.where();
+    const std::string asked = issuer.shares_host ? issuer.own_address() : issuer.host;
     if (is_any(at.host)) at.host = asked;
     const std::string link = (answer->needs_tls ? "https://" : "http://") + at.text() + "/#ticket=" + answer->ticket;
     if (session.json) {

@@ -63,20 +63,23 @@ GoOn retrying(GoOn is_worth_it) {
 }
 
 ConnectionBase::ConnectionBase(Route route, bool is_admin) : route_(std::move(route)), is_admin_(is_admin) {
-    const bool has_others = route_.endpoints.size() > 1;
     channel_.endpoints = route_.endpoints;
     channel_.keys = route_.keys;
-    channel_.timeout = {.silence_ms = route_.timeout_ms + grace_ms,
-                        .connect_ms = std::min(route_.timeout_ms, has_others ? greeting_ms : connect_ms)};
-    if (has_others) channel_.greet = [is_admin](const auto& wire) { return greet(wire, is_admin); };
+    channel_.timeout = {
+        .silence_ms = route_.timeout_ms + grace_ms,
+        .connect_ms = std::min(route_.timeout_ms, route_.endpoints.size() > 1 ? greeting_ms : connect_ms)};
+    // Whether a single host name has several nodes is known only once the channel has resolved it.
+    channel_.hasty_connect_ms = greeting_ms;
+    channel_.greet = [is_admin](const auto& wire) { return greet(wire, is_admin); };
+    channel_.greets_only_node = false;
 }
 
 void ConnectionBase::take_waiting() {
-    if (channel_.greet)
-        channel_.greet = [is_admin = is_admin_](const auto& wire) { return greet(wire, is_admin) || true; };
+    channel_.greet = [is_admin = is_admin_](const auto& wire) { return greet(wire, is_admin) || true; };
 }
 
 void ConnectionBase::stay_in_cluster(std::string cluster_id) {
+    channel_.greets_only_node = true;
     channel_.greet = [cluster_id](const std::shared_ptr<client::Wire>& wire) {
         thrift::HelloResponse hello;
         thrift::AshlarClient(wire).hello(hello, {});

@@ -43,7 +43,7 @@ public:
     /// From now on, fails instead of connecting to a node of any other cluster than this one.
     void stay_in_cluster(std::string cluster_id);
     /// Makes the next call go to another node, if there is one.
-    void move_on() { channel_.turn_to(channel_.at() + 1); }
+    void move_on() { channel_.move_on(); }
     /// For a watch or a follower, which copies the channel's settings to a connection of its own.
     const client::Channel& channel() const { return channel_; }
     const Endpoint& where() const { return channel_.where(); }

@@ -55,8 +55,9 @@ bool is_healed(const thrift::BadBlock& bad) {
 
 Result<Done> Errands::gather(bool discover) {
     Failure last = failed("");
-    allow_connections(session_.admin_route.endpoints.size());
-    for (const Endpoint& endpoint : session_.admin_route.endpoints) {
+    const std::vector<Endpoint> named = each_node(session_.admin_route.endpoints);
+    allow_connections(named.size());
+    for (const Endpoint& endpoint : named) {
         auto asked = connect(endpoint);
         if (!asked) last = asked.failure();
         if (asked && !has(asked->status.node)) asked_.push_back(std::move(*asked));

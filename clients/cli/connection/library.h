@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ashlar/client.h"
+#include "client/addresses.h"
 #include "client/channel.h"
 #include "client/retries.h"
 #include "common/result.h"
@@ -10,7 +11,7 @@ namespace ashlar::cli {
 
 using client::Backoff, client::Fault, client::is_transient, client::new_request_id, client::Repeat, client::Resend;
 using client::CrdtOperation, client::KeyRange, client::TlsKeys;
-using client::Endpoint, client::is_address, client::parse_endpoints;
+using client::each_node, client::Endpoint, client::is_address, client::parse_endpoints;
 
 /// How messages refer to the setting that names the certificates.
 inline constexpr const char* tls_option = "--tls-dir";

@@ -76,7 +76,7 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
     thrift::StatusResponse newest;
     std::map<std::string, bool> asked;  // by name: whether it tells its clients
     std::map<std::string, FileUser> clients;
-    for (const Endpoint& endpoint : route.endpoints) {
+    for (const Endpoint& endpoint : each_node(route.endpoints)) {
         const auto status = ask(route, endpoint);
         if (!status) {
             out.silent.push_back(status.failure().sentence);

@@ -34,7 +34,7 @@ std::string first_passing_reason(const thrift::CheckStopResponse& checked) {
 Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request) {
     // During an upgrade only some of the nodes know the call, so each one is tried.
     std::optional<Failure> worst;
-    for (const Endpoint& endpoint : admin.endpoints) {
+    for (const Endpoint& endpoint : each_node(admin.endpoints)) {
         Route route = admin;
         route.endpoints = {endpoint};
         auto checked = Connection<thrift::AshlarAdminClient>(route).ask(

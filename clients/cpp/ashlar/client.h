@@ -17,7 +17,7 @@
 namespace ashlar::client {
 
 using Time = std::chrono::sys_time<std::chrono::microseconds>;
-/// A time to live. Zero means that the value never expires.
+/// A time to live. Zero means that the value never expires. A duration in a finer unit does not compile.
 using Ttl = std::optional<std::chrono::seconds>;
 
 /// One stored value of a key. Concurrent writes leave several, which are called siblings.
@@ -67,7 +67,8 @@ struct Siblings : Error {
 enum class Level { table_default, one = 2, two, three, quorum, all, local_one, local_quorum, each_quorum, any };
 
 struct StoreOptions {
-    std::string tls = {};          ///< a directory from `ashlar cert client`; the default is $ASHLAR_TLS_DIR
+    /// A directory from `ashlar cert client`. The default is $ASHLAR_TLS_BUNDLE, or else $ASHLAR_TLS_DIR.
+    std::string tls = {};
     std::size_t connections = 64;  ///< how many calls can be in progress; further calls wait
 };
 
@@ -93,7 +94,14 @@ struct ScanOptions {
 
 struct IncrementOptions {
     std::optional<std::int64_t> min = {}, max = {};  ///< inclusive bounds on the result
-    Ttl ttl = {};                                    ///< applies only if the increment creates the key
+    Ttl ttl = {};                                    ///< applies only if the key is new or has no expiry time
+};
+
+struct IncrementResult {
+    bool applied = false;    ///< false if the result would have been out of bounds
+    std::int64_t value = 0;  ///< the new value, or else the unchanged one
+    /// The time until the key expires. It is empty if the key has no expiry time, and with nodes before 0.13.0.
+    std::optional<std::chrono::milliseconds> expires_in;
 };
 
 /// Changes to a counter, a set, a register or a map in a CRDT table, which are applied atomically.
@@ -143,26 +151,48 @@ struct ChangesOptions {
 };
 
 /// An input iterator that is also its own range. It fetches its items as it advances, the first one on construction.
+/// All copies share one position. After a loop has ended early, another loop continues with the next item.
 template <class Item>
 class Stream {
 public:
     using value_type = Item;
     using difference_type = std::ptrdiff_t;
 
-    explicit Stream(std::function<std::optional<Item>()> next) : next_(std::move(next)), item_(next_()) {}
-    Stream begin() const { return *this; }
+    explicit Stream(std::function<std::optional<Item>()> next) : at_(std::make_shared<Position>()) {
+        at_->next = std::move(next);
+        at_->advance();
+    }
+    Stream begin() const {
+        if (at_->is_delivered) at_->advance();
+        Stream out = *this;
+        out.delivers_ = true;
+        return out;
+    }
     std::default_sentinel_t end() const { return {}; }
-    bool operator==(std::default_sentinel_t) const { return !item_; }
-    Item& operator*() const { return *item_; }
-    void operator++(int) { item_ = next_(); }
+    bool operator==(std::default_sentinel_t) const { return !at_->item; }
+    Item& operator*() const {
+        at_->is_delivered = at_->is_delivered || delivers_;
+        return *at_->item;
+    }
+    void operator++(int) { at_->advance(); }
     Stream& operator++() {
-        item_ = next_();
+        at_->advance();
         return *this;
     }
 
 private:
-    std::function<std::optional<Item>()> next_;
-    mutable std::optional<Item> item_;
+    struct Position {
+        void advance() {
+            item = next();
+            is_delivered = false;
+        }
+        std::function<std::optional<Item>()> next;
+        std::optional<Item> item;
+        bool is_delivered = false;  ///< a loop has seen `item`
+    };
+
+    std::shared_ptr<Position> at_;
+    bool delivers_ = false;  ///< this copy came from begin(); reading the stream itself only peeks
 };
 
 using Scan = Stream<Entry>;
@@ -181,6 +211,7 @@ public:
     /// Saves only if the key has not changed since the read. This is atomic only in a serial table.
     [[nodiscard]] bool save_if_unchanged(Entry& entry, Ttl ttl = {}) const;
     /// Reads the key and saves what `change` returns. In a serial table, it starts again after a conflict.
+    /// `change` may use the store. The time that it takes counts towards the timeout.
     Entry update(const std::string& key, const std::function<std::string(std::optional<std::string>)>& change,
                  Ttl ttl = {}) const;
     /// Removes the current value, or exactly the versions that were read. Returns whether there was one to remove.
@@ -210,6 +241,9 @@ public:
     /// Serial tables only. Returns the new value, or nothing if that would be out of bounds.
     std::optional<std::int64_t> increment(const std::string& key, std::int64_t amount = 1,
                                           const IncrementOptions& options = {}) const;
+    /// Serial tables only. The same, but it also reports a value that was left unchanged, and when the key expires.
+    [[nodiscard]] IncrementResult try_increment(const std::string& key, std::int64_t amount = 1,
+                                                const IncrementOptions& options = {}) const;
     /// Serial tables only. Returns whether the write was applied; if it was not, it never will be.
     [[nodiscard]] bool settle(const OutcomeUnknown& write) const;
 
@@ -227,6 +261,7 @@ private:
 class Store {
 public:
     /// `nodes` is a comma-separated list of host:port. The default is $ASHLAR_ENDPOINTS, or else 127.0.0.1:7311.
+    /// Each address of a host name is a node of its own.
     explicit Store(const std::string& nodes = {}, const StoreOptions& options = {});
     Table table(std::string name, TableOptions options = {}) const;
     /// Throws unless a node responds.

@@ -136,6 +136,7 @@ std::vector<Entry> Table::get_many(const std::vector<std::string>& keys) const {
         batch.mark_done(i);
     };
     batch.in_parts([](std::size_t) { return std::size_t{0}; }, [&](const Indexes& part) { batch.read(part, take); });
+    call.release();
     for (Entry& entry : out) merge_siblings(options_, entry);
     return out;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace ashlar::client {
 
@@ -27,36 +28,49 @@ Pool::State& Pool::state() {
     auto fresh = std::make_unique<State>();
     fresh->process = ::getpid();
     if (!state_.compare_exchange_strong(old, fresh.get())) return *old;
-    // The parent's state is never destroyed, but its idle connections are closed if it is consistent.
+    // The parent's state is never destroyed, but the child's copies of its idle connections are closed if it is
+    // consistent.
     if (old != nullptr && old->mutex.try_lock()) old->idle.clear();
     return *fresh.release();
 }
 
-Call::Call(const Table& handle)
-    : pool(*handle.pool_), table(handle.name_), options_(handle.options_), state_(pool.state()) {
+Call::Call(const Table& handle) : pool(*handle.pool_), table(handle.name_), options_(handle.options_) {
     restart();
-    std::unique_lock lock(state_.mutex);
-    const auto place = state_.queue.emplace(state_.queue.end());
-    const auto is_next = [&] { return place == state_.queue.begin() && state_.busy < pool.connections_max; };
-    const bool has_turn = place->wait_until(lock, backoff.deadline, is_next);
-    state_.queue.erase(place);
-    if (!state_.queue.empty()) state_.queue.front().notify_one();
-    if (!has_turn)
-        throw Unavailable("all " + std::to_string(pool.connections_max) + " connections stayed busy until the timeout");
-    if (state_.idle.empty()) state_.idle.push_back(pool.prototype);
-    facts = state_.tables[table];
-    channel_ = std::move(state_.idle.back());
-    state_.idle.pop_back();
-    channel_.turn_to(first_node_ = state_.node);
-    ++state_.busy;
+    acquire();
 }
 
 Call::~Call() {
-    const std::lock_guard lock(state_.mutex);
-    if (moves_store_ && state_.node == first_node_) state_.node = channel_.at();
-    state_.idle.push_back(std::move(channel_));
-    --state_.busy;
-    if (!state_.queue.empty()) state_.queue.front().notify_one();
+    release();
+}
+
+void Call::acquire() {
+    if (lender_ != nullptr) return;
+    Pool::State& state = pool.state();
+    std::unique_lock lock(state.mutex);
+    const auto place = state.queue.emplace(state.queue.end());
+    const auto is_next = [&] { return place == state.queue.begin() && state.busy < pool.connections_max; };
+    const bool has_turn = place->wait_until(lock, backoff.deadline, is_next);
+    state.queue.erase(place);
+    if (!state.queue.empty()) state.queue.front().notify_one();
+    if (!has_turn)
+        throw Unavailable("all " + std::to_string(pool.connections_max) + " connections stayed busy until the timeout");
+    if (state.idle.empty()) state.idle.push_back(pool.prototype);
+    if (facts.kind == TableKind::unknown) facts = state.tables[table];
+    channel_ = std::move(state.idle.back());
+    state.idle.pop_back();
+    channel_.turn_to(first_node_ = state.node);
+    ++state.busy;
+    lender_ = &state;
+}
+
+void Call::release() {
+    if (lender_ == nullptr) return;
+    Pool::State& state = *std::exchange(lender_, nullptr);
+    const std::lock_guard lock(state.mutex);
+    if (moves_store_ && state.node == first_node_) state.node = channel_.at();
+    state.idle.push_back(std::move(channel_));
+    --state.busy;
+    if (!state.queue.empty()) state.queue.front().notify_one();
 }
 
 void Call::restart() {
@@ -65,6 +79,7 @@ void Call::restart() {
 }
 
 void Call::run(Retries& retries, const std::function<std::int32_t(thrift::AshlarClient&)>& attempt) {
+    acquire();
     const bool is_read = retries.resend == Resend::always;
     thrift::RequestOptions& options = retries.options = {};
     retries.kind = facts.kind;
@@ -110,7 +125,7 @@ bool Call::go_on(const Fault& fault, Retries& retries) {
     else
         pool.budget -= 10;
     const bool stays = is_limited && backoff.deadline - Clock::now() > options_.timeout * 3 / 4;
-    if (!fault.is_unanswered() && !stays) channel_.turn_to(channel_.at() + 1);
+    if (!fault.is_unanswered() && !stays) channel_.move_on();
     return true;
 }
 
@@ -157,8 +172,9 @@ TableKind Call::kind(const std::string& key) {
 }
 
 void Call::publish(Pool::TableFacts learnt) {
-    const std::lock_guard lock(state_.mutex);
-    state_.tables[table] = facts = learnt;
+    Pool::State& state = pool.state();
+    const std::lock_guard lock(state.mutex);
+    state.tables[table] = facts = learnt;
 }
 
 Entry make_entry(std::string origin, std::string key, std::vector<thrift::VersionValue>& values, std::string context) {

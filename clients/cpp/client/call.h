@@ -28,7 +28,7 @@ public:
         std::list<std::condition_variable> queue;  ///< the calls that wait for a connection, oldest first
         std::vector<Channel> idle;
         std::size_t busy = 0;
-        std::size_t node = 0;  ///< the endpoint that calls try first
+        Channel::Place node;  ///< the node that calls try first
         std::map<std::string, TableFacts> tables;
     };
 
@@ -77,6 +77,9 @@ public:
     }
     /// Throws the Error for a request that ended with this fault.
     [[noreturn]] void raise(const Fault& fault, bool may_have_landed, const std::string& request_id = {}) const;
+    /// Returns the connection to the store, until the next request borrows one again. This must precede any code of the
+    /// application, which may take long, and would wait in vain for a connection if it used the store itself.
+    void release();
     /// Gives the call its whole timeout again.
     void restart();
 
@@ -96,13 +99,14 @@ public:
     bool was_resent = false;  ///< an earlier attempt of the last request may have been applied
 
 private:
+    void acquire();
     bool go_on(const Fault& fault, Retries& retries);
     void publish(Pool::TableFacts learnt);
 
     const TableOptions& options_;
-    Pool::State& state_;
+    Pool::State* lender_ = nullptr;  ///< null while the call has no connection
     Channel channel_;
-    std::size_t first_node_ = 0;
+    Channel::Place first_node_;
     bool moves_store_ = true;  ///< whether other calls should follow this one to the node where it ends
     std::string key_;
 };

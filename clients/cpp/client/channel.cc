@@ -1,6 +1,11 @@
 #include "client/channel.h"
 
+#include <algorithm>
+#include <set>
+
 #include <thrift/TApplicationException.h>
+
+#include "client/addresses.h"
 
 namespace ashlar::client {
 namespace {
@@ -44,9 +49,10 @@ void Channel::ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on) {
 }
 
 void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
+    if (wire_ && wire_->socket.is_inherited()) close();
     // A node closes idle connections. A write that was sent on one would have an unknown outcome.
     if (wire_ && wire_->sent == wire_->received && wire_->socket.is_closed_by_peer()) close();
-    for (std::size_t others = endpoints.size() - 1;; --others) {
+    for (std::size_t tried = 1;; ++tried) {
         if (!wire_) connect(true);
         wire_->socket.timeout = timeout;
         // The channel lets go of the connection meanwhile, so that an unexpected exception closes it.
@@ -62,8 +68,8 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
         if (!fault) return;
         fault->node = where();
         const bool is_broken = fault->kind > Fault::Kind::unreachable;
-        fault->fails_over = is_broken && endpoints.size() > 1 && ++losses_ < losses_max;
-        const bool moves_on = others > 0 && Clock::now() < timeout.deadline &&
+        fault->fails_over = is_broken && node_count() > 1 && ++losses_ < losses_max;
+        const bool moves_on = tried < node_count() && Clock::now() < timeout.deadline &&
                               (is_broken ? repeat == Repeat::elsewhere
                                          : repeat != Repeat::answer && may_be_served_elsewhere(fault->refusal));
         if (is_broken || moves_on) pass_over(fault->what());
@@ -74,11 +80,12 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
 void Channel::connect(bool needs_cluster) {
     std::string tried;
     bool has_waiting = false;
-    for (std::size_t i = 0; i < endpoints.size() && (i == 0 || Clock::now() < timeout.deadline); ++i) {
+    std::set<std::size_t> resolved;
+    for (std::size_t i = 0; i < node_count() && (i == 0 || Clock::now() < timeout.deadline); ++i) {
         bool is_usable = true;
         const auto fault = fault_of([&] {
-            wire_ = std::make_shared<Wire>(where(), keys, greet ? timeout.for_connecting() : timeout);
-            if (greet) is_usable = greet(wire_) || !needs_cluster;
+            if (resolved.insert(at_.endpoint).second) resolve_host();
+            is_usable = open_wire() || !needs_cluster;
         });
         if (!fault && is_usable) return;
         if (fault && fault->kind == Fault::Kind::refused && !fault->is_transient()) {
@@ -94,15 +101,56 @@ void Channel::connect(bool needs_cluster) {
     throw Fault(Fault::Kind::unreachable, "cannot reach any node: " + tried);
 }
 
+bool Channel::open_wire() {
+    const bool has_others = node_count() > 1, greets = greet && (has_others || greets_only_node);
+    Socket::Timeout limit = timeout;
+    if (has_others) limit.connect_ms = std::min(limit.connect_ms, hasty_connect_ms);
+    wire_ = std::make_shared<Wire>(where(), keys, greets ? limit.for_connecting() : limit);
+    return !greets || greet(wire_);
+}
+
+void Channel::resolve_host() {
+    const Endpoint& named = endpoints[at_.endpoint];
+    std::vector<Endpoint>& nodes = nodes_[at_.endpoint];
+    const std::vector<Endpoint> known = std::exchange(nodes, {});
+    nodes = named.shares_host ? std::vector{named} : nodes_at(named, resolve(named.host));
+    // Name servers rotate their answers. In a changing order, some node might never get its turn.
+    std::ranges::stable_sort(nodes, {}, [&](const Endpoint& one) { return std::ranges::find(known, one); });
+    if (std::ranges::count(nodes, at_.address, &Endpoint::own_address) == 0) at_.address = nodes.front().own_address();
+}
+
+std::size_t Channel::node_count() const {
+    std::size_t out = endpoints.size();
+    for (const auto& resolved : nodes_) out += std::max<std::size_t>(resolved.second.size(), 1) - 1;
+    return out;
+}
+
+const Endpoint& Channel::where() const {
+    if (const auto nodes = nodes_.find(at_.endpoint); nodes != nodes_.end()) {
+        const auto node = std::ranges::find(nodes->second, at_.address, &Endpoint::own_address);
+        if (node != nodes->second.end()) return *node;
+    }
+    return endpoints[at_.endpoint];
+}
+
 void Channel::pass_over(const std::string& why) {
     passed_over_[where().text()] = why;
     close();
-    turn_to(at_ + 1);
+    move_on();
 }
 
-void Channel::turn_to(std::size_t index) {
-    if (index % endpoints.size() != at_) close();
-    at_ = index % endpoints.size();
+void Channel::move_on() {
+    const std::vector<Endpoint>& nodes = nodes_[at_.endpoint];
+    auto node = std::ranges::find(nodes, at_.address, &Endpoint::own_address);
+    if (node != nodes.end() && ++node != nodes.end()) return turn_to({at_.endpoint, node->own_address()});
+    const std::size_t next = (at_.endpoint + 1) % endpoints.size();
+    turn_to({next, nodes_[next].empty() ? "" : nodes_[next].front().own_address()});
+}
+
+void Channel::turn_to(const Place& place) {
+    if (place == at_ || place == Place{at_.endpoint}) return;
+    close();
+    at_ = place;
 }
 
 }  // namespace ashlar::client

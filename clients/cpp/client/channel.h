@@ -1,7 +1,9 @@
-// A connection to the first node of a list that answers, with fail-over to the others. It is for one thread at a time.
+// A connection to the first node of a list that answers, with fail-over to the others. Each address of a host name
+// is a node of its own. A channel is for one thread at a time.
 #pragma once
 
 #include <functional>
+#include <limits>
 #include <map>
 
 #include "client/wire.h"
@@ -22,15 +24,24 @@ public:
     /// Decides whether to try again after a failure, and pauses first if it says yes.
     using GoOn = std::function<bool(const Fault&)>;
 
+    /// Names a node for all channels with the same endpoints, in whichever order they have resolved its host.
+    struct Place {
+        std::size_t endpoint = 0;
+        std::string address = {};  ///< empty for any node of the endpoint
+        bool operator==(const Place&) const = default;
+    };
+
     /// Runs `attempt` on one node after another, as far as `repeat` allows. If that fails, it begins another round
     /// for as long as `go_on` agrees, and then throws the last Fault.
     void ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on = {});
-    /// Makes this endpoint the next to be tried, and closes a connection to any other.
-    void turn_to(std::size_t index);
+    /// Makes this node the next to be tried, and closes a connection to any other.
+    void turn_to(const Place& place);
+    /// Turns to the next node, if there is another.
+    void move_on();
     void close() { wire_.reset(); }
-    std::size_t at() const { return at_; }
-    const Endpoint& where() const { return endpoints[at_]; }
-    /// The endpoints that the channel has left, each with the reason.
+    const Place& at() const { return at_; }
+    const Endpoint& where() const;
+    /// The nodes that the channel has left, each with the reason.
     const std::map<std::string, std::string>& passed_over() const { return passed_over_; }
 
     std::vector<Endpoint> endpoints;
@@ -38,14 +49,23 @@ public:
     /// If set, this opens each connection, so that no write goes to a process that hangs. It returns false for a node
     /// that has not joined a cluster, which is then used only if no other node has.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
-    Socket::Timeout timeout;  ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting
+    bool greets_only_node = true;  ///< whether `greet` is also used if there is no other node to turn to
+    Socket::Timeout timeout;       ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting
+    /// A further limit on `timeout.connect_ms`, which applies if there is another node to turn to.
+    std::int64_t hasty_connect_ms = std::numeric_limits<std::int64_t>::max();
 
 private:
     void connect(bool needs_cluster);
+    /// Returns false if the node has not joined a cluster.
+    bool open_wire();
+    void resolve_host();
+    /// An endpoint that has not been resolved counts as one node.
+    std::size_t node_count() const;
     void try_nodes(Repeat repeat, const Attempt& attempt);
     void pass_over(const std::string& why);
 
-    std::size_t at_ = 0;
+    Place at_;
+    std::map<std::size_t, std::vector<Endpoint>> nodes_;  ///< by endpoint, as its host was last resolved
     int losses_ = 0;  ///< connections that have broken since the last complete response
     std::shared_ptr<Wire> wire_;
     std::map<std::string, std::string> passed_over_;

@@ -48,7 +48,7 @@ Result<Endpoint> parse_one(std::string_view part, std::uint16_t default_port) {
 
 std::string Endpoint::text() const {
     bool v6 = host.find(':') != std::string::npos;
-    return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+    return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port) + (shares_host ? " at " + own_address() : "");
 }
 
 bool is_address(const std::string& host) {

@@ -13,7 +13,13 @@ namespace ashlar::client {
 struct Endpoint {
     std::string host;
     std::uint16_t port = 0;
+    std::vector<std::string> addresses = {};  ///< empty until the host has been resolved (see addresses.h)
+    bool shares_host = false;                 ///< the host has several nodes, and this is the one at its only address
+
     bool operator==(const Endpoint&) const = default;
+    /// What tells this node from the others of its host. It is empty if there are no others.
+    std::string own_address() const { return shares_host ? addresses.front() : std::string(); }
+    /// "host:port", followed by " at ADDRESS" if the host has other nodes.
     std::string text() const;
 };
 

@@ -21,7 +21,7 @@ bool PatientChannel::run(const Channel::Attempt& attempt, std::int32_t wait_ms, 
         const bool may_pass = fault.is_transient() || is_disk_error(fault.refusal.error_code);
         if (!may_pass || hooks_.is_cancelled() || (gives_up && gives_up(fault))) return false;
         if (hooks_.report) hooks_.report(&fault);
-        if (!fault.is_unanswered()) channel_.turn_to(channel_.at() + 1);
+        if (!fault.is_unanswered()) channel_.move_on();
         return backoff.wait(fault.refusal.retry_after_ms);
     };
     try {

@@ -34,7 +34,7 @@ public:
         return out;
     }
     /// Makes the next call go to another node.
-    void move_on() { channel_.turn_to(channel_.at() + 1); }
+    void move_on() { channel_.move_on(); }
     /// Reports a problem that successful calls do not end, or with nothing, that it is over.
     void set_problem(std::optional<Fault> problem);
     /// Sleeps, unless it is cancelled first.

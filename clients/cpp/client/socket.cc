@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -10,6 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "client/addresses.h"
 #include "client/fault.h"
 
 namespace ashlar::client {
@@ -26,23 +28,37 @@ Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, T
 }
 
 Socket::~Socket() {
-    if (descriptor_ >= 0) ::close(descriptor_);
+    // A daemon closes all descriptors after its fork, and the number may now belong to one of its own files.
+    if (descriptor_ >= 0 && (!is_inherited() || (identity_ && identity_ == identity_of(descriptor_))))
+        ::close(descriptor_);
+}
+
+Socket::Identity Socket::identity_of(int descriptor) {
+    struct stat facts {};
+    return ::fstat(descriptor, &facts) == 0 ? Identity({facts.st_dev, facts.st_ino}) : std::nullopt;
+}
+
+bool Socket::is_inherited() const {
+    return process_ != ::getpid();
 }
 
 void Socket::connect(const Endpoint& to) {
-    addrinfo wish{}, *found = nullptr;
-    wish.ai_socktype = SOCK_STREAM;
-    if (::getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &wish, &found) != 0)
-        throw Fault(Fault::Kind::unreachable, "Could not resolve host");
-    const std::shared_ptr<addrinfo> owner(found, ::freeaddrinfo);
-    int error = 0;
-    for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
+    process_ = ::getpid();
+    int error = EADDRNOTAVAIL;
+    for (const std::string& address : to.addresses.empty() ? resolve(to.host) : to.addresses) {
+        addrinfo wish{}, *found = nullptr;
+        wish.ai_socktype = SOCK_STREAM;
+        wish.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+        if (::getaddrinfo(address.c_str(), std::to_string(to.port).c_str(), &wish, &found) != 0) continue;
+        const std::shared_ptr<addrinfo> one(found, ::freeaddrinfo);
         if (descriptor_ >= 0) ::close(descriptor_);
         descriptor_ = ::socket(one->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
         error = descriptor_ >= 0 && ::connect(descriptor_, one->ai_addr, one->ai_addrlen) == 0 ? 0 : errno;
         socklen_t size = sizeof error;
         if (error == EINPROGRESS && is_ready(true)) ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &error, &size);
-        if (error == 0) return;
+        if (error != 0) continue;
+        identity_ = identity_of(descriptor_);
+        return;
     }
     throw Fault(Fault::Kind::unreachable, error == EINPROGRESS ? "no answer" : std::strerror(error));
 }

@@ -5,7 +5,9 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "client/endpoint.h"
 #include "client/tls_handshake.h"
@@ -27,7 +29,7 @@ public:
         Timeout for_connecting() const { return {connect_ms, deadline, connect_ms, is_cancelled}; }
     };
 
-    /// Connects to the first address of the host that accepts. This, read() and write() throw a Fault if they fail.
+    /// Connects to the first address of the node that accepts. This, read() and write() throw a Fault if they fail.
     Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, Timeout limit);
     Socket(const Socket&) = delete;
     ~Socket();
@@ -39,12 +41,18 @@ public:
     long write_some(std::string_view bytes);
 
     bool is_closed_by_peer() const;
+    /// Whether this process is a forked child of the one that connected. It must then not use the connection.
+    bool is_inherited() const;
     int descriptor() const { return descriptor_; }
     SSL* tls() const { return tls_.get(); }
 
     Timeout timeout;
 
 private:
+    /// The device and the inode of an open file.
+    using Identity = std::optional<std::pair<std::uint64_t, std::uint64_t>>;
+    static Identity identity_of(int descriptor);
+
     Socket() = default;
     void connect(const Endpoint& to);
     bool is_ready(bool to_write) const;
@@ -52,6 +60,8 @@ private:
     long tls_result(int result) const;
 
     int descriptor_ = -1;
+    int process_ = 0;
+    Identity identity_;
     std::shared_ptr<SSL> tls_;
 };
 

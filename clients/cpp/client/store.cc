@@ -1,6 +1,7 @@
 #include <cstdlib>
 
 #include "client/call.h"
+#include "client/tls_bundle.h"
 
 namespace ashlar::client {
 namespace {
@@ -23,7 +24,9 @@ Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std:
     pool_->connections_max = options.connections;
     Channel& channel = pool_->prototype;
     channel.endpoints = or_rejected(parse_endpoints(or_environment(nodes, "ASHLAR_ENDPOINTS", "127.0.0.1"), 7311));
-    if (const std::string path = or_environment(options.tls, "ASHLAR_TLS_DIR", ""); !path.empty())
+    if (const std::string_view bundle = bundle_in_environment(); options.tls.empty() && !bundle.empty())
+        channel.keys = or_rejected(TlsKeys::from_bundle(bundle));
+    else if (const std::string path = or_environment(options.tls, "ASHLAR_TLS_DIR", ""); !path.empty())
         channel.keys = or_rejected(TlsKeys::read(path, options.tls.empty() ? "ASHLAR_TLS_DIR" : "StoreOptions::tls"));
     channel.greet = [&pool = *pool_](const std::shared_ptr<Wire>& wire) {
         thrift::HelloResponse hello;

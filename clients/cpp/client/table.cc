@@ -155,6 +155,7 @@ Entry Table::update(const std::string& key, const std::function<std::string(std:
     Call call(*this);
     do {
         Entry entry = call.read(key, false);
+        call.release();
         merge_siblings(options_, entry, true);
         entry.value = change(std::move(entry.value));
         if (put_entry(call, entry, ttl)) return entry;
@@ -220,6 +221,12 @@ std::optional<Entry> Table::create(const std::string& key, const std::string& va
 
 std::optional<std::int64_t> Table::increment(const std::string& key, std::int64_t amount,
                                              const IncrementOptions& options) const {
+    const IncrementResult result = try_increment(key, amount, options);
+    return result.applied ? std::optional(result.value) : std::nullopt;
+}
+
+IncrementResult Table::try_increment(const std::string& key, std::int64_t amount,
+                                     const IncrementOptions& options) const {
     Call call(*this);
     require_serial(call, key);
     thrift::IncrementRequest request;
@@ -229,8 +236,9 @@ std::optional<std::int64_t> Table::increment(const std::string& key, std::int64_
     if (options.max) request.__set_max(*options.max);
     if (options.ttl) request.__set_ttl_s(options.ttl->count());
     const auto answer = call.send(&Client::increment, request, Resend::if_serial);
-    if (answer.outcome == api.INCREMENT_APPLIED) return answer.value;
-    if (answer.outcome == api.INCREMENT_OUT_OF_BOUNDS) return std::nullopt;
+    IncrementResult out{answer.outcome == api.INCREMENT_APPLIED, answer.value, {}};
+    if (answer.__isset.expires_in_ms) out.expires_in = std::chrono::milliseconds(answer.expires_in_ms);
+    if (out.applied || answer.outcome == api.INCREMENT_OUT_OF_BOUNDS) return out;
     throw Rejected(answer.outcome == api.INCREMENT_OVERFLOW
                        ? "the result would overflow a signed 64-bit integer"
                        : "the value is not a signed 64-bit integer in decimal form");

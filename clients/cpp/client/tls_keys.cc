@@ -10,6 +10,7 @@
 
 #include <openssl/ssl.h>
 
+#include "client/tls_bundle.h"
 #include "host/security/credentials.h"
 
 namespace ashlar::client {
@@ -33,6 +34,15 @@ KeyPaths paths_of(const std::string& path) {
     return usual;
 }
 
+Result<std::shared_ptr<SSL_CTX>> new_client_context() {
+    std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+    if (!context) return fail(Code::io, "cannot initialise OpenSSL: " + host::openssl_reason());
+    SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+    SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+    return context;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const TlsKeys>> TlsKeys::make(const KeyPaths& paths, const std::string& option,
@@ -51,11 +61,9 @@ Result<std::shared_ptr<const TlsKeys>> TlsKeys::make(const KeyPaths& paths, cons
                                                   : host::KeyTexts{texts[0], texts[1], texts[2]});
     const std::string named = is_bundle ? paths.key : paths.key + ", " + paths.certificate + " and " + paths.authority;
     if (!read) return wrong(named + " cannot be used: " + read.error().detail);
-    std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-    if (!context) return fail(Code::io, "cannot initialise OpenSSL: " + host::openssl_reason());
-    SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-    SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+    const auto made = new_client_context();
+    if (!made) return made.error();
+    std::shared_ptr<SSL_CTX> context = *made;
     if (auto used = read->use_in(*context); !used) return wrong(named + " cannot be used: " + used.error().detail);
     if (is_for_own_node) X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_NO_CHECK_TIME);
     auto out = std::make_shared<TlsKeys>();
@@ -70,8 +78,26 @@ Result<std::shared_ptr<const TlsKeys>> TlsKeys::read(const std::string& path, co
     return make(paths_of(path), option, false);
 }
 
+Result<std::shared_ptr<const TlsKeys>> TlsKeys::from_bundle(std::string_view text) {
+    const auto wrong = [](const std::string& flaw) {
+        return fail(Code::invalid_request, std::string(bundle_variable) + " cannot be used: " + flaw +
+                                               ". Set it to the output of `ashlar cert client NAME --bundle`");
+    };
+    const auto read = read_bundle(text);
+    if (!read) return wrong(read.error().detail);
+    const auto context = new_client_context();
+    if (!context) return context.error();
+    if (!read->use_in(**context))
+        return wrong("OpenSSL rejects its certificate, whose key or signature may be too weak");
+    auto out = std::make_shared<TlsKeys>();
+    out->option_ = bundle_variable;
+    out->context_ = *context;
+    return std::shared_ptr<const TlsKeys>(out);
+}
+
 std::shared_ptr<const TlsKeys> TlsKeys::newest(const std::shared_ptr<const TlsKeys>& keys) {
-    const auto again = make(keys->paths_, keys->option_, keys->is_for_own_node());
+    if (!keys->paths_) return keys;
+    const auto again = make(*keys->paths_, keys->option_, keys->is_for_own_node());
     return again ? *again : keys;
 }
 

@@ -26,6 +26,8 @@ public:
     /// recognised by the names in its certificate, at any address and even after the certificate has expired.
     static Result<std::shared_ptr<const TlsKeys>> make(const KeyPaths& paths, const std::string& option,
                                                        bool is_for_own_node);
+    /// Reads the value of ASHLAR_TLS_BUNDLE.
+    static Result<std::shared_ptr<const TlsKeys>> from_bundle(std::string_view text);
     /// Reads the files again, because certificates get renewed. Returns `keys` while the files are unusable.
     static std::shared_ptr<const TlsKeys> newest(const std::shared_ptr<const TlsKeys>& keys);
 
@@ -35,7 +37,7 @@ public:
     bool is_own_node(const host::Certificate& shown) const;
 
 private:
-    KeyPaths paths_;
+    std::optional<KeyPaths> paths_;  ///< empty if the keys did not come from files
     std::string option_;
     std::shared_ptr<SSL_CTX> context_;
     std::optional<host::Certificate> own_node_;

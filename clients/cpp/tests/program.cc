@@ -1,4 +1,6 @@
 // The library's test program for the shared suite. tests/clients/README.md says what it reads and answers.
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,6 +22,8 @@ using namespace ashlar::client;
 using std::chrono::milliseconds;
 
 static_assert(std::ranges::input_range<Scan>);
+// A TTL is never rounded.
+static_assert(!std::is_convertible_v<milliseconds, Ttl> && !std::is_convertible_v<std::chrono::duration<double>, Ttl>);
 
 /// An outcome that the library reports by its return value, or an error of the program's own.
 struct Reply {
@@ -82,6 +86,7 @@ TableOptions table_options(const json::object& command) {
     const std::string merge = string_in(connected, "merge");
     out.take_latest = merge == "latest";
     if (merge == "fail") out.merge = [](const auto&) -> std::string { throw Reply{{{"error", "own"}}}; };
+    if (merge == "read") out.merge = [](const auto&) { return *store->table("t").get("merged").value; };
     if (merge == "join") {
         out.merge = [](std::vector<Version> versions) {
             std::ranges::sort(versions, {}, &Version::value);
@@ -135,8 +140,15 @@ json::value scanned(const Table& table, const json::object& command, const std::
     const ScanOptions options{static_cast<std::uint64_t>(number_in(command, "limit").value_or(0)),
                               has(command, "reverse") && command.at("reverse").as_bool(), what != "scan"};
     json::array out;
-    for (const Entry& entry : table.scan(range, options))
-        out.push_back(options.keys_only ? text_of(entry.key) : json::array{text_of(entry.key), text_of(*entry.value)});
+    const auto break_every = static_cast<std::size_t>(number_in(command, "break_every").value_or(0));
+    const Scan scan = table.scan(range, options);
+    while (scan != scan.end()) {
+        for (const Entry& entry : scan) {
+            out.push_back(options.keys_only ? text_of(entry.key)
+                                            : json::array{text_of(entry.key), text_of(*entry.value)});
+            if (break_every != 0 && out.size() % break_every == 0) break;
+        }
+    }
     return what == "count" ? json::value(out.size()) : out;
 }
 
@@ -180,9 +192,11 @@ void keep_iterator(const json::object& command, Open open) {
     Iterator& kept = iterators[string_in(command, "name")];
     const auto stream = std::make_shared<std::optional<std::invoke_result_t<Open, std::stop_token>>>();
     kept.next = [open, stream, stop = kept.stop.get_token()]() -> std::optional<json::value> {
-        auto& items = *stream ? ++**stream : stream->emplace(open(stop));
-        if (items == items.end()) return std::nullopt;
-        return json::value(watched(*items));
+        if (!*stream) stream->emplace(open(stop));
+        // Each item is fetched by a loop of its own, which continues where the previous one was left.
+        const auto item = (*stream)->begin();
+        if (item == item.end()) return std::nullopt;
+        return json::value(watched(*item));
     };
 }
 
@@ -254,6 +268,33 @@ json::value run_forked(const std::string& key) {
     return json::array{json::parse(line), reply_to(get)};
 }
 
+/// The child acts like a traditional daemon: it closes all descriptors, and opens files that get the same numbers.
+/// Returns its exit code, which is the number of those files that the library has closed, or 100 after a failed call.
+int run_as_daemon(const Table& table, const std::string& key, bool uses_store) {
+    std::optional watch = table.watch(key);
+    const pid_t child = ::fork();
+    if (child == 0) {
+        constexpr int first = 3, end = 64;
+        for (int number = first; number < end; ++number) ::dup2(::open("/dev/null", O_RDONLY), number);
+        try {
+            if (uses_store) table.put(key, "child");
+            if (uses_store && (*++*watch).value != "child") ::_exit(100);
+        } catch (const Error&) {
+            ::_exit(100);
+        }
+        watch.reset();
+        int closed = 0;
+        for (int number = first; number < end; ++number) {
+            struct stat facts {};
+            closed += ::fstat(number, &facts) != 0 || !S_ISCHR(facts.st_mode) ? 1 : 0;
+        }
+        ::_exit(closed);
+    }
+    int status = -1;
+    ::waitpid(child, &status, 0);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
 json::value run(const json::object& command) {
     const std::string what = string_in(command, "do"), key = string_in(command, "key");
     if (what == "connect") {
@@ -279,6 +320,7 @@ json::value run(const json::object& command) {
     const Table table = store->table(string_in(command, "table", "t"), options);
     const Ttl ttl = seconds_in(command, "ttl_s");
     if (what == "scan" || what == "keys" || what == "count") return scanned(table, command, what);
+    if (what == "daemon") return run_as_daemon(table, key, command.at("uses_store").as_bool());
     if (what == "ping") {
         store->ping(options.timeout);
     } else if (what == "watch") {
@@ -315,6 +357,7 @@ json::value run(const json::object& command) {
     } else if (what == "update") {
         const auto append = [&](std::optional<std::string> value) {
             if (has(command, "raise")) throw Reply{{{"error", "own"}}};
+            if (has(command, "add_key")) return value.value_or("") + *table.get(string_in(command, "add_key")).value;
             return value.value_or("") + string_in(command, "add");
         };
         table.update(key, append, ttl);
@@ -327,6 +370,11 @@ json::value run(const json::object& command) {
                                          {number_in(command, "min"), number_in(command, "max"), ttl});
         if (!sum) throw Reply{{{"error", "out_of_bounds"}}};
         return text_of(std::to_string(*sum));
+    } else if (what == "try_increment") {
+        const auto result = table.try_increment(key, 1, {{}, number_in(command, "max"), ttl});
+        return json::object{{"applied", result.applied},
+                            {"value", result.value},
+                            {"expires_in_ms", result.expires_in ? json::value(result.expires_in->count()) : nullptr}};
     } else if (what == "settle") {
         return store->table(unknown->first, options).settle(unknown->second);
     } else if (what == "get_many" || what == "remove_many") {

@@ -1,0 +1,18 @@
+// The nodes behind a host name. A name may stand for a whole cluster, as that of a headless service in Kubernetes does.
+#pragma once
+
+#include "client/endpoint.h"
+
+namespace ashlar::client {
+
+/// The distinct IP addresses of a host, in the resolver's order. Throws a Fault if there are none.
+std::vector<std::string> resolve(const std::string& host);
+
+/// Makes each address a node of its own, except that one IPv4 address and one IPv6 address are taken for a single node.
+std::vector<Endpoint> nodes_at(const Endpoint& named, const std::vector<std::string>& addresses);
+
+/// For requests that go to every node: replaces each name that has several nodes with those nodes. A name with both
+/// kinds of addresses stays, because nothing tells which of them belong to one node, and so does an unknown name.
+std::vector<Endpoint> each_node(const std::vector<Endpoint>& endpoints);
+
+}  // namespace ashlar::client
