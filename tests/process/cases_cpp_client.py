@@ -7,9 +7,9 @@ import subprocess
 import sys
 import unittest
 
-from client import Operator, admin
+from client import Operator, PutRequest, Store, admin
 from cluster import QUICK, Cluster
-from harness import BUILD, PATIENCE_S, ROOT, SANITIZER, Workspace, clean_environment, command_of, wait_until
+from harness import BUILD, PATIENCE_S, ROOT, SANITIZER, Cli, Workspace, clean_environment, command_of, wait_until
 
 sys.path.append(os.path.join(ROOT, "tests", "clients"))
 from trial import Program  # noqa: E402
@@ -69,6 +69,62 @@ class Calls(WithProgram):
         self.assertEqual(self.ask("get", table="seats", key="marks")["value"], "!" * 16)
         self.ask("put", key="a", value="tea")
         self.assertEqual([one["ok"]["value"] for one in self.ask("fork", key="a")], ["tea", "tea"])
+
+
+class Composition(WithProgram):
+    """Calls that run within each other, are resumed, or outlive a fork."""
+
+    def setUp(self):
+        super().setUp()
+        self.node = self.workspace.daemon().start()
+        with Operator(self.node.admin_port) as operator:
+            operator.create_table(admin.CreateTableRequest(name="t"))
+            operator.create_table(admin.CreateTableRequest(name="seats", resolver="serial"))
+        self.ask = self.connected(self.node, connections=1, merge="read").ask
+
+    def test_update_and_merge_functions_can_use_a_store_with_one_connection(self):
+        self.ask("put", table="seats", key="price", value="3")
+        updates = [{"do": "update", "table": "seats", "key": "cart-%d" % at, "add_key": "price"} for at in range(8)]
+        self.assertEqual(self.ask("many", calls=updates), [{"ok": None}] * 8)
+        self.assertEqual(self.ask("get", table="seats", key="cart-7")["value"], "3")
+        self.ask("put", key="merged", value="both")
+        with Store(self.node.client_port) as store:
+            for value in b"tea", b"milk":
+                store.put(PutRequest(table="t", key=b"cup", value=value))
+        self.assertEqual(self.ask("get", key="cup")["value"], "both")
+        self.assertEqual(self.ask("get_many", keys=["cup"])[0]["value"], "both")
+        self.assertEqual(self.ask("scan", prefix="cup"), [["cup", "both"]])
+        self.ask("update", key="cup", add="!")
+        self.assertEqual(self.ask("get", key="cup")["value"], "both!")
+
+    def test_a_loop_after_a_break_continues_with_the_next_item(self):
+        self.ask("put_many", items=[["key-%d" % at, "v"] for at in range(7)])
+        for every in 1, 3, 7:
+            self.assertEqual(self.ask("keys", break_every=every), self.ask("keys"))
+        self.ask("watch", name="w", key="key-0")
+        self.assertEqual(self.ask("next", name="w")[0]["value"], "v")
+        self.ask("put", key="key-0", value="new")
+        self.assertEqual(self.ask("next", name="w")[0]["value"], "new")
+
+    def test_a_daemon_keeps_the_files_that_have_replaced_its_inherited_sockets(self):
+        for uses_store in False, True:
+            self.ask("put", key="owner", value="parent")
+            self.assertEqual(self.ask("daemon", key="owner", uses_store=uses_store), 0)
+        self.assertEqual(self.ask("get", key="owner")["value"], "child")
+
+    def test_a_negative_ttl_is_refused(self):
+        self.ask("put", key="a", value="tea", ttl_s=-1, fails="rejected")
+        self.ask("increment", table="seats", key="a", ttl_s=-1, fails="rejected")
+
+    def test_an_increment_says_when_its_key_expires(self):
+        self.assertEqual(self.ask("try_increment", table="seats", key="hits"), {"applied": True, "value": 1, "expires_in_ms": None})
+        command = Cli(self.node).json
+        self.assertNotIn("expires_in_ms", command("update", "hits", "-t", "seats", "--increment", "1")[1])
+        allowed, refused = (self.ask("try_increment", table="seats", key="hits", max=3, ttl_s=ttl_s) for ttl_s in (3600, 60))
+        code, printed = command("update", "hits", "-t", "seats", "--increment", "1", "--max", "3")
+        self.assertEqual((allowed["applied"], allowed["value"], refused["applied"], refused["value"], code), (True, 3, False, 3, 6))
+        for reply in allowed, refused, printed:
+            self.assertTrue(60_000 < reply["expires_in_ms"] <= 3_600_000, reply)
 
 
 class Failover(WithProgram):

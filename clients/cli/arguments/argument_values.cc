@@ -43,8 +43,8 @@ std::optional<Failure> finish_common(const TypedCommon& typed, Common& out) {
     }
     out.clients = {*clients, "--endpoints or ASHLAR_ENDPOINTS", timeout_ms};
     out.admin = {*admin, "--admin or ASHLAR_ADMIN", timeout_ms};
-    if (!typed.keys.empty()) {
-        auto read = TlsKeys::read(typed.keys, tls_option);
+    if (!typed.keys.empty() || !typed.bundle.empty()) {
+        auto read = typed.keys.empty() ? TlsKeys::from_bundle(typed.bundle) : TlsKeys::read(typed.keys, tls_option);
         for (Route* route : {&out.clients, &out.admin}) {
             if (read)
                 route->keys = *read;

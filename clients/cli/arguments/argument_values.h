@@ -21,6 +21,7 @@ struct TypedOptions {
 struct TypedCommon {
     std::string endpoints = "127.0.0.1:7311", admin = "127.0.0.1:7312", timeout, keys;
     bool json = false, hex = false;
+    std::string bundle = {};  ///< the value of ASHLAR_TLS_BUNDLE, which is used if `keys` is empty
 };
 
 /// LEVEL_* of a name such as "quorum"; nothing for an unknown one.

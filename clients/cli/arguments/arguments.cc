@@ -9,6 +9,7 @@
 #include "arguments/duration.h"
 #include "arguments/grammar.h"
 #include "ashlar/version.h"
+#include "client/tls_bundle.h"
 
 namespace ashlar::cli {
 namespace {
@@ -77,9 +78,12 @@ Grammar::Grammar() : app_("Command-line client for Ashlar, a distributed key-val
             "--timeout", common_.timeout,
             "Request timeout, such as 500ms or 1m30s; a plain number means ms (default: 5s; 10s for metadata changes)")
         ->envname("ASHLAR_TIMEOUT");
+    // The bundle ranks between the option and the variable that names a directory.
+    common_.bundle = client::bundle_in_environment();
     app_.add_option("--tls-dir", common_.keys,
-                    "Connect with TLS, using the certificates in this directory (see `ashlar cert client`)")
-        ->envname(tls_variable);
+                    "Connect with TLS, using the certificates in this directory (see `ashlar cert client`); "
+                    "ASHLAR_TLS_BUNDLE can hold the certificates instead")
+        ->envname(common_.bundle.empty() ? tls_variable : "");
     app_.add_flag("--json", common_.json, "Print JSON; binary keys and values are encoded in base64");
     app_.add_flag("--hex", common_.hex, "Read keys in hex, and print keys and values in hex");
     add_verbs(verbs_);
@@ -112,6 +116,15 @@ void Grammar::add(CLI::App& app, const Option& option) {
     offers_[added] = option.offered;
 }
 
+void Grammar::take_tls_variables() {
+    if (!common_.keys.empty() || !common_.bundle.empty()) return;
+    // CLI11 has already looked at the current variable if it has parsed the command line.
+    const char* current = app_.parsed() ? nullptr : std::getenv(tls_variable);
+    const char* found =
+        current != nullptr && *current != 0 ? current : std::getenv(released_name(tls_variable).c_str());
+    if (found != nullptr) common_.keys = found;
+}
+
 Reading Grammar::read(int count, char** arguments) {
     const std::vector<std::string> typed(arguments + std::min(count, 1), arguments + count);
     const bool json = asks_for_json(typed);
@@ -129,9 +142,7 @@ Reading Grammar::read(int count, char** arguments) {
         }
         return misread(misused(plain.verb() + ": " + error.what() + ". See " + plain.verb() + " --help"));
     }
-    if (const char* released = std::getenv(released_name(tls_variable).c_str());
-        released != nullptr && common_.keys.empty())
-        common_.keys = released;
+    take_tls_variables();
     if (auto bad = finish_common(common_, order_.common)) return misread(*bad);
     order_.common.clients.is_usual = app_.count("--endpoints") == 0;
     order_.common.admin.is_usual = app_.count("--admin") == 0;

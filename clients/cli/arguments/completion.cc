@@ -35,11 +35,12 @@ std::vector<Candidate> listed_in(const std::string& description) {
     return out;
 }
 
-std::vector<Candidate> named_by_node(Offers wanted, const std::string& admin) {
+std::vector<Candidate> named_by_node(Offers wanted, const TypedCommon& typed) {
     std::vector<Candidate> out;
-    const auto endpoints = parse_endpoints(admin, 7312);
-    if (!endpoints) return out;
-    Connection<thrift::AshlarAdminClient> node({*endpoints, "--admin", patience_ms});
+    Common common;
+    if (finish_common(typed, common)) return out;
+    common.admin.timeout_ms = patience_ms;
+    Connection<thrift::AshlarAdminClient> node(common.admin);
     if (wanted == Offers::tables) {
         if (auto answer = node.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_tables))
             for (const auto& table : answer->tables) out.push_back({table.name, table.resolver});
@@ -99,13 +100,17 @@ int Grammar::complete(const std::vector<std::string>& typed, Output& out) {
     if (wanted == Offers::files) out.line(":files");
     if (wanted != Offers::tables && wanted != Offers::plugins) return 0;
 
-    std::string admin = common_.admin;
-    if (const char* usual = std::getenv("ASHLAR_ADMIN"); usual != nullptr) admin = usual;
-    for (std::size_t i = 0; i < before.size(); ++i) {
-        if (before[i].starts_with("--admin=")) admin = before[i].substr(8);
-        if (before[i] == "--admin" && i + 1 < before.size()) admin = before[i + 1];
-    }
-    print(named_by_node(wanted, admin), word, out);
+    if (const char* usual = std::getenv("ASHLAR_ADMIN"); usual != nullptr) common_.admin = usual;
+    const auto take = [&before](const std::string& flag, std::string& target) {
+        for (std::size_t i = 0; i < before.size(); ++i) {
+            if (before[i].starts_with(flag + "=")) target = before[i].substr(flag.size() + 1);
+            if (before[i] == flag && i + 1 < before.size()) target = before[i + 1];
+        }
+    };
+    take("--admin", common_.admin);
+    take("--tls-dir", common_.keys);
+    take_tls_variables();
+    print(named_by_node(wanted, common_), word, out);
     return 0;
 }
 

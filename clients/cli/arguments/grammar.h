@@ -29,6 +29,8 @@ private:
     /// A verb without a footer of its own shows `inherited_footer`. Examples are not inherited.
     void add(CLI::App& parent, const Verb& verb, const std::string& inherited_footer);
     void add(CLI::App& app, const Option& option);
+    /// Falls back on the variables that name a directory of certificates, unless an option or a bundle overrides them.
+    void take_tls_variables();
 
     CLI::App app_;
     Verb verbs_;

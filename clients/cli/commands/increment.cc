@@ -34,6 +34,7 @@ Exit run_increment(const thrift::IncrementRequest& request, Session& session) {
         add_bytes(document, "key", request.key);
         document["stored"] = is_applied;
         document["value"] = answer->value;
+        if (answer->__isset.expires_in_ms) document["expires_in_ms"] = answer->expires_in_ms;
         document["achieved"] = json_achieved(answer->achieved);
         session.document(document);
     } else if (is_applied) {

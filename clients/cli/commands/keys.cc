@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "keys/authority_change.h"
+#include "keys/client_bundle.h"
 #include "keys/folder_options.h"
 #include "kit/joined.h"
 #include "output/byte_text.h"
@@ -25,6 +26,7 @@ struct KeysClient {
     std::string directory = "ashlar-keys", name;
     int days = 0;
     bool renew = false;
+    bool bundle = false;
 };
 
 bool is_host_word(const std::string& text) {
@@ -135,12 +137,33 @@ Exit run(const KeysNode& wanted, Session& session) {
     return tell_issued(*folder, *issued, session, next);
 }
 
+/// Standard output gets nothing but the bundle, so that it can be assigned to a variable.
+Exit print_bundle(const keys::KeyFolder& folder, const std::string& name, Session& session) {
+    const auto bundle = keys::client_bundle(folder, name);
+    if (!bundle) return session.fail(bundle.failure());
+    if (const std::string note = end_note(folder); !note.empty()) session.out.complain(escape(note));
+    if (session.json) {
+        auto document = json_document();
+        document["path"] = bundle->path;
+        document["until"] = bundle->until;
+        document["bundle"] = bundle->text;
+        session.document(document);
+    } else {
+        session.out.line(trimmed(bundle->text));
+    }
+    return Exit::ok;
+}
+
 Exit run(const KeysClient& wanted, Session& session) {
     auto folder = keys::KeyFolder::open(wanted.directory);
     if (!folder) return session.fail(folder.failure());
+    const bool wants_new = wanted.renew || wanted.days != 0;
+    if (wanted.bundle && !wants_new && keys::has_client(*folder, wanted.name))
+        return print_bundle(*folder, wanted.name, session);
     const keys::Subject subject{keys::Role::client, {}, wanted.name, {}, wanted.days};
     auto issued = wanted.renew ? folder->renew(subject) : folder->issue(subject);
     if (!issued) return session.fail(issued.failure());
+    if (wanted.bundle) return print_bundle(*folder, wanted.name, session);
     return tell_issued(
         *folder, *issued, session,
         {"Most languages use client.key, client.crt and authority.crt; Java uses client.p12 (password \"" +
@@ -178,6 +201,8 @@ void add_keys(Verb& ashlar) {
     auto& of_client = client.does<KeysClient>(run);
     client.option("name", &of_client.name, "User name, to which permissions can be granted").required();
     client.option("--renew", &of_client.renew, "Replace the client's current certificate");
+    client.option("--bundle", &of_client.bundle,
+                  "Print the private key and the certificates for ASHLAR_TLS_BUNDLE; an existing client keeps its own");
     keys::folder_option(client, of_client.directory);
     keys::days_option(client, of_client.days);
 }

@@ -239,7 +239,7 @@ void describe_update(Verb& update) {
     auto& ttl = update.keep<std::string>();
     update.number("--min", asked.min, "Serial tables: exit with code 6 if the result would be lower", lowest);
     update.number("--max", asked.max, "Serial tables: exit with code 6 if the result would be higher", lowest);
-    update.option("--ttl", &ttl, "Serial tables: the TTL of the key if this increment creates it, such as 30s or 7d");
+    update.option("--ttl", &ttl, "Serial tables: the TTL for a key that is new or has no expiry time, such as 30s");
     const auto step = [&update](const char* name, const char* about, auto act) {
         const auto take = [act](const std::string& text) {
             act(text);

@@ -39,6 +39,8 @@ public:
     /// Whose certificates the files trust that are issued now; the one that signs comes first.
     const std::vector<Identity>& trusted() const { return trusted_; }
     Result<std::vector<IssuedLine>> issued() const { return IssuedList(directory_).read(); }
+    /// The file of a node, or the directory of a client.
+    std::string path_of(Role role, const std::string& name) const;
     /// The file system knows no rights, as many USB disks: whoever reaches it can read the keys.
     bool is_open_to_others() const;
 
@@ -55,7 +57,6 @@ private:
           authority_(std::move(authority)),
           trusted_(std::move(trusted)),
           cluster_(authority_.cluster()) {}
-    std::string path_of(Role role, const std::string& name) const;
     Result<Issued> issue(const Subject& subject, Files files) const;
     Result<Done> note(const Subject& subject, const Identity& issued) const;
     std::string trusted_text() const;

@@ -32,6 +32,7 @@ std::string environment_of(const Layout& layout, const std::string& client) {
         const std::string directory = quoted_word(layout.keys + operator_folder);
         out += "export ASHLAR_TLS_DIR=" + directory + "\n";
         out += "export ASHLAR_KEYS=" + directory + "\n";  // the only name that older client libraries read
+        out += "unset ASHLAR_TLS_BUNDLE\n";               // which would take precedence
     }
     for (const std::string& folder : {folder_of(layout.program), folder_of(client)}) {
         if (!folder.empty()) out += "PATH=" + quoted_word(folder) + ":$PATH\n";
