@@ -239,15 +239,15 @@ class Place:
         if not re.fullmatch(rb"0|-?[1-9][0-9]{0,18}", digits) or int(digits) not in INT64:
             return response(api.INCREMENT_NOT_A_NUMBER)
         value = int(digits)
-        gains_expiry = bool(held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S))
+        if held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S):  # This applies even if the increment is refused.
+            self.write(table, key, digits, b"", end)
+            held = table.cell(key).alive()
         total = value + wanted[api.INCREMENT_REQUEST_AMOUNT]
         if total not in INT64:
             return response(api.INCREMENT_OVERFLOW, value)
         if not wanted.get(api.INCREMENT_REQUEST_MIN, total) <= total <= wanted.get(api.INCREMENT_REQUEST_MAX, total):
-            if gains_expiry:
-                self.write(table, key, digits, b"", end)
             return response(api.INCREMENT_OUT_OF_BOUNDS, value)
-        self.write(table, key, b"%d" % total, b"", held[0].expires if held and not gains_expiry else end)
+        self.write(table, key, b"%d" % total, b"", held[0].expires if held else end)
         return response(api.INCREMENT_APPLIED, total)
 
     def remove(self, wanted: Fields) -> Fields:
