@@ -63,6 +63,18 @@ groups:
             Check that ashlard is running and that `curl http://{{ $labels.instance }}/health` responds. A node that cannot
             listen on listen.http logs a warning at startup.
 
+      # Service discovery removes the target of a node that is gone, so no other rule has a series left to judge.
+      - alert: AshlarNoTargets
+        expr: absent(up{job="ashlar"})
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus has no targets in the job ashlar"
+          action: >-
+            Check that the nodes still exist, as with `kubectl get pods`. If they do, check that service discovery finds them and
+            that their job is named ashlar. No other alert of Ashlar can fire until then.
+
       - alert: AshlarProblem
         expr: sum by (job) (ashlar_problem{job="ashlar"}) > 0
         for: 15m

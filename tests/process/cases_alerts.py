@@ -1,6 +1,7 @@
 """Each alert rule of the package fires in Debian's Prometheus when a real node or cluster fails in that way."""
 
 import contextlib
+import json
 import os
 import re
 import socket
@@ -194,9 +195,20 @@ class Rules(unittest.TestCase):
                 done = subprocess.run(["promtool", "test", "rules", workspace.file("test.yaml", text)], capture_output=True, text=True)
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_an_alert_fires_when_all_targets_vanish_or_the_job_has_another_name(self):
+        need_prometheus()
+        for job, values, fires in (("ashlar", "1x10 stale", True), ("shop", "1x30", True), ("ashlar", "1x30", False), ("ashlar", "0x30", False)):
+            with self.subTest(job=job, values=values), Workspace() as workspace:
+                text = json.dumps({"rule_files": [RULES], "tests": [{
+                    "interval": "1m", "input_series": [{"series": 'up{job="%s",instance="n1"}' % job, "values": values}],
+                    "promql_expr_test": [{"expr": 'count(ALERTS{alertname="AshlarNoTargets",alertstate="firing"})', "eval_time": "20m",
+                                          "exp_samples": [{"labels": "{}", "value": 1}] * fires}]}]})
+                done = subprocess.run(["promtool", "test", "rules", workspace.file("test.yaml", text)], capture_output=True, text=True)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_every_rule_is_proven_above_and_says_what_to_do(self):
         with open(RULES, encoding="utf-8") as rules:
             text = rules.read()
         names = re.findall(r"- alert: (\w+)", text)
-        self.assertEqual(set(names), OF_CLUSTERS | OF_NODES | OF_DISKS)
+        self.assertEqual(set(names), OF_CLUSTERS | OF_NODES | OF_DISKS | {"AshlarNoTargets"})
         self.assertEqual(len(re.findall(r"\n          action: \S", text)), len(names))
