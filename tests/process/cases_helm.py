@@ -1,27 +1,28 @@
 """The Helm chart: what it renders, and real nodes that run with the rendered settings, probes, hooks and backup job.
 
-No container engine is used. Each pod is a process in network, mount and host name namespaces of its own, and its volumes are directories.
+No container engine and no part of Kubernetes is used; see pods.py. The cases in cases_kubernetes.py add the real control plane.
 """
 
-import http.client
+import glob
+import json
 import os
-import pathlib
 import shutil
-import ssl
-import subprocess
 import unittest
+
+import yaml
 
 import chart
 from certificates import Authority, read
-from harness import ASHLAR, ASHLARD, PATIENCE_S, ROOT, SLOWEST_ANSWER, Cli, Workspace, clean_environment, command_again, plugin_directory, wait_until
-from network import Network, inside
+from harness import PATIENCE_S, Cli, Workspace, wait_until
+from pods import SETTINGS, Machines
 
 BACKUP = {"enabled": True, "claimName": "backups", "tlsSecretName": "client"}
 
 
 class Rendering(unittest.TestCase):
     def test_the_chart_passes_lint(self):
-        for values in ({}, {"tls": {"secretName": "nodes"}, "backup": BACKUP}, {"tls": {"caConfigMap": "ca"}, "antiAffinity": {"mode": "preferred"}}):
+        for values in ({}, {"tls": {"secretName": "nodes"}, "backup": BACKUP}, {"tls": {"caConfigMap": "ca"}, "antiAffinity": {"mode": "preferred"}},
+                       {"zones": {"enabled": True}, "podMonitor": {"enabled": True}}):
             done = chart.helm("lint", "--strict", chart.CHART, values=values)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -38,6 +39,59 @@ class Rendering(unittest.TestCase):
         self.assertEqual((nodes["podManagementPolicy"], objects["Service"]["spec"]["publishNotReadyAddresses"], nodes["serviceName"]),
                          ("Parallel", True, objects["Service"]["metadata"]["name"]))
 
+    def test_the_service_for_clients_and_the_monitor_select_the_nodes(self):
+        objects = chart.render(podMonitor={"enabled": True})
+        labels = objects["StatefulSet"]["spec"]["selector"]["matchLabels"]
+        service, monitor = objects["ClientService"]["spec"], objects["PodMonitor"]["spec"]
+        self.assertEqual((service["selector"], service.get("publishNotReadyAddresses"), monitor["selector"]["matchLabels"]), (labels, None, labels))
+        self.assertIn({"action": "replace", "targetLabel": "job", "replacement": "ashlar"}, monitor["podMetricsEndpoints"][0]["relabelings"])
+        self.assertFalse(labels.items() <= objects["Job"]["spec"]["template"]["metadata"]["labels"].items())
+
+    def test_the_chart_can_be_an_optional_dependency(self):
+        self.assertEqual(chart.render(enabled=False, backup=BACKUP, zones={"enabled": True}, podMonitor={"enabled": True}), {})
+        with Workspace() as parent:
+            shutil.copytree(chart.CHART, parent.file("charts/ashlar"))
+            parent.file("Chart.yaml", yaml.safe_dump({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
+                {"name": "ashlar", "version": "*", "condition": "ashlar.enabled"}]}))
+            self.assertEqual(chart.render(path=parent.path, ashlar={"enabled": True}), chart.render())
+            self.assertEqual(chart.render(path=parent.path, ashlar={"enabled": False}), {})
+
+    def test_the_usual_values_reach_the_pods(self):
+        volume, mount, variable = {"name": "plugins", "emptyDir": {}}, {"name": "plugins", "mountPath": "/plugins"}, {"name": "TZ", "value": "UTC"}
+        helper = {"name": "helper", "image": "helper"}
+        objects = chart.render(
+            fullnameOverride="store", commonLabels={"team": "shop"}, podLabels={"tier": "data", "app.kubernetes.io/name": "other"},
+            podAnnotations={"a": "b"}, serviceAccount={"create": True, "annotations": {"role": "c"}}, extraEnv=[variable], extraVolumes=[volume],
+            extraVolumeMounts=[mount], initContainers=[helper], sidecars=[helper], podSecurityContext={"runAsUser": 1234, "fsGroup": None},
+            securityContext={"readOnlyRootFilesystem": False}, backup={**BACKUP, "serviceAccountName": "uploader", "podLabels": {"d": "e"}})
+        self.assertEqual({(one["metadata"]["name"][:5], one["metadata"]["labels"]["team"]) for one in objects.values()}, {("store", "shop")})
+        nodes = objects["StatefulSet"]["spec"]
+        pod, spec = nodes["template"]["metadata"], nodes["template"]["spec"]
+        node, sidecar = spec["containers"]
+        self.assertEqual((pod["labels"], pod["annotations"]["a"]), ({**nodes["selector"]["matchLabels"], "team": "shop", "tier": "data"}, "b"))
+        self.assertEqual((spec["serviceAccountName"], objects["ServiceAccount"]["metadata"]["annotations"]), ("store", {"role": "c"}))
+        self.assertEqual([spec["volumes"][-1], node["volumeMounts"][-1], node["env"][-1], *spec["initContainers"], sidecar],
+                         [volume, mount, variable, helper, helper])
+        job = objects["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]
+        self.assertEqual((job["spec"]["serviceAccountName"], job["metadata"]["labels"]["d"]), ("uploader", "e"))
+        for one in spec, job["spec"], objects["Job"]["spec"]["template"]["spec"]:
+            user, container = one["securityContext"], one["containers"][0]["securityContext"]
+            self.assertEqual((user["runAsUser"], user.get("fsGroup"), user["runAsNonRoot"]), (1234, None, True))
+            self.assertEqual((container["readOnlyRootFilesystem"], container["allowPrivilegeEscalation"]), (False, False))
+
+    def test_a_release_of_the_previous_chart_keeps_its_immutable_fields_and_its_values(self):
+        with Workspace() as workspace:
+            released = chart.released(workspace.path)
+            old, new = chart.render(path=released), chart.render()
+            for kind, fields in ("StatefulSet", ["selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"]), ("Service", ["clusterIP"]):
+                self.assertEqual(*([one[kind]["metadata"]["name"], *(one[kind]["spec"][field] for field in fields)] for one in (old, new)))
+            # This is what --reuse-values renders: the new templates with the old defaults.
+            reused = shutil.copytree(chart.CHART, workspace.file("reused"))
+            shutil.copy(os.path.join(released, "values.yaml"), reused)
+            for values in {}, {"backup": BACKUP, "zones": {"enabled": True}, "podMonitor": {"enabled": True}, "podSecurityContext": {"runAsUser": 5},
+                               "scaling": {"automatic": False}, "rollout": {"safeStopWaitSeconds": 7}}:
+                self.assertEqual(chart.render(path=reused, **values), chart.render(**values))
+
     def test_a_setting_restarts_the_pods_but_a_new_replica_does_not(self):
         def template(**values):
             return chart.render(**values)["StatefulSet"]["spec"]["template"]
@@ -52,7 +106,9 @@ class Rendering(unittest.TestCase):
     def test_mistakes_in_the_values_are_named(self):
         for values, words in (({"replicas": 0}, "replicas"), ({"tsl": {}}, "tsl"), ({"tls": {"secretName": "a", "caConfigMap": "b"}}, "not both"),
                               ({"backup": {"enabled": True}}, "backup.claimName"),
-                              ({"backup": {"enabled": True, "claimName": "b"}, "tls": {"secretName": "a"}}, "backup.tlsSecretName")):
+                              ({"backup": {"enabled": True, "claimName": "b"}, "tls": {"secretName": "a"}}, "backup.tlsSecretName"),
+                              ({"podMonitor": {"enabled": True}, "tls": {"secretName": "a"}}, "podMonitor.tlsSecretName"),
+                              ({"zones": {"enabled": True}, "settings": {"node": {"rack": "a"}}}, "remove node.rack")):
             with self.subTest(values), self.assertRaisesRegex(AssertionError, words):
                 chart.render(**values)
 
@@ -61,69 +117,34 @@ class Pods(unittest.TestCase):
     long = True
 
     def setUp(self):
-        self.network = Network(4)
-        if "overlay" not in pathlib.Path("/proc/filesystems").read_text():
-            self.skipTest("the pods need the overlay file system")
-        self.addCleanup(self.network.close)
-        self.workspace = Workspace()
-        self.addCleanup(self.workspace.close)
-        os.makedirs(self.workspace.file("etc/ashlar"))
-        shutil.copy(os.path.join(ROOT, "packaging", "container", "ashlar.yaml"), self.workspace.file("etc/ashlar"))
-        self.sources = {}  # the directory with the files of each secret, ConfigMap and claim
+        self.machines = Machines(5)
+        self.addCleanup(self.machines.close)
+        self.workspace = self.machines.workspace
+        self.sources = self.machines.sources
 
     def install(self, **values):
-        settings = {"limits.request_timeout": SLOWEST_ANSWER, "partitioner.equal_partitions.partitions": 64}
-        self.objects = chart.render(settings=settings, **values)
+        self.objects = chart.render(settings=SETTINGS, **values)
         self.spec = self.objects["StatefulSet"]["spec"]["template"]["spec"]
         self.container, = self.spec["containers"]
+        self.stop_hook = self.container["lifecycle"]["preStop"]["exec"]["command"]
         self.names = chart.pod_names(self.objects)
-        self.workspace.file("etc/hosts", "127.0.0.1 localhost\n" + "".join(
-            "%s %s\n" % (address, " ".join(chart.host_names(self.objects, "ashlar-%d" % number)))
-            for number, address in enumerate(self.network.addresses)))
+        self.publish(len(self.names))
 
-    def mount(self, volume, directory):
-        if "persistentVolumeClaim" in volume:
-            return self.sources[volume["persistentVolumeClaim"]["claimName"]]
-        if not os.path.exists(directory):
-            os.mkdir(directory)
-            for source in volume["projected"]["sources"] if "projected" in volume else [volume] if "secret" in volume else []:
-                named = source.get("secret") or source["configMap"]
-                files = self.sources[named.get("secretName") or named["name"]]
-                for item in named.get("items") or [{"key": name, "path": name} for name in os.listdir(files)]:
-                    target = pathlib.Path(directory, item["path"])
-                    target.parent.mkdir(exist_ok=True)
-                    shutil.copyfile(os.path.join(files, item["key"]), target)
-                    # In Kubernetes root owns the file and the pod reads it through its group. Here the pod runs as the owner.
-                    self.assertEqual((volume.get("projected") or named)["defaultMode"], 0o440)
-                    target.chmod(0o400)
-        return directory
+    def publish(self, count):
+        """Gives this many pods their host names."""
+        self.machines.publish([(address, [*chart.host_names(self.objects, "ashlar-%d" % number), "ashlar.shop.svc", "ashlar-client.shop.svc"])
+                               for number, address in enumerate(self.machines.addresses[:count])])
 
-    def enter(self, number, pod, spec):
-        """The words and the environment with which a program runs in a pod."""
+    def enter(self, number, pod=None, spec=None):
+        pod, spec = pod or self.names[number], spec or self.spec
         container, = spec["containers"]
-        environment = {"ASHLAR_NODE_DATA_DIRECTORY": "/var/lib/ashlar"} if spec is self.spec else {}
-        environment.update(chart.environment(self.objects, container, pod))
-        volumes = {volume["name"]: volume for volume in spec.get("volumes", [])}
-        places = {mount["mountPath"]: self.mount(volumes.get(mount["name"], {}), self.workspace.file("%s.%s" % (pod, mount["name"])))
-                  for mount in container["volumeMounts"]}
-        for name, value in environment.items():
-            for path, directory in places.items():
-                if value.startswith(path):
-                    environment[name] = directory + value[len(path):]
-        environment.update(ASHLAR_PLUGINS_DIRECTORY=plugin_directory(), ASHLAR_TIMEOUT=SLOWEST_ANSWER,
-                           PATH=os.pathsep.join([os.path.dirname(ASHLAR), os.path.dirname(ASHLARD), os.environ["PATH"]]))
-        return ["ip", "netns", "exec", self.network.namespaces[number], "unshare", "--mount", "--uts", "sh", "-c",
-                'mount -t overlay -o "lowerdir=$0:/etc" etc /etc && hostname %s && exec "$@"' % pod, self.workspace.file("etc")], environment
+        return self.machines.container(number, pod, spec, container, chart.environment(self.objects, container, pod))
 
     def launch(self, number):
-        daemon = self.workspace.daemon(self.names[number])
-        words, daemon.environment = self.enter(number, self.names[number], self.spec)
-        daemon.command = [*words, ASHLARD]
-        return daemon.launch()
+        return self.enter(number).launch()
 
-    def run_in(self, number, *command, pod=None, spec=None):
-        words, environment = self.enter(number, pod or self.names[number], spec or self.spec)
-        return command_again(lambda: subprocess.run([*words, *command], capture_output=True, timeout=4 * PATIENCE_S, env=clean_environment(**environment)))
+    def run_in(self, number, *command, **more):
+        return self.enter(number, **more).run(*command)
 
     def ok(self, number, *command, **more):
         done = self.run_in(number, *command, **more)
@@ -131,20 +152,24 @@ class Pods(unittest.TestCase):
         return done.stdout.decode()
 
     def probe(self, number, name):
-        """Like the kubelet, this presents no certificate and does not verify the node's."""
-        wanted = self.container[name]["httpGet"]
-        port, = [port["containerPort"] for port in self.container["ports"] if port["name"] == wanted["port"]]
-        address = self.network.addresses[number]
-        connection = (http.client.HTTPSConnection(address, port, timeout=PATIENCE_S, context=ssl._create_unverified_context())
-                      if wanted["scheme"] == "HTTPS" else http.client.HTTPConnection(address, port, timeout=PATIENCE_S))
-        try:
-            with inside(self.network.namespaces[number]):
-                connection.request("GET", wanted["path"])
-            return connection.getresponse().status == 200
-        except OSError:
-            return False
-        finally:
-            connection.close()
+        return self.enter(number).probe(name)
+
+    def shrink(self, **values):
+        """Runs the job that precedes an upgrade or a rollback to these values."""
+        spec = chart.render(settings=SETTINGS, **values)["Job"]["spec"]["template"]["spec"]
+        job = self.enter(4, "shrink", spec)
+        return job.run(*job.command)
+
+    def members(self):
+        status = json.loads(self.run_in(0, "ashlar", "status", "--json").stdout)
+        return sorted(node["name"] for node in status["nodes"] if node["member"])
+
+    def grow(self, **values):
+        number = len(self.names)
+        self.install(replicas=number + 1, **values)
+        daemon = self.launch(number).wait_ready()
+        wait_until("the new pod to join", lambda: self.probe(number, "readinessProbe") and self.members() == self.names)
+        return daemon
 
     def start(self):
         daemons = [self.launch(number) for number in range(len(self.names))]
@@ -157,46 +182,104 @@ class Pods(unittest.TestCase):
     def roll(self, daemons):
         """Replaces the pods as the StatefulSet controller does, and writes a key while each one is gone."""
         for number in reversed(range(len(daemons))):
-            self.ok(number, *self.container["lifecycle"]["preStop"]["exec"]["command"])
+            self.ok(number, *self.stop_hook)
             self.assertEqual(daemons[number].terminate(), 0)
             self.ok((number + 1) % 3, "ashlar", "put", "key%d" % number, "value")
             daemons[number] = self.launch(number).wait_ready()
             wait_until("the new pod to be ready", lambda: self.probe(number, "readinessProbe"))
             self.assertEqual(self.ok(number, "ashlar", "get", "key%d" % number, "--level", "one"), "value")
 
-    def test_a_cluster_forms_is_rolled_and_grows(self):
+    def test_a_cluster_forms_is_rolled_grows_and_shrinks(self):
         self.install()
         self.roll(self.start())
-        self.install(replicas=4)
-        self.launch(3).wait_ready()
-        wait_until("a plan", lambda: self.run_in(0, "ashlar", "cluster", "plan", "--join", "ashlar-3").returncode == 0)
+        added = self.grow()
 
-    def test_a_single_pod_serves_and_can_be_joined(self):
+        refused = self.shrink(scaling={"automatic": False})
+        self.assertEqual((refused.returncode, self.members()), (1, self.names))
+        self.assertIn(b"these nodes hold data: ashlar-3", refused.stdout)
+        done = self.shrink()
+        self.assertEqual((done.returncode, self.members()), (0, self.names[:3]), done.stdout)
+        wait_until("the node to know that it has left", lambda: b"has been removed" in self.run_in(3, "ashlar", "status").stdout)
+        self.assertIn("this node has left the cluster", self.ok(3, *self.stop_hook))
+        self.assertEqual(added.terminate(), 0)
+        refused = self.shrink(replicas=2)
+        self.assertEqual((refused.returncode, self.members()), (1, self.names[:3]))
+        self.assertIn(b"only 2 nodes would remain", refused.stdout)
+
+        # The pod finds its old volume, whose data is kept but not used.
+        self.install()
+        added = self.grow()
+        self.assertEqual(len(glob.glob(self.workspace.file("ashlar-3.data/removed-*[0-9]/ledger"))), 1)
+        self.assertEqual([self.ok(3, "ashlar", "get", "key%d" % number) for number in range(3)], ["value"] * 3)
+
+    def test_a_terminating_pod_waits_for_one_that_is_down_but_not_after_an_uninstall(self):
+        self.install()
+        daemons = self.start()
+        daemons[0].kill()
+        late = self.run_in(2, *self.stop_hook[:-1], "1")
+        self.assertEqual(late.returncode, 1)
+        self.assertIn(b"rollout.safeStopWaitSeconds has passed", late.stdout)
+
+        hook = self.enter(2).begin("hook", *self.stop_hook)
+        hook.wait_told("would have no quorum")
+        self.ok(1, "ashlar", "put", "key", "value")
+        self.assertTrue(hook.alive())
+        daemons[0] = self.launch(0)
+        self.assertEqual(hook.process.wait(PATIENCE_S), 0)
+        self.assertIn("stopping: it is safe", hook.log())
+
+        daemons[0].kill()
+        self.publish(0)
+        self.assertIn("stopping: the release has been uninstalled", self.ok(2, *self.stop_hook))
+
+    def test_a_broken_pod_does_not_hold_up_its_own_replacement(self):
+        self.install()
+        daemons = self.start()
+        self.machines.network.part([2], [0, 1])
+        self.assertIn("stopping: the node is cut off", self.ok(2, *self.stop_hook))
+        self.machines.network.heal()
+        daemons[2].kill()
+        self.assertIn("says that it is safe", self.ok(2, *self.stop_hook))
+
+    def test_a_cluster_that_is_down_can_be_rolled_back(self):
+        self.install()
+        self.assertEqual(self.shrink().returncode, 0)
+
+    def test_a_single_pod_serves_and_is_joined_without_a_restart(self):
         self.install(replicas=1)
-        first, = self.start()
+        self.start()
         self.ok(0, "ashlar", "put", "key", "value")
-        self.install(replicas=2)
-        self.launch(1).wait_ready()
-        self.assertEqual(first.terminate(), 0)
-        self.launch(0).wait_ready()
-        wait_until("a plan", lambda: self.run_in(0, "ashlar", "cluster", "plan", "--join", "ashlar-1", "--allow", "few-nodes").returncode == 0)
+        self.assertIn("Waiting will not help", self.ok(0, *self.stop_hook))
+        self.grow()
         self.assertEqual(self.ok(0, "ashlar", "get", "key"), "value")
 
-    def test_with_tls_from_a_secret_the_hook_and_the_backup_job_work(self):
+    def test_a_pod_without_a_zone_does_not_start(self):
+        self.install(zones={"enabled": True, "source": "podLabel"})
+        variables = chart.environment(self.objects, self.container, "ashlar-0", {"metadata.labels['topology.kubernetes.io/zone']": ""})
+        pod = self.machines.container(0, "ashlar-0", self.spec, self.container, variables)
+        done = pod.run(*pod.command)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(b"cannot start without a zone", done.stdout)
+
+    def test_with_tls_from_a_secret_the_hook_the_jobs_and_a_join_work(self):
         self.install(tls={"secretName": "nodes"}, backup=BACKUP)
         keys = self.workspace.file("keys")
-        commands = [["init"], ["client", "backup"]] + [["node", pod, "--address", chart.host_names(self.objects, pod)[1]] for pod in self.names]
+        commands = [["init"], ["client", "backup"]] + [["node", pod, "--address", chart.host_names(self.objects, pod)[1]]
+                                                       for pod in [*self.names, "ashlar-3"]]
         for words in commands:
             self.assertEqual(Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", keys).returncode, 0)
-        self.sources = {"nodes": self.workspace.file("nodes"), "client": keys + "/client-backup", "backups": self.workspace.file("backups")}
+        self.sources.update(nodes=self.workspace.file("nodes"), client=keys + "/client-backup", backups=self.workspace.file("backups"))
         os.mkdir(self.sources["backups"])
         shutil.copytree(keys, self.sources["nodes"], ignore=lambda _, names: [name for name in names if not name.startswith("node-")])
         self.start()
         self.ok(0, "ashlar", "put", "key", "value", "--level", "all")
-        self.ok(1, *self.container["lifecycle"]["preStop"]["exec"]["command"])
+        self.ok(1, *self.stop_hook)
         job = self.objects["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
         self.ok(3, *job["containers"][0]["command"], *job["containers"][0]["args"], pod="backup", spec=job)
         self.assertEqual(self.ok(3, "ashlar", "backup", "get", "key", pod="backup", spec=job), "value")
+        self.grow(tls={"secretName": "nodes"})
+        done = self.shrink(tls={"secretName": "nodes"})
+        self.assertEqual((done.returncode, self.members()), (0, self.names[:3]), done.stdout)
 
     def test_with_cert_manager_only_the_ca_of_the_cluster_is_trusted(self):
         self.install(tls={"caConfigMap": "ca"})
@@ -211,14 +294,15 @@ class Pods(unittest.TestCase):
                 os.chmod(self.workspace.file(name + "/" + file, text), 0o600)
             return self.workspace.file(name)
 
-        self.sources = {"ca": self.workspace.file("ca")}
+        self.sources["ca"] = self.workspace.file("ca")
         os.mkdir(self.sources["ca"])
         shutil.copyfile(own.certificate, self.sources["ca"] + "/ca.crt")
         for pod in self.names:
             names = "DNS:localhost,IP:127.0.0.1,DNS:" + chart.host_names(self.objects, pod)[1]
             self.sources[pod + "-tls"] = secret(pod + "-tls", own, pod, "node", "serverAuth,clientAuth", names)
         self.start()
-        self.ok(2, *self.container["lifecycle"]["preStop"]["exec"]["command"])
+        self.ok(2, *self.stop_hook)
+        self.assertIn(b"these nodes hold data: ashlar-2", self.shrink(replicas=2, tls={"caConfigMap": "ca"}, scaling={"automatic": False}).stdout)
         self.ok(0, "ashlar", "--tls-dir", secret("shop", own, "shop"), "put", "key", "value")
         refused = self.run_in(0, "ashlar", "--tls-dir", secret("payroll", other, "payroll"), "get", "key")
         self.assertEqual((refused.returncode != 0, refused.stdout), (True, b""))

@@ -11,6 +11,7 @@ import yaml
 from harness import PATIENCE_S, ROOT
 
 CHART = os.path.join(ROOT, "packaging", "helm", "ashlar")
+RELEASED = "73a422bf"
 HELM = shutil.which("helm") or shutil.which("helm", path=os.path.join(ROOT, "build-helm", "bin"))
 
 
@@ -22,12 +23,21 @@ def helm(*words, values=None):
                           timeout=PATIENCE_S, env={**os.environ, "KUBECONFIG": os.devnull})
 
 
-def render(release="ashlar", namespace="shop", **values):
-    """The objects of a release, by kind."""
-    done = helm("template", release, CHART, "--namespace", namespace, values=values)
+def render(release="ashlar", namespace="shop", path=CHART, **values):
+    """The objects of a release, by kind. The service for clients is "ClientService"."""
+    done = helm("template", release, path, "--namespace", namespace, values=values)
     if done.returncode != 0:
         raise AssertionError(done.stderr)
-    return {one["kind"]: one for one in yaml.safe_load_all(done.stdout) if one}
+    return {"Client" * one["metadata"]["name"].endswith("-client") + one["kind"]: one for one in yaml.safe_load_all(done.stdout) if one}
+
+
+def released(directory):
+    """Unpacks the chart of 0.12.0 from the history, and returns its path."""
+    packed = subprocess.run(["git", "-C", ROOT, "archive", RELEASED + ":packaging/helm"], capture_output=True)
+    if packed.returncode != 0:
+        raise unittest.SkipTest("the chart of 0.12.0 is not in this clone: run git fetch --unshallow")
+    subprocess.run(["tar", "-x", "-C", directory], input=packed.stdout, check=True)
+    return os.path.join(directory, "ashlar")
 
 
 def pod_names(objects):
@@ -39,15 +49,20 @@ def host_names(objects, pod, namespace="shop"):
     return [pod, "%s.%s.%s.svc" % (pod, objects["StatefulSet"]["spec"]["serviceName"], namespace)]
 
 
-def environment(objects, container, pod):
+def expand(text, variables):
+    """Kubernetes applies this to a container's variables, command and arguments, but not to its hooks."""
+    return re.sub(r"\$\$|\$\(([^)]*)\)", lambda found: variables.get(found[1], found[0]) if found[1] else "$", text)
+
+
+def environment(objects, container, pod, fields=None):
+    """`fields` has the values of the pod's fields other than its name."""
     out = {}
     for source in container.get("envFrom", []):
         assert source["configMapRef"]["name"] == objects["ConfigMap"]["metadata"]["name"]
         out.update(objects["ConfigMap"]["data"])
     for variable in container["env"]:
         if "valueFrom" in variable:
-            assert variable["valueFrom"] == {"fieldRef": {"fieldPath": "metadata.name"}}
-            out[variable["name"]] = pod
+            out[variable["name"]] = {"metadata.name": pod, **(fields or {})}[variable["valueFrom"]["fieldRef"]["fieldPath"]]
         else:
-            out[variable["name"]] = re.sub(r"\$\((\w+)\)", lambda found: out[found[1]], variable["value"])
+            out[variable["name"]] = expand(variable["value"], out)
     return out

@@ -1,11 +1,17 @@
 {{/* The name of all objects. It is short enough for a CronJob with the suffix -backup. */}}
 {{- define "ashlar.name" -}}
-{{- ternary .Release.Name (printf "%s-ashlar" .Release.Name) (contains "ashlar" .Release.Name) | trunc 45 | trimSuffix "-" -}}
+{{- $derived := ternary .Release.Name (printf "%s-ashlar" .Release.Name) (contains "ashlar" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $derived | trunc 45 | trimSuffix "-" -}}
 {{- end -}}
 
 {{/* A pod's host name is POD.DOMAIN, which resolves in every namespace. */}}
 {{- define "ashlar.domain" -}}
 {{ include "ashlar.name" . }}.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{/* The host name that has the addresses of the ready pods. */}}
+{{- define "ashlar.clientService" -}}
+{{ include "ashlar.name" . }}-client.{{ .Release.Namespace }}.svc
 {{- end -}}
 
 {{/* The addresses of the first three pods. The argument is a list of the root context and a port. */}}
@@ -49,44 +55,57 @@ yes
 {{- end }}
 {{- end -}}
 
-{{- define "ashlar.labels" -}}
-app.kubernetes.io/name: ashlar
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{/* The contents of the ConfigMap: the chart's own settings, overridden by those in the values. */}}
+{{- define "ashlar.settings" -}}
+{{- $given := include "ashlar.variables" (list "ASHLAR" .Values.settings) | fromYaml }}
+{{- $own := dict "ASHLAR_CLUSTER_NAME" .Values.clusterName }}
+{{- if gt (int .Values.replicas) 1 }}
+{{- $_ := set $own "ASHLAR_CLUSTER_SEEDS" (include "ashlar.addresses" (list . 7314)) }}
+{{- $_ := set $own "ASHLAR_CLUSTER_INITIAL_SIZE" (toString (int .Values.replicas)) }}
+{{- else }}
+{{- /* A single node that is its own seed listens for others, so it need not restart when they come. */}}
+{{- $_ := set $own "ASHLAR_CLUSTER_SEEDS" ($given.ASHLAR_LISTEN_BACKGROUND | default "[::]:7314") }}
+{{- end }}
+{{- if include "ashlar.tls" . }}{{ $_ := set $own "ASHLAR_SECURITY_MODE" "required" }}{{ end }}
+{{- if .Values.zones.enabled }}
+{{- if $given.ASHLAR_NODE_RACK }}{{ fail "with zones.enabled, each node's rack is its zone: remove node.rack from settings" }}{{ end }}
+{{- $_ := set $own "ASHLAR_REPLICATOR_USE" "datacentre_aware" }}
+{{- end }}
+{{- mergeOverwrite $own $given | toYaml }}
 {{- end -}}
 
-{{/* Selects the nodes, but not the backup job. */}}
+{{/* The labels of an object. The argument is a list of the root context and further labels, of which the chart's own take precedence. */}}
+{{- define "ashlar.labelsWith" -}}
+{{- $root := first . -}}
+{{- $labels := dict "app.kubernetes.io/name" "ashlar" "app.kubernetes.io/instance" $root.Release.Name -}}
+{{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion -}}
+{{- $_ := set $labels "app.kubernetes.io/managed-by" $root.Release.Service -}}
+{{- range append (rest .) $root.Values.commonLabels }}{{ $labels = merge $labels (. | default dict) }}{{ end -}}
+{{- toYaml $labels -}}
+{{- end -}}
+
+{{- define "ashlar.labels" -}}
+{{ include "ashlar.labelsWith" (list .) }}
+{{- end -}}
+
+{{/* Selects the nodes, but not the jobs. */}}
 {{- define "ashlar.nodeLabels" -}}
 app.kubernetes.io/name: ashlar
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: node
 {{- end -}}
 
-{{/* The fields that the pods of the nodes and of the backup job have in common. */}}
-{{- define "ashlar.podFields" -}}
-automountServiceAccountToken: false
-# Kubernetes would otherwise describe each service in variables such as ASHLAR_PORT, which look like settings.
-enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 999
-  runAsGroup: 999
-  fsGroup: 999
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-{{- with .Values.image.pullSecrets }}
-imagePullSecrets: {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with .Values.nodeSelector }}
-nodeSelector: {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with .Values.tolerations }}
-tolerations: {{- toYaml . | nindent 2 }}
-{{- end }}
+{{/* Expands to "yes" if the pods ask the API server for their zone. */}}
+{{- define "ashlar.readsMachine" -}}
+{{- if and .Values.zones.enabled (eq .Values.zones.source "node") }}yes{{ end -}}
 {{- end -}}
 
-{{- define "ashlar.containerFields" -}}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+{{/* Expands to "yes" if the chart creates the service account. */}}
+{{- define "ashlar.createsAccount" -}}
+{{- if or .Values.serviceAccount.create (and (include "ashlar.readsMachine" .) (not .Values.serviceAccount.name)) }}yes{{ end -}}
+{{- end -}}
+
+{{/* The name of the service account, or nothing for the default account. */}}
+{{- define "ashlar.account" -}}
+{{- .Values.serviceAccount.name | default (ternary "" (include "ashlar.name" .) (empty (include "ashlar.createsAccount" .))) -}}
 {{- end -}}

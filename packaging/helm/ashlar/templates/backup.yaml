@@ -1,4 +1,4 @@
-{{- if .Values.backup.enabled }}
+{{- if and (include "ashlar.enabled" .) .Values.backup.enabled }}
 {{- $backup := .Values.backup }}
 {{- if not (or $backup.claimName $backup.env) }}
 {{- fail "backups need a destination: set backup.claimName, or the commands for an object store in backup.env" }}
@@ -19,11 +19,15 @@ spec:
       backoffLimit: 2
       template:
         metadata:
-          labels:
-            {{- include "ashlar.labels" . | nindent 12 }}
-            app.kubernetes.io/component: backup
+          labels: {{- include "ashlar.labelsWith" (list . (dict "app.kubernetes.io/component" "backup") $backup.podLabels) | nindent 12 }}
+          {{- with $backup.podAnnotations }}
+          annotations: {{- toYaml . | nindent 12 }}
+          {{- end }}
         spec:
           {{- include "ashlar.podFields" . | nindent 10 }}
+          {{- with $backup.serviceAccountName | default (include "ashlar.account" .) }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
           restartPolicy: Never
           containers:
             - name: backup
@@ -51,6 +55,7 @@ spec:
                 {{- if $backup.tlsSecretName }}
                 - {name: tls, mountPath: /tls, readOnly: true}
                 {{- end }}
+                {{- with $backup.extraVolumeMounts }}{{ toYaml . | nindent 16 }}{{ end }}
           volumes:
             - {name: scratch, emptyDir: {}}
             {{- if $backup.claimName }}
@@ -59,4 +64,5 @@ spec:
             {{- if $backup.tlsSecretName }}
             - {name: tls, secret: {secretName: {{ quote $backup.tlsSecretName }}, defaultMode: 0440}}
             {{- end }}
+            {{- with $backup.extraVolumes }}{{ toYaml . | nindent 12 }}{{ end }}
 {{- end }}

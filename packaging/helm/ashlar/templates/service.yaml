@@ -1,3 +1,4 @@
+{{- if include "ashlar.enabled" . -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,3 +15,4 @@ spec:
     - {name: peers, port: 7313}
     - {name: background, port: 7314}
     - {name: http, port: 7315}
+{{- end }}

@@ -1,3 +1,5 @@
+{{- if include "ashlar.enabled" . }}
+{{- include "ashlar.guards" . }}
 {{- $name := include "ashlar.name" . }}
 {{- $tls := include "ashlar.tls" . }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty $tls) }}
@@ -12,23 +14,36 @@ spec:
   replicas: {{ int .Values.replicas }}
   # No pod is ready until all of them have formed the first ring.
   podManagementPolicy: Parallel
-  updateStrategy: {type: {{ .Values.rollout.strategy }}}
+  updateStrategy:
+    type: {{ .Values.rollout.strategy }}
+    {{- if eq .Values.rollout.strategy "RollingUpdate" }}
+    # Without this, a broken pod that is deleted during a rollout may come back with the same old specification.
+    rollingUpdate: {partition: 0}
+    {{- end }}
   minReadySeconds: {{ int .Values.rollout.stableSeconds }}
   selector:
     matchLabels: {{- include "ashlar.nodeLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "ashlar.nodeLabels" . | nindent 8 }}
+      labels: {{- merge (include "ashlar.nodeLabels" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         checksum/settings: {{ toJson .Values.settings | sha256sum }}
+        ashlar/waits-for-quorum: {{ gt $wait 0 | quote }}
+        kubectl.kubernetes.io/default-container: ashlar
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "ashlar.podFields" . | nindent 6 }}
+      {{- with include "ashlar.account" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
       terminationGracePeriodSeconds: {{ add $wait 90 }}
       affinity:
+        {{- with .Values.nodeAffinity }}
+        nodeAffinity: {{- toYaml . | nindent 10 }}
+        {{- end }}
         podAntiAffinity:
           {{- $term := dict "topologyKey" .Values.antiAffinity.topologyKey "labelSelector" (dict "matchLabels" (include "ashlar.nodeLabels" . | fromYaml)) }}
           {{- if eq .Values.antiAffinity.mode "required" }}
@@ -36,22 +51,47 @@ spec:
           {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution: {{- list (dict "weight" 100 "podAffinityTerm" $term) | toYaml | nindent 12 }}
           {{- end }}
+      {{- if or .Values.zones.enabled .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- if .Values.zones.enabled }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- include "ashlar.nodeLabels" . | nindent 14 }}
+        {{- end }}
+        {{- with .Values.topologySpreadConstraints }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- end }}
+      {{- if or (include "ashlar.readsMachine" .) .Values.initContainers }}
+      initContainers:
+        {{- if include "ashlar.readsMachine" . }}{{ include "ashlar.zoneContainer" . | nindent 8 }}{{ end }}
+        {{- with .Values.initContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- end }}
       containers:
         - name: ashlar
           image: {{ include "ashlar.image" . | quote }}
           {{- include "ashlar.containerFields" . | nindent 10 }}
+          command:
+            - sh
+            - -c
+            - | {{- include "ashlar.script" (list . "start") | replace "$" "$$" | nindent 14 }}
+            - start
+          args: [entrypoint, ashlard]
           envFrom: [{configMapRef: {name: {{ $name }}}}]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: ASHLAR_NODE_NAME, value: $(POD)}
             - {name: ASHLAR_LISTEN_ADVERTISE, value: "$(POD).{{ include "ashlar.domain" . }}:7311"}
-            {{- if .Values.tls.secretName }}
-            - {name: ASHLAR_SECURITY_BUNDLE, value: /tls/node-$(POD).pem}
-            {{- else if $tls }}
-            - {name: ASHLAR_SECURITY_CERTIFICATE, value: /tls/$(POD)/tls.crt}
-            - {name: ASHLAR_SECURITY_KEY, value: /tls/$(POD)/tls.key}
-            - {name: ASHLAR_SECURITY_AUTHORITY, value: /tls/ca.crt}
+            {{- include "ashlar.scriptVariables" (list . "$(POD)") | nindent 12 }}
+            - {name: CLIENT_SERVICE, value: {{ include "ashlar.clientService" . }}}
+            - {name: JOIN, value: {{ quote .Values.scaling.automatic }}}
+            {{- if .Values.zones.enabled }}
+            - {name: ZONE_FROM, value: {{ .Values.zones.source }}}
+            {{- if eq .Values.zones.source "podLabel" }}
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             {{- end }}
+            {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: clients, containerPort: 7311}
             - {name: admin, containerPort: 7312}
@@ -62,6 +102,8 @@ spec:
             httpGet: {path: /health, port: http, scheme: {{ $scheme }}}
             timeoutSeconds: 5
             failureThreshold: 6
+            # A node that hangs is restarted without the long wait for a safe stop.
+            terminationGracePeriodSeconds: 30
           # A rollout goes on to the next pod only when this one has been rebuilt and has received the writes that it missed.
           readinessProbe:
             httpGet: {path: /caught-up, port: http, scheme: {{ $scheme }}}
@@ -71,34 +113,23 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [sh, -c, 'ashlar node safe-to-stop "$POD" --wait {{ $wait }}s']
+                command:
+                  - sh
+                  - -c
+                  - | {{- include "ashlar.script" (list . "stop") | nindent 20 }}
+                  - stop
+                  - {{ quote $wait }}
           {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/ashlar}
-            {{- if $tls }}
-            - {name: tls, mountPath: /tls, readOnly: true}
-            {{- end }}
-      {{- if .Values.tls.secretName }}
+            {{- include "ashlar.scriptMounts" . | nindent 12 }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
-        - name: tls
-          secret: {secretName: {{ quote .Values.tls.secretName }}, defaultMode: 0440}
-      {{- else if $tls }}
-      volumes:
-        - name: tls
-          projected:
-            defaultMode: 0440
-            sources:
-              - configMap: {name: {{ quote .Values.tls.caConfigMap }}, items: [{key: ca.crt, path: ca.crt}]}
-              {{- range until (int .Values.replicas) }}
-              {{- $pod := printf "%s-%d" $name . }}
-              # A missing secret must keep only its own pod from starting.
-              - secret:
-                  name: {{ $pod }}-tls
-                  optional: true
-                  items: [{key: tls.crt, path: {{ $pod }}/tls.crt}, {key: tls.key, path: {{ $pod }}/tls.key}]
-              {{- end }}
-      {{- end }}
+        {{- include "ashlar.scriptVolumes" (list . .Values.replicas) | nindent 8 }}
+        {{- if include "ashlar.readsMachine" . }}{{ include "ashlar.zoneVolume" . | nindent 8 }}{{ end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -107,3 +138,4 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources: {requests: {storage: {{ quote .Values.storage.size }}}}
+{{- end }}

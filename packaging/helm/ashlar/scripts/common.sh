@@ -1,0 +1,76 @@
+# Functions for the other scripts in this directory. The chart puts them into the pod's specification, so a pod keeps its own version of them.
+# They use only the programs of a minimal Debian system, and commands that the image of 0.12.0 already has.
+#
+# POD is the name of the pod, DOMAIN the host name of the nodes' service, and SCRATCH a writable directory.
+release=${DOMAIN%%.*}
+data=${ASHLAR_NODE_DATA_DIRECTORY:-/var/lib/ashlar}
+
+now() { date +%s; }
+
+# Writes to the container's log, which a hook's own output does not reach. A message is not repeated.
+say() {
+    [ "$1" = "${said:-}" ] || printf 'chart: %s\n' "$1" >>/proc/1/fd/1 || true
+    said=$1
+}
+
+contains() {
+    case $1 in *"$2"*) return 0 ;; esac
+    return 1
+}
+
+# Succeeds if the cluster's DNS works and has no address for the name.
+has_no_address() { ! getent hosts "$1" >/dev/null && getent hosts kubernetes.default.svc >/dev/null; }
+
+# Runs `ashlar` against the pod in the first argument. With TLS it presents the certificate of the node.
+ask() (
+    admin=$1.$DOMAIN:7312
+    shift
+    if [ "${ASHLAR_SECURITY_MODE:-}" = required ]; then
+        export ASHLAR_TLS_DIR="$SCRATCH"
+        ln -sf "${ASHLAR_SECURITY_BUNDLE:-$ASHLAR_SECURITY_KEY}" "$SCRATCH/client.key"
+        ln -sf "${ASHLAR_SECURITY_BUNDLE:-$ASHLAR_SECURITY_CERTIFICATE}" "$SCRATCH/client.crt"
+        ln -sf "${ASHLAR_SECURITY_BUNDLE:-$ASHLAR_SECURITY_AUTHORITY}" "$SCRATCH/authority.crt"
+    fi
+    ashlar --admin "$admin" "$@" 2>&1
+)
+
+# Takes the output of `ashlar status --json` and an awk condition on the variables below, and prints the names of the nodes that meet it.
+nodes_where() {
+    printf '%s\n' "$1" | sed 's/{"node":"/\n/g' |
+        sed -n 's/^[0-9a-f]*","name":"\([^"]*\)","state":"\([^"]*\)".*"epoch":\([0-9]*\),.*"hints_pending":\([0-9]*\),.*"member":\([a-z]*\).*/\1 \2 \3 \4 \5/p' |
+        awk -v release="$release" '{
+            name = $1; down = $2 == "down"; has_joined = $3 > 0; hints = $4 + 0; member = $5 == "true"
+            ordinal = name ~ "^" release "-[0-9]+$" ? substr(name, length(release) + 2) + 0 : -1
+        } '"$2"' { printf "%s%s", separator, name; separator = " " }'
+}
+
+joins_by_itself() { [ "${JOIN:-}" = true ] && [ "${ASHLAR_CLUSTER_JOIN:-no}" = no ]; }
+
+is_forming() { contains "$1" '"state":"forming"'; }
+
+# Sets `peer` to one of the first three pods that is a member and responds, and `view` to its status.
+find_peer() {
+    for peer in "$release-0" "$release-1" "$release-2"; do
+        [ "$peer" != "${POD:-}" ] || continue
+        view=$(ask "$peer" status --json)
+        is_forming "$view" || [ -z "$(nodes_where "$view" "member && name == \"$peer\"")" ] || return 0
+    done
+    return 1
+}
+
+is_ring_at_rest() { contains "$(ask "$peer" cluster status --json)" '"plan":"","partitions_moving":0,'; }
+
+# Plans and commits a change of membership at `peer`. The arguments are --join or --leave, and the names of the nodes.
+change_ring() {
+    option=$1
+    shift
+    for name; do
+        set -- "$@" "$option" "$name"
+        shift
+    done
+    outcome=$(ask "$peer" cluster plan "$@" --json) &&
+        outcome=$(ask "$peer" cluster commit "$(printf '%s\n' "$outcome" | sed -n 's/.*"plan":"\([0-9a-f]*\)".*/\1/p')") &&
+        say "committed the plan $*" && return 0
+    say "cannot apply the plan $*: $(printf '%s\n' "$outcome" | tail -n 1)"
+    return 1
+}

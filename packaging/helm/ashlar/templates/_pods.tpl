@@ -1,0 +1,111 @@
+{{/* The fields that the pods of the nodes and of the jobs have in common. */}}
+{{- define "ashlar.podFields" -}}
+automountServiceAccountToken: false
+# Kubernetes would otherwise describe each service in variables such as ASHLAR_PORT, which look like settings.
+enableServiceLinks: false
+securityContext: {{- toYaml (.Values.podSecurityContext | default dict) | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{- define "ashlar.containerFields" -}}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext: {{- toYaml (.Values.securityContext | default dict) | nindent 2 }}
+{{- end -}}
+
+{{/*
+The text of a script, without its comments, so that editing one restarts no pod. The argument is a list of the root context and the script's
+name. In a container's command, the caller must double each $ for Kubernetes.
+*/}}
+{{- define "ashlar.script" -}}
+{{- $files := (first .).Files -}}
+{{- $text := print ($files.Get "scripts/common.sh") ($files.Get (printf "scripts/%s.sh" (last .))) -}}
+{{- regexReplaceAll "(?m)^ *(#.*)?\n" $text "" | trim -}}
+{{- end -}}
+
+{{/* The variables for the scripts. The argument is a list of the root context and the pod whose certificate is used. */}}
+{{- define "ashlar.scriptVariables" -}}
+{{- $root := first . -}}
+{{- $pod := last . -}}
+- {name: DOMAIN, value: {{ include "ashlar.domain" $root }}}
+- {name: SCRATCH, value: /chart}
+{{- if $root.Values.tls.secretName }}
+- {name: ASHLAR_SECURITY_BUNDLE, value: /tls/node-{{ $pod }}.pem}
+{{- else if $root.Values.tls.caConfigMap }}
+- {name: ASHLAR_SECURITY_CERTIFICATE, value: /tls/{{ $pod }}/tls.crt}
+- {name: ASHLAR_SECURITY_KEY, value: /tls/{{ $pod }}/tls.key}
+- {name: ASHLAR_SECURITY_AUTHORITY, value: /tls/ca.crt}
+{{- end }}
+{{- end -}}
+
+{{- define "ashlar.scriptMounts" -}}
+- {name: chart, mountPath: /chart}
+{{- if include "ashlar.tls" . }}
+- {name: tls, mountPath: /tls, readOnly: true}
+{{- end }}
+{{- end -}}
+
+{{/* The argument is a list of the root context and the number of pods whose certificates are needed. */}}
+{{- define "ashlar.scriptVolumes" -}}
+{{- $root := first . -}}
+{{- /* The cluster autoscaler does not move a pod whose emptyDir is on a disk. */ -}}
+- {name: chart, emptyDir: {medium: Memory, sizeLimit: 4Mi}}
+{{- if $root.Values.tls.secretName }}
+- name: tls
+  secret: {secretName: {{ quote $root.Values.tls.secretName }}, defaultMode: 0440}
+{{- else if $root.Values.tls.caConfigMap }}
+- name: tls
+  projected:
+    defaultMode: 0440
+    sources:
+      - configMap: {name: {{ quote $root.Values.tls.caConfigMap }}, items: [{key: ca.crt, path: ca.crt}]}
+      {{- range until (int (last .)) }}
+      {{- $pod := printf "%s-%d" (include "ashlar.name" $root) . }}
+      # A missing secret must keep only its own pod from starting.
+      - secret:
+          name: {{ $pod }}-tls
+          optional: true
+          items: [{key: tls.crt, path: {{ $pod }}/tls.crt}, {key: tls.key, path: {{ $pod }}/tls.key}]
+      {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Saves the description of the pod's machine for scripts/start.sh. Only this container has the account's token. */}}
+{{- define "ashlar.zoneContainer" -}}
+- name: zone
+  image: {{ quote .Values.zones.image }}
+  {{- include "ashlar.containerFields" . | nindent 2 }}
+  command:
+    - sh
+    - -c
+    - >-
+      case $KUBERNETES_SERVICE_HOST in *:*) host="[$KUBERNETES_SERVICE_HOST]" ;; *) host=$KUBERNETES_SERVICE_HOST ;; esac;
+      printf 'Authorization: Bearer %s' "`cat "$ACCOUNT/token"`" |
+      curl --silent --show-error --fail --retry 5 --max-time 30 --noproxy '*' --cacert "$ACCOUNT/ca.crt" --header @-
+      --output "$SCRATCH/machine.json" "https://$host:$KUBERNETES_SERVICE_PORT/api/v1/nodes/$MACHINE?pretty=true"
+  env:
+    - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+    - {name: ACCOUNT, value: /account}
+    - {name: SCRATCH, value: /chart}
+  # Smaller resources would save nothing, and could change the pod's quality of service class.
+  resources: {{- toYaml .Values.resources | nindent 4 }}
+  volumeMounts:
+    - {name: account, mountPath: /account, readOnly: true}
+    - {name: chart, mountPath: /chart}
+{{- end -}}
+
+{{- define "ashlar.zoneVolume" -}}
+- name: account
+  projected:
+    defaultMode: 0440
+    sources:
+      - serviceAccountToken: {path: token, expirationSeconds: 600}
+      - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+{{- end -}}

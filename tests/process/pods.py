@@ -1,0 +1,133 @@
+"""Runs the containers of the Helm chart without a container engine.
+
+A container is a process in network, mount, host name and process namespaces of its own, its volumes are directories, and a hosts file is the
+cluster's DNS. The programs are those of the build, and the image's entrypoint is left out.
+"""
+
+import http.client
+import os
+import pathlib
+import shutil
+import signal
+import ssl
+import subprocess
+import unittest
+
+import chart
+from harness import ASHLAR, ASHLARD, PATIENCE_S, ROOT, SLOWEST_ANSWER, Workspace, clean_environment, command_again, plugin_directory
+from network import Network, inside
+
+SETTINGS = {"limits.request_timeout": SLOWEST_ANSWER, "partitioner.equal_partitions.partitions": 64}
+HOSTS_BYTES = 4096
+
+
+class Container:
+    def __init__(self, machines, number, pod, spec, words, variables):
+        self.machines, self.number, self.pod, self.spec, self.words, self.variables = machines, number, pod, spec, words, variables
+        command = [chart.expand(word, variables) for word in spec.get("command", ["entrypoint", "ashlard"]) + spec.get("args", [])]
+        self.command = [word for word in command if word != "entrypoint"]
+
+    def launch(self):
+        """Starts the container's own command."""
+        return self.begin(self.pod, *self.command)
+
+    def begin(self, name, *command):
+        """Starts a command. Its output is the log of the result."""
+        daemon = self.machines.workspace.daemon(name)
+        daemon.command, daemon.environment = [*self.words, *command], self.variables
+        # The scripts open the log a second time, which must not overwrite it.
+        daemon.command = ["sh", "-c", 'exec "$@" >>"$0" 2>&1', daemon.log_file, *daemon.command]
+        daemon.terminate = lambda: terminate(daemon)
+        return daemon.launch()
+
+    def run(self, *command):
+        return command_again(lambda: subprocess.run([*self.words, *command], capture_output=True, timeout=4 * PATIENCE_S,
+                                                    env=clean_environment(**self.variables)))
+
+    def probe(self, name):
+        """Like the kubelet, this presents no certificate and does not verify the node's."""
+        wanted = self.spec[name]["httpGet"]
+        port, = [port["containerPort"] for port in self.spec["ports"] if port["name"] == wanted["port"]]
+        address = self.machines.addresses[self.number]
+        connection = (http.client.HTTPSConnection(address, port, timeout=PATIENCE_S, context=ssl._create_unverified_context())
+                      if wanted["scheme"] == "HTTPS" else http.client.HTTPConnection(address, port, timeout=PATIENCE_S))
+        try:
+            with inside(self.machines.network.namespaces[self.number]):
+                connection.request("GET", wanted["path"])
+            return connection.getresponse().status == 200
+        except (OSError, http.client.HTTPException):
+            return False
+        finally:
+            connection.close()
+
+
+def terminate(daemon):
+    """Sends SIGTERM to the container's first process, which is the child of unshare, and returns its exit code."""
+    pid = daemon.process.pid
+    for child in pathlib.Path("/proc/%d/task/%d/children" % (pid, pid)).read_text().split():
+        os.kill(int(child), signal.SIGTERM)
+    code = daemon.process.wait(PATIENCE_S)
+    daemon.check_reports()
+    return code
+
+
+class Machines:
+    """Network namespaces in which containers run. Close it with close()."""
+
+    def __init__(self, count):
+        if "overlay" not in pathlib.Path("/proc/filesystems").read_text():
+            raise unittest.SkipTest("the pods need the overlay file system")
+        self.network = Network(count)
+        self.addresses = self.network.addresses
+        self.workspace = Workspace()
+        self.sources = {}  # the directory with the files of each secret, ConfigMap and claim
+        os.makedirs(self.workspace.file("etc/ashlar"))
+        shutil.copy(os.path.join(ROOT, "packaging", "container", "ashlar.yaml"), self.workspace.file("etc/ashlar"))
+        for name, text in ("nsswitch.conf", "hosts: files\n"), ("host.conf", "multi on\n"), ("hosts", ""):
+            self.workspace.file("etc/" + name, text)
+
+    def close(self):
+        try:
+            self.workspace.close()
+        finally:
+            self.network.close()
+
+    def publish(self, hosts):
+        """Takes pairs of an address and its names. The file is overwritten in place, so that a reader never finds it empty."""
+        text = "127.0.0.1 localhost kubernetes.default.svc\n" + "".join("%s %s\n" % (address, " ".join(names)) for address, names in hosts)
+        with open(self.workspace.file("etc/hosts"), "r+") as out:
+            out.write(text.ljust(HOSTS_BYTES, "\n"))
+
+    def mount(self, volume, directory):
+        if "persistentVolumeClaim" in volume:
+            return self.sources[volume["persistentVolumeClaim"]["claimName"]]
+        if os.path.exists(directory):
+            return directory
+        os.mkdir(directory)
+        for source in volume["projected"]["sources"] if "projected" in volume else [volume] if "secret" in volume else []:
+            named = source.get("secret") or source["configMap"]
+            files = self.sources[named.get("secretName") or named["name"]]
+            for item in named.get("items") or [{"key": name, "path": name} for name in os.listdir(files)]:
+                target = pathlib.Path(directory, item["path"])
+                target.parent.mkdir(exist_ok=True)
+                shutil.copyfile(os.path.join(files, item["key"]), target)
+                # In Kubernetes root owns the file and the pod reads it through its group. Here the pod runs as the owner.
+                assert (volume.get("projected") or named)["defaultMode"] == 0o440
+                target.chmod(0o400)
+        return directory
+
+    def container(self, number, pod, spec, container, variables):
+        """One container of a pod, with the given environment, on the machine with this number."""
+        volumes = {volume["name"]: volume for volume in spec.get("volumes", [])}
+        places = {mount["mountPath"]: self.mount(volumes.get(mount["name"], {}), self.workspace.file("%s.%s" % (pod, mount["name"])))
+                  for mount in container["volumeMounts"]}
+        variables = {"ASHLAR_NODE_DATA_DIRECTORY": "/var/lib/ashlar", **variables} if "/var/lib/ashlar" in places else dict(variables)
+        for name, value in variables.items():
+            for path, directory in places.items():
+                if value.startswith(path):
+                    variables[name] = directory + value[len(path):]
+        variables.update(ASHLAR_PLUGINS_DIRECTORY=plugin_directory(), ASHLAR_TIMEOUT=SLOWEST_ANSWER,
+                         PATH=os.pathsep.join([os.path.dirname(ASHLAR), os.path.dirname(ASHLARD), os.environ["PATH"]]))
+        words = ["ip", "netns", "exec", self.network.namespaces[number], "unshare", "--mount", "--uts", "--pid", "--kill-child", "--mount-proc",
+                 "sh", "-c", 'mount -t overlay -o "lowerdir=$0:/etc" etc /etc && hostname %s && exec "$@"' % pod, self.workspace.file("etc")]
+        return Container(self, number, pod, container, words, variables)
