@@ -1,0 +1,228 @@
+"""The Helm chart under the real Helm, API server and controllers of Kubernetes, with real nodes. kubelet.py stands in for the rest.
+
+These cases take minutes, and run only on request:
+
+    tools/setup kubernetes
+    ASHLAR_KUBERNETES=1 tests/process/run.py cases_kubernetes
+"""
+
+import json
+import re
+import textwrap
+import unittest
+
+import yaml
+
+import chart
+from control_plane import ControlPlane, find_programs
+from harness import PATIENCE_S, manual_section, wait_until
+from kubelet import Kubelet
+from monitoring import ask
+from network import inside
+from pods import SETTINGS, Machines
+
+VALUES = {"settings": SETTINGS, "rollout": {"stableSeconds": 0}}
+WAIT = ("--wait", "--timeout", "%ds" % (2 * PATIENCE_S))
+KEYS = ["key%d" % number for number in range(12)]
+IN_TURN = [("ashlar-2", True), ("ashlar-1", True), ("ashlar-0", True)]
+
+
+class Release(unittest.TestCase):
+    long = True
+
+    def setUp(self):
+        programs = find_programs()
+        self.machines = Machines(8)
+        self.addCleanup(self.machines.close)
+        self.api = ControlPlane(programs, self.machines.workspace, self.machines.network.namespaces[-1])
+        self.kubelet = Kubelet(self.machines, self.api)
+        self.addCleanup(self.kubelet.close)
+
+    def ok(self, *command):
+        code, output = self.api.run(*command)
+        self.assertEqual(code, 0, output + "".join(job.log() for job in self.kubelet.jobs) + "".join(self.kubelet.errors))
+        return output
+
+    def install(self, *options, path=chart.CHART):
+        self.ok("helm", "install", "ashlar", path, "--values", self.machines.workspace.file("values.yaml", yaml.safe_dump(VALUES)), *WAIT, *options)
+        self.settle()
+        for key in KEYS:
+            self.assertEqual(self.ashlar("put", key, key, "--level", "all").returncode, 0)
+
+    def upgrade(self, values, *options):
+        return self.ok("helm", "upgrade", "ashlar", chart.CHART, "--reuse-values", "--set", values, *options)
+
+    def refused(self, values, words):
+        code, output = self.api.run("helm", "upgrade", "ashlar", chart.CHART, "--reuse-values", "--set", values)
+        self.assertEqual(code, 1, output)
+        self.assertIn(words, output)
+
+    def ashlar(self, *words):
+        return self.kubelet.running["ashlar-1"].run("ashlar", *words)
+
+    def racks(self):
+        return {node["name"]: node["rack"] for node in json.loads(self.ashlar("ring", "--json").stdout)["nodes"]}
+
+    def served(self):
+        return sorted(pod for service, pod, _ in self.kubelet.endpoints() if service == "ashlar-client")
+
+    def settle(self):
+        """Waits until all pods are ready and up to date, and returns the stops since the last call."""
+        def is_settled():
+            self.assertEqual(self.kubelet.errors, [])
+            nodes = self.api.get("statefulsets/ashlar", "apis/apps/v1")
+            status, pods = nodes["status"], self.api.get("pods?labelSelector=app.kubernetes.io/component=node")["items"]
+            return (status.get("observedGeneration") == nodes["metadata"]["generation"] and
+                    [pod["metadata"]["labels"]["controller-revision-hash"] for pod in pods if "deletionTimestamp" not in pod["metadata"] and
+                     [one["status"] for one in pod["status"].get("conditions", []) if one["type"] == "Ready"] == ["True"]] ==
+                    [status["updateRevision"]] * nodes["spec"]["replicas"] and len(pods) == nodes["spec"]["replicas"])
+
+        wait_until("the rollout", is_settled, 3 * PATIENCE_S)
+        stops, self.kubelet.stops, self.kubelet.hooks = self.kubelet.stops, [], {}
+        return stops
+
+    def take_down(self, name):
+        self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == name
+        wait_until("its readiness to end", lambda: self.api.get("statefulsets/ashlar", "apis/apps/v1")["status"]["readyReplicas"] == 2)
+
+    def repair(self):
+        self.kubelet.is_broken = lambda pod: False
+
+    def assert_held(self, name):
+        """The controller has terminated this pod, and it goes on serving."""
+        hook = wait_until("the termination of " + name, lambda: self.kubelet.hooks.get(name))
+        hook.wait_told("would have no quorum")
+        self.assertEqual(self.kubelet.running[name].run("ashlar", "put", "held", name).returncode, 0)
+        self.assertTrue(hook.alive())
+        self.assertGreater(self.api.get("pods/" + name)["metadata"]["deletionGracePeriodSeconds"], 7 * 86400)
+
+    def assert_no_key_is_lost(self):
+        for key in KEYS:
+            wait_until("all replicas of " + key, lambda: self.ashlar("get", key, "--level", "all").stdout == key.encode())
+
+
+class Rollouts(Release):
+    def test_no_kind_of_rollout_costs_the_quorum(self):
+        self.install()
+
+        self.take_down("ashlar-0")
+        wait_until("the service to drop the pod", lambda: self.served() == ["ashlar-1", "ashlar-2"])
+        self.ok("kubectl", "rollout", "restart", "statefulset/ashlar")
+        self.assert_held("ashlar-2")
+        self.repair()
+        self.assertEqual(self.settle(), IN_TURN)
+
+        # An upgrade breaks the second pod that it reaches, and the rollback begins with the healthy one.
+        self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-1" and "bad" in pod["metadata"]["labels"]
+        self.upgrade("podLabels.bad=yes")
+        wait_until("the broken pod", lambda: any(map(self.kubelet.is_broken, self.kubelet.pods.values())))
+        self.kubelet.hooks.clear()
+        self.ok("helm", "rollback", "ashlar")
+        self.assert_held("ashlar-2")
+        self.ok("kubectl", "delete", "pod", "ashlar-1")
+        self.assertEqual(self.settle(), IN_TURN[:2] + IN_TURN[:1])
+
+        # A release that breaks every pod reaches only one, and is rolled back without help.
+        self.kubelet.is_broken = lambda pod: "bad" in pod["metadata"]["labels"]
+        self.upgrade("podLabels.bad=yes")
+        wait_until("the broken pod", lambda: any(map(self.kubelet.is_broken, self.kubelet.pods.values())))
+        self.ok("helm", "rollback", "ashlar", *WAIT)
+        self.assertEqual(self.settle(), IN_TURN[:1])
+
+        # Only an upgrade repairs the first pod.
+        self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-0" and "fixed" not in pod["metadata"]["labels"]
+        wait_until("the service to drop the pod", lambda: self.served() == ["ashlar-1", "ashlar-2"])
+        self.upgrade("podLabels.fixed=yes")
+        self.assert_held("ashlar-2")
+        self.ok("kubectl", "delete", "pod", "ashlar-0")
+        self.assertEqual(self.settle(), IN_TURN[:2])
+
+        self.ok("kubectl", "delete", "pods", "--selector", "app.kubernetes.io/component=node")
+        self.assertCountEqual(self.settle(), IN_TURN)
+        self.assert_no_key_is_lost()
+
+        self.ok("helm", "uninstall", "ashlar")
+        wait_until("all pods to end", lambda: not self.api.get("pods")["items"])
+        self.assertEqual(len(self.api.get("persistentvolumeclaims")["items"]), 3)
+
+
+class Scaling(Release):
+    def test_nodes_come_and_go_with_their_zones_as_racks(self):
+        self.install("--set", "zones.enabled=true")
+        three = self.racks()
+        self.assertEqual(three, {"ashlar-%d" % number: "zone-%d" % number for number in range(3)})
+        six = {"ashlar-%d" % number: "zone-%d" % (number % 3) for number in range(6)}
+
+        self.upgrade("replicas=6", *WAIT)
+        self.assertEqual((self.settle(), self.racks()), ([], six))
+        self.ok("helm", "rollback", "ashlar", *WAIT)
+        self.assertEqual((sorted(self.settle()), self.racks()), ([("ashlar-%d" % number, True) for number in (3, 4, 5)], three))
+        self.assert_no_key_is_lost()
+
+        self.upgrade("replicas=6", *WAIT)
+        self.assertEqual((self.settle(), self.racks()), ([], six))
+        self.refused("replicas=2", "ashlar-shrink")
+        self.assertIn("refusing to lower replicas to 2", self.kubelet.jobs[-1].log())
+        self.assertEqual((self.settle(), self.racks()), ([], six))
+
+        # This goes past the job. The pods stop only as long as every key keeps its quorum.
+        self.api.call("PATCH", "/apis/apps/v1/namespaces/shop/statefulsets/ashlar?fieldManager=helm", {"spec": {"replicas": 4}})
+        wait_until("one of the two to wait", lambda: any("would have no quorum" in hook.log() for hook in list(self.kubelet.hooks.values())))
+        self.api.call("PATCH", "/apis/apps/v1/namespaces/shop/statefulsets/ashlar?fieldManager=helm", {"spec": {"replicas": 6}})
+        self.assertEqual((sorted(self.settle()), self.racks()), ([("ashlar-4", True), ("ashlar-5", True)], six))
+        self.assert_no_key_is_lost()
+
+
+class Upgrades(Release):
+    def test_a_release_of_the_previous_chart_is_upgraded_and_guarded(self):
+        self.install(path=chart.released(self.machines.workspace.path))
+        self.take_down("ashlar-0")
+        self.refused("podLabels.new=yes", "ashlar-0 is not ready, and the rollout would stop ashlar-1")
+        self.repair()
+        self.settle()
+        self.upgrade("zones.enabled=true,zones.source=podLabel", *WAIT)
+        self.assertEqual(self.settle(), IN_TURN)
+        self.assertGreater(self.api.get("pods/ashlar-0")["spec"]["terminationGracePeriodSeconds"], 7 * 86400)
+        for change in [word for number in range(3) for word in ("--rack", "ashlar-%d=zone-%d" % (number, number))], ["--replicator", "datacentre_aware"]:
+            wait_until("the ring to rest", lambda: b"no rebalancing" in self.ashlar("cluster", "status").stdout)
+            plan = json.loads(self.ashlar("cluster", "plan", *change, "--json").stdout)
+            self.assertEqual(self.ashlar("cluster", "commit", plan.get("plan", "")).returncode, 0, plan)
+        self.assertEqual(self.racks(), {"ashlar-%d" % number: "zone-%d" % number for number in range(3)})
+
+        settings = self.api.get("configmaps/ashlar")
+        for values, words in (("clusterName=other", "clusterName cannot be changed from ashlar to other"),
+                              ("settings.cluster.name=other", "clusterName cannot be changed"),
+                              ("settings.storage_engine.use=memory", "storage_engine.use cannot be changed from lsm to memory"),
+                              ("storage.size=200Gi,settings.log.level=debug", "--cascade=orphan"), ("storage.size=100G", "volumes do not shrink"),
+                              ("storage.className=fast", "storage.className cannot be changed"), ("fullnameOverride=other", "an empty cluster")):
+            self.refused(values, words)
+        self.assertEqual(self.api.get("configmaps/ashlar"), settings)
+        self.upgrade("storage.size=102400Mi")
+
+        self.ok("kubectl", "delete", "statefulset", "ashlar", "--cascade=orphan")
+        self.upgrade("storage.size=200Gi,storage.className=fast", *WAIT)
+        self.assertEqual(self.settle(), [])
+        self.ok("kubectl", "delete", "pvc/data-ashlar-0", "pod/ashlar-0")
+        self.assertEqual(self.settle(), [("ashlar-0", True)])
+        claim = self.api.get("persistentvolumeclaims/data-ashlar-0")["spec"]
+        self.assertEqual((claim["storageClassName"], claim["resources"]["requests"]["storage"]), ("fast", "200Gi"))
+        self.assert_no_key_is_lost()
+
+
+class Scraping(Release):
+    def test_the_configuration_in_the_manual_finds_the_nodes(self):
+        """Only the credentials differ from those in a cluster. Debian's build of Prometheus cannot discover pods."""
+        self.install()
+        config = yaml.safe_load(textwrap.dedent(re.search(r"^    scrape_configs:\n(    .*\n)+", manual_section("kubernetes", "Monitor the cluster"), re.M)[0]))
+        config["scrape_configs"][0]["kubernetes_sd_configs"][0]["kubeconfig_file"] = self.api.config
+        workspace = self.machines.workspace
+        prometheus = self.api.begin("prometheus", "--web.listen-address=127.0.0.1:9090", "--storage.tsdb.path=" + workspace.file("series"),
+                                    "--config.file=" + workspace.file("prometheus.yaml", yaml.safe_dump({**config, "global": {"scrape_interval": "2s"}})))
+        prometheus.wait_told("Server is ready")
+
+        def targets():
+            with inside(self.api.namespace):
+                found = json.loads(ask(9090, "/api/v1/targets")[2])["data"]["activeTargets"]
+            return sorted((one["labels"]["job"], one["labels"]["instance"], one["health"]) for one in found)
+
+        wait_until("all nodes to be scraped", lambda: targets() == [("ashlar", "ashlar-%d.ashlar.shop.svc:7315" % number, "up") for number in range(3)])
