@@ -183,3 +183,19 @@ func TestNodesAndMemoryTellWhenACounterExpires(t *testing.T) {
 		expect("6 2", "full")
 	}
 }
+
+func TestNodesTellWhenASettledCounterExpires(t *testing.T) {
+	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{}).Table("serial")
+	in, err := incrementOf(1, []IncrementOption{TTL(time.Hour)})
+	succeeds(t, err)
+	l, err := table.caller.limit(ctx)
+	succeeds(t, err)
+	q := table.request("increment", "go/settled", incrementRequestOptions, in.write)
+	q.write = true
+	_, _, err = table.caller.send(l, q)
+	succeeds(t, err)
+	counted, applied, err := SettleIncrementWithExpiry(ctx, &Error{kind: ErrOutcomeUnknown, settle: table.caller.settler(q)})
+	if err != nil || !applied || counted.Value != 1 || counted.ExpiresIn.Round(time.Hour) != time.Hour {
+		t.Error(counted, applied, err)
+	}
+}

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect, OutOfBounds } from '../index.js'
+import { connect, OutcomeUnknown, OutOfBounds } from '../index.js'
 
 function open(name, { address, ...options } = {}) {
   const calls = []
@@ -72,5 +72,19 @@ test('an increment tells when its counter expires, in memory as on nodes', async
     assert.deepEqual([await count('new', { max: 0, ttl: 7200 }), await count('new'), await count('new', { ttl: 7200 })], [[true, 0, undefined], [1, 1], [2, 1]])
     assert.deepEqual([await count('reset'), await count('reset', { ttl: 0 }), await count('reset', { ttl: 7200 })], [[1, undefined], [2, undefined], [3, 2]])
     assert.deepEqual([await count('full', { max: 5 }), await count('full', { max: 5, ttl: 7200 }), await count('full')], [[true, 5, undefined], [true, 5, 2], [6, 2]])
+  }
+})
+
+test('a settled increment tells when its counter expires', async () => {
+  const { table } = open('serial')
+  for (;;) {
+    await table.remove('node/settled')
+    const stop = new AbortController()
+    const call = table.increment('node/settled', 1, { ttl: 3600, signal: stop.signal })
+    for (let turn = 0; turn < 50; ++turn) await null // The request is sent, but no response is read before the next turn of the event loop.
+    stop.abort()
+    const unknown = await call.catch(why => why.cause)
+    if (!(unknown instanceof OutcomeUnknown && await unknown.settle())) continue
+    return assert.deepEqual([unknown.value, Math.round(unknown.expiresInMs / 3_600_000)], [1, 1])
   }
 })
