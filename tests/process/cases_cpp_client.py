@@ -12,6 +12,7 @@ from cluster import QUICK, Cluster
 from harness import BUILD, PATIENCE_S, ROOT, SANITIZER, Cli, Workspace, clean_environment, command_of, wait_until
 
 sys.path.append(os.path.join(ROOT, "tests", "clients"))
+from scripted_node import Node  # noqa: E402
 from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"  # tools/test NAME builds the C++ library and its test program first.
@@ -111,6 +112,23 @@ class Composition(WithProgram):
             self.ask("put", key="owner", value="parent")
             self.assertEqual(self.ask("daemon", key="owner", uses_store=uses_store), 0)
         self.assertEqual(self.ask("get", key="owner")["value"], "child")
+
+    def test_remove_many_reads_in_batches(self):
+        keys = ["key-%d" % at for at in range(150)]
+        for table in "t", "seats":
+            self.ask("put_many", table=table, items=[[key, "v"] for key in keys[:30]])
+            self.assertEqual(self.ask("remove_many", table=table, keys=[keys[0], *keys[:40]]), 30)
+            self.assertEqual(self.ask("keys", table=table), [])
+        self.ask("put", key=keys[1], value="v")
+        invalid = "x" * 20000
+        self.assertEqual(self.ask("remove_many", keys=[invalid, *keys], fails="rejected")["failed"], [invalid])
+        self.assertEqual(self.ask("keys"), [])
+
+        scripted = Node()  # which has a value for every key
+        self.addCleanup(scripted.close)
+        self.ask("connect", nodes=[scripted.address], timeout_ms=120_000)
+        self.assertEqual(self.ask("remove_many", keys=keys), 150)
+        self.assertEqual([len(scripted.calls(call)) for call in ("get", "multi_get", "remove")], [1, 2, 150])
 
     def test_a_negative_ttl_is_refused(self):
         self.ask("put", key="a", value="tea", ttl_s=-1, fails="rejected")

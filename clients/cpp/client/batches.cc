@@ -125,6 +125,27 @@ private:
     bool is_in_doubt_ = false;      ///< such an item may have been written
 };
 
+/// Reads the contexts that the removes of these keys need. A key that is left out has to be removed by name: the table
+/// is serial, the user may not read, or the read was rejected.
+std::map<std::string, Entry> read_to_remove(const Table& table, const std::vector<std::string>& keys) {
+    std::map<std::string, Entry> out;
+    Call call(table);
+    Batch batch(call, keys);
+    const auto take = [&](std::size_t i, thrift::MultiGetItem& item) {
+        (out[keys[i]] = call.entry(keys[i], item.values, std::move(item.context))).versions.clear();
+    };
+    try {
+        call.read_if_allowed([&] {
+            if (call.kind(keys.front()) == TableKind::serial) return;
+            batch.in_parts([](std::size_t) { return std::size_t{0}; },
+                           [&](const Indexes& part) { batch.read(part, take); });
+        });
+    } catch (const Rejected&) {
+        // The remove of the key in question reports the reason.
+    }
+    return out;
+}
+
 }  // namespace
 
 std::vector<Entry> Table::get_many(const std::vector<std::string>& keys) const {
@@ -176,11 +197,17 @@ void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) c
 }
 
 std::size_t Table::remove_many(const std::vector<std::string>& keys) const {
+    // The protocol has no batch of removes, but their reads can be batched. Unlike a single one, that returns values.
+    constexpr std::ptrdiff_t read_min = 10, read_max = 100;
+    std::map<std::string, Entry> read;
     std::size_t removed = 0;
     Rejected invalid("");
     for (auto key = keys.begin(); key != keys.end(); ++key) {
         try {
-            removed += remove(*key) ? 1 : 0;
+            if ((key - keys.begin()) % read_max == 0 && keys.end() - key >= read_min)
+                read = read_to_remove(*this, {key, key + std::min(keys.end() - key, read_max)});
+            auto known = read.extract(*key);
+            removed += (known ? remove(known.mapped()) : remove(*key)) ? 1 : 0;
         } catch (Error& error) {
             error.failed_keys = std::move(invalid.failed_keys);
             // Only an invalid request concerns this key alone. After any other error, the rest would fail too.
