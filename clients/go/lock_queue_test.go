@@ -47,4 +47,7 @@ func TestWaitersGetALockInOrderAndThoseThatGiveUpHoldNobodyUp(t *testing.T) {
 	if got = append(got, <-results, <-results, <-results); fmt.Sprint(got) != "[KeyTaken true KeyTaken true 1 3 4]" {
 		t.Error(got)
 	}
+	last, err := jobs.Lock(ctx, "a", time.Hour, time.Hour) // The store must stay open until the last waiter has released the lock.
+	succeeds(t, err)
+	succeeds(t, last.Release(ctx))
 }
