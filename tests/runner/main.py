@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import errno
 import fcntl
 import os
 import pathlib
@@ -22,7 +23,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 
 import count
 from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, UnknownName, declared_targets
-from progress import Progress
+from progress import Progress, report_lost_output
 
 BUILD = ROOT / "build"
 # Listing the tests must not disturb a run.
@@ -237,4 +238,12 @@ def main(words: list[str]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    try:
+        exit_code = main(sys.argv[1:])
+        sys.stdout.flush()
+    except OSError as error:
+        if error.errno != errno.ENOSPC:
+            raise
+        report_lost_output(error)
+        os._exit(1)  # A normal exit would try to flush the output again.
+    sys.exit(exit_code)

@@ -6,14 +6,21 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import pathlib
 import re
+import signal
 import threading
 import time
 from collections.abc import Callable
 
 BUILD_REPORT_INTERVAL_S = 20
 MOST_EXPENSIVE = 10
+
+
+def report_lost_output(error: OSError) -> None:
+    with contextlib.suppress(OSError):
+        os.write(2, f"tools/test: cannot write its output: {error.strerror}\n".encode())
 
 
 class Progress:
@@ -32,8 +39,13 @@ class Progress:
 
     def say(self, text: str) -> None:
         minutes, seconds = divmod(int(time.monotonic() - self.begun), 60)
-        with contextlib.suppress(BrokenPipeError):  # SIGPIPE ends the run.
+        try:
             print(f"{minutes:2}:{seconds:02}  {text}\n", end="", flush=True)
+        except BrokenPipeError:
+            pass  # SIGPIPE ends the run.
+        except OSError as error:
+            report_lost_output(error)
+            os.kill(os.getpid(), signal.SIGTERM)
 
     def read_parts(self) -> None:
         with self._lock:
