@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <set>
@@ -254,7 +255,9 @@ const std::vector<std::pair<const char*, std::function<void(Town&)>>> meddling =
 };
 
 TEST(WayOut, GivingUpWhoeverDiedInWhateverStageEndsTheMove) {
-    std::size_t tried = 0, overtaken = 0;
+    // All scenes take a quarter of an hour under a sanitizer.
+    const std::size_t one_in = std::getenv("ASHLAR_BRIEF") == nullptr ? 1 : 29;
+    std::size_t scenes = 0, tried = 0, overtaken = 0;
     for (const Change& change : changes()) {
         for (int steps = 0; steps < 20; ++steps) {
             Town begun(std::max(1 + static_cast<std::uint32_t>(steps % 2), change.replicas), change.replicator,
@@ -265,6 +268,7 @@ TEST(WayOut, GivingUpWhoeverDiedInWhateverStageEndsTheMove) {
             for (const NodeId dead : begun.members()) {
                 for (const auto& [what, meddle] : meddling) {
                     for (const bool has_heard : {true, false}) {
+                        if (scenes++ % one_in != 0) continue;
                         Town town = begun;
                         const std::string scene = std::string(change.name) + ", " + std::to_string(steps / 2) +
                                                   " steps, n" + std::to_string(dead.value) + " dies, " + what;
@@ -300,8 +304,8 @@ TEST(WayOut, GivingUpWhoeverDiedInWhateverStageEndsTheMove) {
             }
         }
     }
-    EXPECT_GT(tried, 500u);
-    EXPECT_GT(overtaken, 100u) << "some die while their partitions change owners";
+    EXPECT_GT(tried, 500u / one_in);
+    EXPECT_GT(overtaken, 100u / one_in) << "some die while their partitions change owners";
 }
 
 TEST(WayOut, ACancelledMoveLeavesWhatOthersHaveAlteredMeanwhile) {
