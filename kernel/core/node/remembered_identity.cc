@@ -8,16 +8,17 @@
 namespace ashlar::node {
 namespace {
 
+constexpr View outdated_beginning = "the data directory is an outdated copy: other members have seen ";
+
 /// Says what the members have seen of the node, and where the disk ends.
 std::string outdated_words(const RememberedIdentity& past, View consequence) {
-    constexpr View beginning = "the data directory is an outdated copy: other members have seen ";
     if (past.latest > past.known)
-        return kit::text(beginning, "incarnation ", incarnation_text(past.latest),
+        return kit::text(outdated_beginning, "incarnation ", incarnation_text(past.latest),
                          " of this node, but the copy ends at incarnation ", incarnation_text(past.known), consequence);
     if (past.lost_lease != 0)
-        return kit::text(beginning, lease_text(past.lost_lease, past.known), " of this node, but the copy ends at ",
-                         past.lease, consequence);
-    return kit::text(beginning, "writes of this node in incarnation ", incarnation_text(past.skipped_life),
+        return kit::text(outdated_beginning, lease_text(past.lost_lease, past.known),
+                         " of this node, but the copy ends at ", past.lease, consequence);
+    return kit::text(outdated_beginning, "writes of this node in incarnation ", incarnation_text(past.skipped_life),
                      " that the copy lacks", consequence);
 }
 
@@ -118,8 +119,7 @@ std::string incarnation_text(std::uint32_t life) {
 }
 
 std::string older_copy_words(View remembered, View known) {
-    return kit::text("the data directory is an outdated copy: other members have seen ", remembered,
-                     " of this node, but the copy ends at ", known,
+    return kit::text(outdated_beginning, remembered, " of this node, but the copy ends at ", known,
                      ". Starting from it would bring back deleted data. Start this node with an empty data directory "
                      "instead; it will replace its old identity and be rebuilt from the other replicas");
 }

@@ -1,6 +1,8 @@
 #include "node/watermark.h"
 
+#include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/whole_file.h"
 #include "kit/bytes.h"
@@ -33,14 +35,14 @@ Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
     out.varint(watermark.epoch.value);
     out.u8(watermark.is_final ? 1 : 0);
     out.i64(watermark.written.us);
-    if (const UnconfirmedStart& start = watermark.start; !start.unheard.empty()) {
-        out.i64(start.ran_until.us);
-        out.u32(start.life);
-        out.u32(start.next_life);
-        out.varint(start.lease);
-        out.varint(start.next_lease);
-        for (const NodeId member : start.unheard) out.u64(member.value);
-    }
+    const UnconfirmedStart start =
+        watermark.start.unheard.empty() ? UnconfirmedStart{.lease = watermark.lease} : watermark.start;
+    out.i64(start.ran_until.us);
+    out.u32(start.life);
+    out.u32(start.next_life);
+    out.varint(start.lease);
+    out.varint(start.next_lease);
+    for (const NodeId member : start.unheard) out.u64(member.value);
     out.u64(kit::checksum(bytes));
     const std::string temporary = watermark_name + ".new";
     if (auto written = base::write_whole_file(disk, temporary, bytes); !written) return written;
@@ -63,6 +65,7 @@ Result<std::optional<Watermark>> read_watermark(Disk& disk) {
                         in.varint(),      Epoch{in.varint()},     in.u8() == 1, WallTime{in.i64()}};
     if (!in.done()) watermark.start = {WallTime{in.i64()}, in.u32(), in.u32(), in.varint(), in.varint()};
     while (in.ok() && !in.done()) watermark.start.unheard.push_back(NodeId{in.u64()});
+    if (watermark.start.unheard.empty()) watermark.lease = std::exchange(watermark.start, {}).lease;
     return in.done() ? std::optional(watermark) : none;
 }
 
@@ -74,6 +77,17 @@ bool is_marked_outdated(Disk& disk) {
 bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
     return watermark.life > state.life() || watermark.epoch > state.agreed.epoch() ||
            watermark.counter > (state.clean ? state.counter_used : state.counter_lease);
+}
+
+/// Reconstructs a start that left no watermark, as under a release before 0.12.0, and that no member answered. Such a
+/// start after a crash raises the lease by a whole block, so no later run can have announced a lease in between.
+UnconfirmedStart unrecorded_start(const Watermark& last, const ledger::State& state, std::uint64_t block) {
+    const std::uint32_t known = state.known_life();
+    if (last.is_final || last.lease == 0 || last.life == state.life() || known > last.life) return {};
+    UnconfirmedStart start{last.written, known, known, last.lease, std::min(last.lease + block, state.counter_lease)};
+    for (const Member& member : state.agreed.members())
+        if (member.node != state.node) start.unheard.push_back(member.node);
+    return start;
 }
 
 }  // namespace
@@ -124,11 +138,13 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
     return last.is_final && last.life == state.life() ? EngineKeeps::all : EngineKeeps::unproven;
 }
 
-Result<LastRun> WatermarkFiles::last_run(const ledger::State& state) const {
+Result<LastRun> WatermarkFiles::last_run(const ledger::State& state, std::uint64_t block) const {
     const auto last = read_watermark(node_files_);
     if (!last) return last.error();
     if (!*last || (*last)->node != state.node) return LastRun{};
-    return LastRun{(*last)->written, (*last)->life == state.life(), (*last)->start};
+    const Watermark& found = **last;
+    return LastRun{found.written, found.life == state.life(),
+                   found.start.unheard.empty() ? unrecorded_start(found, state, block) : found.start};
 }
 
 Result<void> WatermarkFiles::mark_outdated() const {

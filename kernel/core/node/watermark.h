@@ -31,10 +31,12 @@ struct Watermark {
     bool is_final = false;  ///< The node was stopping, and made no further write.
     WallTime written;
     UnconfirmedStart start{};
+    std::uint64_t lease = 0;  ///< The counter lease. It is stored only if there is no unconfirmed start.
 
     static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final, WallTime now,
                         const UnconfirmedStart& start = {}) {
-        return {state.node, state.engine, synced, state.life(), counter, state.agreed.epoch(), is_final, now, start};
+        return {state.node,           state.engine, synced, state.life(), counter,
+                state.agreed.epoch(), is_final,     now,    start,        state.counter_lease};
     }
 };
 
@@ -49,8 +51,8 @@ public:
     /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
     /// with conflict if one of them is outdated, and otherwise returns what start_incarnation() may assume.
     Result<EngineKeeps> check(const ledger::State& state, const StorageEngine& engine) const;
-    /// Reads the copy beside the node metadata.
-    Result<LastRun> last_run(const ledger::State& state) const;
+    /// Reads the copy beside the node metadata. `block` is the number of counters that a start leases.
+    Result<LastRun> last_run(const ledger::State& state, std::uint64_t block = lease_block) const;
     /// Writes both copies after start_incarnation(), if the disk allows it.
     void begin(const ledger::State& state, const StorageEngine& engine, WallTime now,
                const RememberedIdentity& past = {}) const {

@@ -14,19 +14,23 @@ Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
 void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (files_ == nullptr || turn.now.steady < not_before_) return;
     const bool has_writes = engine_.synced() != written_;
+    const bool has_new_lease = changes_.state().counter_lease != written_lease_;
     // A purge can also follow the return of a member, without any write.
     const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
     if (has_writes || has_news || idle_renewal_at_.us < 0)
         idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);
-    if (!has_writes && turn.now.steady < idle_renewal_at_) return;
+    const bool renews = !has_writes && idle_renewal_at_ <= turn.now.steady;
+    if (!has_writes && !has_new_lease && !renews) return;
     not_before_ = port::never;
     const Watermark watermark = current(false, turn.now.wall);
     // Only the outer copy is written, so that a hung disk under engine/ cannot hold up the node metadata.
     works_.start(turn, port::WorkQueue::ledger,
                  base::work_of([files = files_, watermark] { return files->write(watermark); }),
-                 [this, has_writes, synced = watermark.synced](const port::Turn& later, const Result<void>& outcome) {
+                 [this, renews, synced = watermark.synced, lease = watermark.lease](const port::Turn& later,
+                                                                                    const Result<void>& outcome) {
                      if (outcome) written_ = synced;
-                     if (outcome && !has_writes) idle_renewal_at_ = port::never;
+                     if (outcome) written_lease_ = lease;
+                     if (outcome && renews) idle_renewal_at_ = port::never;
                      not_before_ = later.now.steady + interval;
                  });
 }

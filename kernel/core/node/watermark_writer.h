@@ -43,6 +43,7 @@ private:
     port::Works& works_;
     Log& log_;
     Sequence written_ = engine_.synced();
+    std::uint64_t written_lease_ = changes_.state().counter_lease;
     std::size_t unheard_ = start_.unheard.size();
     Instant not_before_{0};
     Instant idle_renewal_at_{-1};  ///< It is negative before the first turn, and `never` once that renewal is done.

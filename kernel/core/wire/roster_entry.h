@@ -117,7 +117,9 @@ struct RosterEntry {
     std::vector<NodeId> accuses;   ///< whom it finds suspect or down now, sorted
     std::uint64_t counters = 0;    ///< no version it has named has a higher one; 0: it does not say
     std::uint64_t known = 0;       ///< before the first ring: hash of the identities it has heard of
-    Duration convergence_age{0};   ///< of the partition it owns whose replicas were proven equal longest ago
+    /// That of the node's partition whose replicas were verified longest ago. In an entry with heartbeat 0, it is a
+    /// point in time instead (node/remembered_identity.h).
+    Duration convergence_age{0};
     std::uint32_t refilling_milli = 0;  ///< x 1000: share of the circle it cannot answer for yet
     std::uint32_t expect = 0;           ///< before the first ring: how many nodes it wants in it; 0: it does not say
     WallTime wall{0};                   ///< what its clock showed as it said this itself

@@ -88,6 +88,24 @@ TEST_F(Watermarks, AStartIsKeptWhileMembersAreUnheard) {
     EXPECT_EQ(files_.last_run(state_)->last_contact(NodeId{3}), WallTime{0}) << "an earlier release has run since";
 }
 
+TEST_F(Watermarks, AStartUnderAnEarlierReleaseDoesNotHideALostLease) {
+    state_.counter_lease = 100;
+    state_.agreed.ring.members.emplace_back().node = NodeId{state_.node.value + 1};
+    const std::uint32_t life = state_.life();
+    files_.begin(state_, *stage_.engine, last_.written);
+    EXPECT_FALSE(files_.last_run(state_)->start.has_skipped(life, 101)) << "the node has not run since";
+    ++state_.starts;
+    state_.known_as = life;
+    state_.counter_lease += 2 * node::lease_block;
+    const node::UnconfirmedStart start = files_.last_run(state_)->start;
+    EXPECT_EQ(start.ran_until, last_.written);
+    EXPECT_TRUE(start.has_skipped(life, 101));
+    for (const std::uint64_t announced : {std::uint64_t{100}, 100 + node::lease_block, state_.counter_lease})
+        EXPECT_FALSE(start.has_skipped(life, announced)) << announced;
+    state_.known_as = 0;
+    EXPECT_FALSE(files_.last_run(state_)->start.has_skipped(life, 101)) << "the members answered that start";
+}
+
 TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcceptsIt) {
     ASSERT_TRUE(files_.write_both(last_));
     ASSERT_TRUE(files_.mark_outdated());
