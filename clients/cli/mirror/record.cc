@@ -145,14 +145,18 @@ Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries) {
 }
 
 Result<std::vector<Record>> read_records(Link& link) {
+    return read_records(link, Side::target, link.records);
+}
+
+Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& store) {
     Result<std::vector<Entry>> entries = std::vector<Entry>();
-    const auto done = link.persist(Side::target, [&] {
-        entries = link.records.read();
+    const auto done = link.persist(side, [&] {
+        entries = store.read();
         return entries ? Result<Done>(Done{}) : entries.failure();
     });
     if (!done) return done.failure();
     auto records = parse_records(*entries);
-    return records ? records : at_side(Side::target, records.failure());
+    return records ? records : at_side(side, records.failure());
 }
 
 std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target) {

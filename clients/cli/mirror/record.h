@@ -75,6 +75,7 @@ struct Record {
 Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries);
 /// Returns the records of the link's target, including void ones.
 Result<std::vector<Record>> read_records(Link& link);
+Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& store);
 /// Returns the age of the table's recovery point, or nothing if some keys have none.
 std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target);
 /// Fails if a record belongs to a mirror between other tables than those of `own`.

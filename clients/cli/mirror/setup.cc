@@ -128,17 +128,6 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     return has_keys(link);
 }
 
-Result<std::vector<Record>> read_source_records(Remotes& remotes, Link& link) {
-    Result<std::vector<Entry>> entries = std::vector<Entry>();
-    const auto done = link.persist(Side::source, [&] {
-        entries = remotes.source_records.read();
-        return entries ? Result<Done>(Done{}) : entries.failure();
-    });
-    if (!done) return done.failure();
-    auto records = parse_records(*entries);
-    return records ? records : at_side(Side::source, records.failure());
-}
-
 /// Returns nothing unless one of the tables has been promoted. A note that cannot be read makes every value suspect.
 Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
     std::vector<Entry> notes;
@@ -165,7 +154,7 @@ Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record
 Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, const Record& own) {
     std::optional<Fork> out;
     if (remotes.may_read_source_records) {
-        const auto records = read_source_records(remotes, link);
+        const auto records = read_records(link, Side::source, remotes.source_records);
         if (!records) return records.failure();
         if (!is_failback(*records, own)) return out;
         out = fork_in(*records, own);
@@ -189,7 +178,7 @@ Remotes::Remotes(const follow::Options& wanted, Session& at_source, Session& at_
 Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
     std::vector<std::string> upstream;
     if (!remotes.may_read_source_records) return upstream;
-    const auto records = read_source_records(remotes, link);
+    const auto records = read_records(link, Side::source, remotes.source_records);
     if (!records && records.failure().error_code == client::api.ERROR_NOT_AUTHORIZED) {
         remotes.may_read_source_records = false;
         link.host.remark(
