@@ -58,6 +58,35 @@ class Increments(WithSeats):
         self.assertEqual(self.add(b"window", max=1, ttl_s=1), (APPLIED, 1))
         wait_until("the next window", lambda: self.add(b"window", max=1, ttl_s=1) == (APPLIED, 1))
 
+    def expires_in_ms(self, key, at=0, **more):
+        return self.seats.ask(at, "increment", IncrementRequest(key=key, amount=1, **more)).expires_in_ms
+
+    def test_every_reply_says_when_the_counter_expires(self):
+        self.assertIsNone(self.expires_in_ms(b"lasting"))
+        first = new_id()
+        replies = [self.expires_in_ms(b"expiring", ttl_s=1000, options=named(first)),
+                   self.expires_in_ms(b"expiring", 1, ttl_s=1000, options=named(first, True)),
+                   self.seats.settle(b"expiring", first, at=2).expires_in_ms,
+                   self.expires_in_ms(b"expiring", 2, ttl_s=5),
+                   self.expires_in_ms(b"expiring", max=1)]
+        self.assertTrue(all(500_000 < left <= 1_000_000 for left in replies), replies)
+
+    def test_a_counter_without_an_expiry_time_gets_the_ttl_even_if_it_is_at_its_limit(self):
+        for at, (key, limit, outcome) in enumerate([(b"reset", 10, (APPLIED, 4)), (b"blocked", 3, (OUT_OF_BOUNDS, 3))]):
+            self.seats.put(key, b"3")
+            self.assertEqual(self.add(key, at=at, max=limit, ttl_s=1000), outcome)
+            self.assertIsNotNone(self.seats.get(key).values[0].expires_us)
+        self.seats.put(b"text", b"three")
+        self.assertIsNone(self.expires_in_ms(b"text", ttl_s=1000))
+        self.assertIsNone(self.seats.get(b"text").values[0].expires_us)
+
+    def test_the_default_ttl_of_a_table_does_not_end_a_counter_that_was_stored_for_ever(self):
+        self.ok("table", "create", "windows", "--resolver", "serial", "--ttl", "1000s")
+        with self.cluster.store(0) as store:
+            store.put(PutRequest(table="windows", key=b"total", value=b"3", ttl_s=0))
+            self.assertIsNone(store.increment(IncrementRequest(table="windows", key=b"total", amount=1)).expires_in_ms)
+            self.assertIsNotNone(store.increment(IncrementRequest(table="windows", key=b"new", amount=1)).expires_in_ms)
+
     def test_an_increment_makes_the_context_of_an_earlier_read_stale(self):
         context = self.seats.put(b"stock", b"3").context
         self.add(b"stock", -1)

@@ -208,6 +208,7 @@ struct Reply {
     View page;                             ///< scan
     bool has_page = false;
     wire::IncrementResult increment = {};  ///< increment, and settle of one
+    Duration expires_in{0};                ///< With `increment`, the time that the key has left, or 0 for no limit.
     const Followed* followed = nullptr;    ///< Set for the calls that may_wait().
     const MirrorState* mirror = nullptr;   ///< Set for a follower's multi_get.
 };

@@ -7,12 +7,15 @@
 namespace ashlar::wire {
 
 inline constexpr std::uint8_t protocol_of_increments = 12;
+inline constexpr std::uint8_t protocol_of_added_ttls = 16;
 
 struct Increment {
     std::int64_t amount = 0;
     /// Inclusive bounds on the result.
     std::int64_t min = std::numeric_limits<std::int64_t>::min(), max = std::numeric_limits<std::int64_t>::max();
     bool only_existing = false;
+    /// The TTL is the client's own and not the table's default, so it also applies to a counter without an expiry time.
+    bool adds_ttl = false;
 };
 
 struct IncrementResult {

@@ -25,6 +25,8 @@ void fields(Io& io, M& m, const SerialRequest*) {
     if (m.kind != SerialRequest::Kind::increment) return io.lacks(m.increment);
     for (auto* number : {&m.increment.amount, &m.increment.min, &m.increment.max}) io.signed_word(*number);
     io.flag(m.increment.only_existing);
+    if (!io.speaks(protocol_of_added_ttls)) return io.lacks(m.increment.adds_ttl);
+    io.flag(m.increment.adds_ttl);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const SerialResponse*) {

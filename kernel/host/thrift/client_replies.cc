@@ -72,6 +72,12 @@ void fill_item(const port::ReplyItem& from, Item& out) {
     if (from.failure->retry_after.us != 0) out.__set_retry_after_ms(milliseconds_of(from.failure->retry_after));
 }
 
+/// The time is rounded up, so that a client that waits for so long finds the key expired.
+template <class Response>
+void fill_expiry(const port::Reply& reply, Response& out) {
+    if (reply.expires_in.us != 0) out.__set_expires_in_ms((reply.expires_in.us + 999) / 1000);
+}
+
 void fill(const port::Reply& reply, thrift::GetResponse& out) {
     out.values = values_of(reply.item.values);
     out.context = reply.item.context;
@@ -101,12 +107,16 @@ void fill(const port::Reply& reply, Response& out) {
     out.context = reply.item.context;
     out.achieved = achieved_of(reply.item.achieved);
     if (reply.written.us != 0) out.__set_written_us(reply.written.us);
-    if constexpr (std::same_as<Response, thrift::SettleResponse>)
-        if (reply.increment.outcome == wire::IncrementResult::Outcome::applied) out.__set_value(reply.increment.value);
+    if constexpr (std::same_as<Response, thrift::SettleResponse>) {
+        if (reply.increment.outcome != wire::IncrementResult::Outcome::applied) return;
+        out.__set_value(reply.increment.value);
+        fill_expiry(reply, out);
+    }
 }
 void fill(const port::Reply& reply, thrift::IncrementResponse& out) {
     out.outcome = static_cast<std::int32_t>(reply.increment.outcome);
     out.value = reply.increment.value;
+    fill_expiry(reply, out);
     out.achieved = achieved_of(reply.item.achieved);
 }
 void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {

@@ -257,6 +257,20 @@ TEST(Wire, IncrementsAreSentOnlyFromProtocol12On) {
     EXPECT_EQ(std::get<SerialResponse>(heard).result, IncrementResult{});
 }
 
+TEST(WireCodec, AnIncrementAddsATtlOnlyFromProtocol16On) {
+    SerialRequest request;
+    request.kind = SerialRequest::Kind::increment;
+    request.key = EntryKey{4, TableId{3}, "key"};
+    request.increment.adds_ttl = true;
+    for (const std::uint8_t protocol : {15, 16}) {
+        Bytes bytes;
+        Message heard;
+        encode(request, bytes, protocol);
+        ASSERT_TRUE(decode(bytes, heard, protocol));
+        EXPECT_EQ(std::get<SerialRequest>(heard).increment.adds_ttl, protocol == 16);
+    }
+}
+
 TEST(WireCodec, WaitsAreSentOnlyFromProtocol13On) {
     const WriteResponse said{Ref{2}, {}, true, {{WaitCause::disk, NodeId{3}, {}, milliseconds(40)}, milliseconds(41)}};
     for (const std::uint8_t protocol : {12, 13}) {

@@ -245,6 +245,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         if (!given) return given.error();
         op.serial.repeated = request.repeated;
         op.serial.increment = request.increment;
+        op.serial.increment.adds_ttl = op.call == port::Call::increment && item.has_ttl && item.ttl.us != 0;
         auto doubted = doubts_counters(gate, table.is_serial() ? View() : given->causal);
         if (!doubted) return doubted.error();
         op.doubted = *doubted;

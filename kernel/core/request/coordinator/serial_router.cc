@@ -227,6 +227,8 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const wire::Seri
     if (reply.stored) reply.written = response.time;
     if (has_result) reply.item.context = {};
     if (!op.without_values) reply.increment = response.result;
+    if (has_result && !op.without_values && response.expires.us != 0)
+        reply.expires_in = std::max(Duration{response.expires.us - turn.now.wall.us}, milliseconds(1));
     if (!op.writes() && response.found) reply.item.values = std::span(&version, 1);
     lifecycle_.deliver(turn, op.id, reply);
 }

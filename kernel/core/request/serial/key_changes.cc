@@ -106,7 +106,11 @@ wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Byt
     const bool had_value = entry_.has_value;
     wire::SerialResponse out;
     out.result = add_to_counter(had_value ? std::optional(entry_.value) : std::nullopt, asked.increment);
+    const bool is_number = had_value && out.result.outcome != wire::IncrementResult::Outcome::not_a_number;
+    // A rate limiter would otherwise stay closed for ever, so this also applies if the increment is refused.
+    if (is_number && asked.increment.adds_ttl && entry_.expires.us == 0) restart_ttl(asked);
     if (out.result.outcome != wire::IncrementResult::Outcome::applied) {
+        if (had_value) out.expires = entry_.expires;
         if (asked.repeated) note(asked, Noted::refused, out.result);
         out.outcome = wire::SerialResponse::Outcome::refused;
         return out;
@@ -116,6 +120,7 @@ wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Byt
     digits = std::to_string(out.result.value);
     write(asked, digits, had_value ? entry_.expires : expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made, out.result);
+    out.expires = entry_.expires;
     out.may_have_landed = true;
     return out;
 }
@@ -125,6 +130,10 @@ wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Byt
 void KeyChanges::correct_expiry(const wire::SerialRequest& asked) {
     const bool is_from_fast_clock = entry_.time > times_.now + wrong_clock_lead && entry_.expires > entry_.time;
     if (!entry_.has_value || !is_from_fast_clock || asked.ttl.us == 0 || entry_.expires <= expiry_of(asked)) return;
+    restart_ttl(asked);
+}
+
+void KeyChanges::restart_ttl(const wire::SerialRequest& asked) {
     write(asked, entry_.value, expiry_of(asked));
     changed_ = true;
 }
@@ -170,6 +179,7 @@ wire::SerialResponse KeyChanges::as_recorded(const wire::SerialRequest& asked, c
         was_refused ? shown(wire::SerialResponse::Outcome::refused, false) : wire::SerialResponse{};
     out.result = stored_result(record);
     if (was_refused) return out;
+    if (out.result.outcome != wire::IncrementResult::Outcome::none && entry_.has_value) out.expires = entry_.expires;
     out.found = record.outcome == kit::SerialRecord::Outcome::replaced;
     out.writer = serial_writer(record.id);
     out.time = written_time(record);

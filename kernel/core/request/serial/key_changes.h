@@ -57,6 +57,7 @@ private:
     void note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome,
               const wire::IncrementResult& result = {});
     void correct_expiry(const wire::SerialRequest& asked);
+    void restart_ttl(const wire::SerialRequest& asked);
     void expire();
     std::size_t records_needed() const;
     void forget_records();
