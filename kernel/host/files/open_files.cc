@@ -31,6 +31,8 @@ Result<void> OpenFiles::open(File& file) {
     }
     if (file.device != facts.st_dev || file.inode != facts.st_ino)
         return fail(Code::io, kit::text(name, " was replaced by another file while it was in use"));
+    // The engines read single blocks, or read ahead by themselves.
+    (void)::posix_fadvise(number, 0, 0, POSIX_FADV_RANDOM);
     file.open = std::move(opened);
     return {};
 }

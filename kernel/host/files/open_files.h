@@ -14,6 +14,7 @@
 #include "ashlar/result.h"
 #include "host/files/descriptor.h"
 #include "host/files/open_directory.h"
+#include "host/files/page_cache_misses.h"
 
 namespace ashlar::host {
 
@@ -45,6 +46,7 @@ public:
     std::string name_of(const File& file) const { return place_->path + "/" + file.path; }
     /// Frees descriptors by closing the least recently used half. False: no file was left to close.
     bool close_some();
+    PageCacheMisses& misses() { return misses_; }
 
 private:
     Result<void> open(File& file);
@@ -52,6 +54,7 @@ private:
 
     std::shared_ptr<const OpenDirectory> place_;
     std::size_t most_;
+    PageCacheMisses misses_;
     std::mutex mutex_;
     std::list<File*> open_;  ///< most recently used first
     std::list<File*> rest_;  ///< closed or pinned
