@@ -129,7 +129,7 @@ def main() -> None:
     if len(sys.argv) > 3:
         rules = pathlib.Path(sys.argv[3], "build.ninja").read_text()
         for plugin in [one for one in plugins if one.module not in rules]:
-            print(f"{plugin.package} is left out, because its library is not installed", file=sys.stderr)
+            print(f"{plugin.package} is left out, because its library is missing or not supported", file=sys.stderr)
             plugins.remove(plugin)
     add_debian(tree, version, seconds, plugins)
     add_spec(tree, version, seconds, plugins)

@@ -125,8 +125,9 @@ void add_environment(const ConfigSources& sources, const ConfigSchema& schema, s
 
 EnvironmentNotes unknown_environment(const ConfigSources& sources, const ConfigSchema& schema) {
     // Variables of the command `ashlar`. A shell that sets them may also start a node.
-    constexpr std::array<std::string_view, 6> of_the_client{"ASHLAR_ENDPOINTS", "ASHLAR_ADMIN", "ASHLAR_TABLE",
-                                                            "ASHLAR_TIMEOUT",   "ASHLAR_KEYS",  "ASHLAR_TLS_DIR"};
+    constexpr std::array<std::string_view, 7> of_the_client{"ASHLAR_ENDPOINTS", "ASHLAR_ADMIN", "ASHLAR_TABLE",
+                                                            "ASHLAR_TIMEOUT",   "ASHLAR_KEYS",  "ASHLAR_TLS_DIR",
+                                                            "ASHLAR_TLS_BUNDLE"};
     std::vector<std::string> known;
     for (const ConfigSection& section : schema)
         for (const SettingSpec& spec : section.settings)

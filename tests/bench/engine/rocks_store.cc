@@ -35,9 +35,13 @@ public:
         table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
         table.format_version = 5;
         options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+#if ROCKSDB_MAJOR >= 10
+        must(rocksdb::DB::Open(options, directory, &db_));
+#else
         rocksdb::DB* db = nullptr;
         must(rocksdb::DB::Open(options, directory, &db));
         db_.reset(db);
+#endif
     }
 
     std::string name() const override { return "rocksdb"; }
