@@ -313,6 +313,18 @@ void RingChanges::tell(const port::Turn& turn, const port::AdminRequest& request
     turn.effects.answer(request.ticket, std::move(report));
 }
 
+void RingChanges::pump(const port::Turn& turn) {
+    if (turn.now.steady < observed_at_ + milliseconds(500)) return;
+    observed_at_ = turn.now.steady;
+    const port::RingMove& move = agreed().move;
+    const bool is_moving = move.any() && !move.paused;
+    if (std::exchange(estimated_plan_, move.plan) != move.plan || !is_moving) estimate_.reset();
+    if (!is_moving) return;
+    for (const Member& member : agreed().ring.members)
+        if (const wire::RosterEntry* entry = parts_.members.entry(member.node))
+            estimate_.observe(observed_at_, member.node, entry->filling_milli + entry->refilling_milli);
+}
+
 port::RingReport RingChanges::status() const {
     port::RingReport out;
     out.epoch = agreed().epoch();
@@ -323,6 +335,7 @@ port::RingReport RingChanges::status() const {
     out.partitions_moving = progress.partitions;
     out.partitions_joint = progress.joint;
     out.paused = progress.paused;
+    if (agreed().move.any() && !progress.paused) out.seconds = estimate_.seconds_left(observed_at_);
     out.waits_for = progress.waits_for;
     // Whichever node the next step waits for, that node may in turn be waiting for the hung disk.
     if (const std::string hung = hung_disks_text(agreed(), parts_.members); agreed().move.any() && !hung.empty())

@@ -21,6 +21,7 @@
 #include "node/module.h"
 #include "port/ring_request.h"
 #include "server/planning/capacity_watch.h"
+#include "server/planning/move_estimate.h"
 #include "server/planning/only_copies.h"
 #include "server/planning/plan_draft.h"
 
@@ -38,6 +39,7 @@ public:
           guard_(guard) {}
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    void pump(const port::Turn& turn) override;
 
 private:
     struct Planned {
@@ -78,6 +80,9 @@ private:
     access::Guard& guard_;
     std::deque<Planned> planned_;  ///< oldest first
     std::size_t drafting_ = 0;
+    MoveEstimate estimate_;
+    std::uint64_t estimated_plan_ = 0;
+    Instant observed_at_{0};
 };
 
 }  // namespace ashlar::balance

@@ -122,6 +122,7 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
         document["partitions_moving"] = ring.partitions_moving;
         document["partitions_joint"] = ring.partitions_joint;
         document["paused"] = ring.paused;
+        if (ring.seconds != 0) document["seconds_left"] = ring.seconds;
         document["waits_for"] = ring.waits_for;
         document["warnings"] = json::array(ring.warnings.begin(), ring.warnings.end());
         document["waiting"] = json::array(ring.waiting.begin(), ring.waiting.end());
@@ -232,6 +233,7 @@ void print_status(const thrift::ChangeRingResponse& ring, Session& session) {
         session.out.line("rebalancing: " + std::to_string(ring.partitions_moving) + " partitions left to move, " +
                          std::to_string(ring.partitions_joint) + " of them in transfer" + epoch +
                          (ring.paused ? "; paused, continue with: ashlar cluster resume" : ""));
+        if (ring.seconds != 0) session.out.line("time left: about " + minutes(ring.seconds));
         if (!ring.waits_for.empty()) session.out.line("waiting: " + escape(ring.waits_for));
     }
     for (const std::string& warning : ring.warnings) session.out.line("warning: " + escape(warning));

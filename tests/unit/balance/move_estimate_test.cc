@@ -1,0 +1,26 @@
+// The estimate of the time that a rebalancing still needs.
+#include "server/planning/move_estimate.h"
+
+#include <gtest/gtest.h>
+
+namespace ashlar::balance {
+namespace {
+
+TEST(MoveEstimate, FollowsTheSlowestNodeOnceEachHasMadeProgress) {
+    const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
+    const NodeId fast{1}, slow{2};
+    MoveEstimate estimate;
+    for (const NodeId node : {fast, slow}) estimate.observe(at(100), node, 300);
+    estimate.observe(at(110), fast, 200);
+    EXPECT_EQ(estimate.seconds_left(at(110)), 0u);
+    estimate.observe(at(110), slow, 290);
+    EXPECT_EQ(estimate.seconds_left(at(110)), 291u);
+    EXPECT_EQ(estimate.seconds_left(at(120)), 581u) << "a transfer that stalls takes ever longer";
+    estimate.observe(at(120), slow, 0);
+    EXPECT_EQ(estimate.seconds_left(at(120)), 41u);
+    estimate.observe(at(120), fast, 500);
+    EXPECT_EQ(estimate.seconds_left(at(121)), 0u) << "more data was added, so the rate is measured again";
+}
+
+}  // namespace
+}  // namespace ashlar::balance
