@@ -173,8 +173,8 @@ limits:
   # If a replica has not answered a read within this time, the coordinator also asks another replica. It does
   # so sooner if the table's p99 latency is lower. (duration; 1 ms to 1 h)
   speculative_read_after: 50 ms
-  # Hinted handoff, repair and rebalancing nearly stop while the p99 latency of client requests exceeds this
-  # value. (duration; 1 ms to 1 h)
+  # Hinted handoff and repair nearly stop while the p99 latency of client requests exceeds this value.
+  # Rebalancing slows down to repair.rebalance_bytes_per_second. (duration; 1 ms to 1 h)
   background_backoff_p99: 50 ms
   # How far compaction, repair and rebalancing may raise the p99 latency of client requests above its quiet
   # level. A higher value lets them finish sooner. (integer; 10 to 100000)
@@ -230,11 +230,20 @@ repair:
   # Maximum rate of that verification. With much data, a pass takes longer than verify_interval. (bytes; 64
   # KiB to 1 GiB)
   verify_bytes_per_second: 1 MiB
+  # Rate below which a node does not slow down rebalancing or its own rebuild for the sake of clients. With 0,
+  # this work yields like any other repair. (bytes; 0 to 64 GiB)
+  rebalance_bytes_per_second: 32 MiB
+  # How often the changed parts of the Merkle trees are saved. After a crash, a node scans the leaves that
+  # were written since the last save. (duration; 100 ms to 1 d)
+  save_interval: 2 s
 
 # Worker threads.
 threads:
-  # Number of threads for reads and scans that access the disk. (integer; 1 to 256)
-  read: 4
+  # Maximum number of threads for clients' reads and scans that access the disk. They are started as they are
+  # needed. (integer; 1 to 256)
+  read: 64
+  # The same for the reads of repair, rebalancing, hinted handoff and backups. (integer; 1 to 256)
+  background_read: 16
   # Number of threads for socket I/O and TLS on client connections. They offload the event loop if the machine
   # has idle cores. With 0, the event loop does this work itself. (integer; 0 to 64)
   io: 0

@@ -125,7 +125,7 @@ void Checkpoints::made(const port::Turn& turn, std::uint64_t number, const Resul
 void Checkpoints::list(const port::Turn& turn, std::uint64_t number) {
     const One& one = all_.at(number);
     const bool whole = one.entries || !engine_.files_are_immutable();
-    works_.start(turn, port::WorkQueue::read, list_files(*disk_, one.directory, whole, one.files, stopping_),
+    works_.start(turn, port::WorkQueue::background_read, list_files(*disk_, one.directory, whole, one.files, stopping_),
                  [this, number](const port::Turn& later, const Result<void>& listed) {
                      end(number, listed);
                      if (listed) count(later, number);
@@ -141,7 +141,7 @@ void Checkpoints::count(const port::Turn& turn, std::uint64_t number) {
         one.counting = nullptr;
         return;
     }
-    works_.start(turn, port::WorkQueue::read, count_slice(one.counting),
+    works_.start(turn, port::WorkQueue::background_read, count_slice(one.counting),
                  [this, number](const port::Turn& later, const Result<void>&) { count(later, number); });
 }
 
@@ -194,7 +194,7 @@ void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request
             fail(Code::overloaded, kit::text(reads_, " checkpoint reads are already queued: try again")));
     ++reads_;
     auto piece = std::make_shared<Bytes>();
-    works_.start(turn, port::WorkQueue::read, request.deadline,
+    works_.start(turn, port::WorkQueue::background_read, request.deadline,
                  read_piece(*disk_, one->directory + "/" + file->name, call.offset, call.bytes, piece),
                  [this, piece, ticket = request.ticket](const port::Turn& later, const Result<void>& done) {
                      --reads_;
@@ -222,7 +222,7 @@ void Checkpoints::pump(const port::Turn& turn) {
     full_ = self_.disk == wire::DiskRoom::none || (self_.disk_free_bytes != 0 && self_.disk_free_bytes < room_bytes_);
     if (!std::exchange(cleaned_, true)) {
         auto found = std::make_shared<WallTime>();
-        works_.start(turn, port::WorkQueue::read, find_last_backup(*disk_, found),
+        works_.start(turn, port::WorkQueue::background_read, find_last_backup(*disk_, found),
                      [this, found](const port::Turn&, const Result<void>&) {
                          last_backup_.set(std::max(last_backup_.value.load(), found->us / 1'000'000));
                      });

@@ -150,8 +150,8 @@ Result<void> Converter::commit() {
     for (const char* directory : {conversion_directory, ""})
         if (auto synced = files_.sync_directory(directory); !synced) return synced;
     ledger::State state = ledger_.state();
-    // The saved Merkle trees are tied to a sequence number of the old engine. Taking them deletes their file.
-    if (auto removed = repair::TreeFile(data_).take(state, false); !removed) return removed;
+    // The saved Merkle trees are tied to the sequence numbers of the old engine.
+    if (auto removed = repair::TreeFile(data_).remove(); !removed) return removed;
     // So are the watermarks.
     if (auto detached = node::WatermarkFiles(data_, files_).detach_engine(); !detached) return detached;
     // The next start will see a persistent engine, and so would not notice by itself that the node has lost its data.

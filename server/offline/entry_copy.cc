@@ -121,6 +121,7 @@ Result<CopiedEntries> copy_entries(StorageEngine& source, StorageEngine& target,
         View entry = (*cursor)->entry();
         if (dropped.contains(key.table)) continue;
         if (key.table == tables::hint_table) {
+            if (key.token == tables::dirty_mark_token) continue;
             const auto hint = tables::decode_hint(entry);
             if (!hint) return source_failed(hint.error());
             if (!hint->open()) continue;

@@ -285,7 +285,7 @@ class Alone(unittest.TestCase):
 
 
 class KeptTrees(WholeCluster):
-    """What the hash trees knew is known again after a clean stop, and after no other."""
+    """The Merkle trees survive a clean stop whole, and a crash except for what was written just before it."""
 
     settings = dict(repair__convergence_target=FAR, repair__keys_per_bucket=16, partitioner__equal_partitions__partitions=4)
 
@@ -294,7 +294,7 @@ class KeptTrees(WholeCluster):
         done = wait_until("an answer of all nodes", lambda: (done := cli("verify")).returncode != 4 and done)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_a_clean_start_scans_nothing_and_one_after_a_crash_scans_anew(self):
+    def test_a_start_scans_only_what_was_written_just_before_a_crash(self):
         with self.cluster.store(0) as store:
             for at in range(600):
                 store.put(PutRequest(table="default", key=b"kept-%04d" % at, value=b"v", options=ALL))
@@ -305,17 +305,28 @@ class KeptTrees(WholeCluster):
         self.assertEqual(self.cluster.terminate(0), 0)
         self.assertTrue(os.path.exists(record))
         self.cluster.restart(0)
-        self.assertFalse(os.path.exists(record))
         self.cluster.wait_settled()
         self.assertGreater(self.cluster.counter(0, "hash_buckets_restored"), 16)
         self.assertEqual(self.cluster.counter(0, "repair_buckets_kept"), self.cluster.counter(0, "hash_buckets_restored"), "its former name")
         self.verify()
         self.assertEqual(self.cluster.counter(0, "repair_scans"), 0, self.cluster.daemons[0].log())
 
+        restored = self.cluster.counter(0, "hash_buckets_restored")
+        with self.cluster.store(0) as store:
+            for at in range(3):
+                store.put(PutRequest(table="default", key=b"kept-%04d" % at, value=b"changed", options=ALL))
         self.cluster.kill(0)
         self.cluster.restart(0)
         self.cluster.wait_settled()
-        wait_until("a line that says why", lambda: "Merkle trees must be rebuilt: the last shutdown was not clean" in
-                   self.cluster.daemons[0].log())
+        self.assertGreaterEqual(self.cluster.counter(0, "hash_buckets_restored"), restored - 3)
+        self.verify()
+        self.assertLessEqual(self.cluster.counter(0, "repair_scans"), 3)
+
+        self.cluster.kill(0)
+        with open(record, "r+b") as file:
+            file.write(b"damage")
+        self.cluster.restart(0)
+        self.cluster.wait_settled()
+        wait_until("a line that says why", lambda: "Merkle trees must be rebuilt: the saved file is damaged" in self.cluster.daemons[0].log())
         self.verify()
         self.assertGreater(self.cluster.counter(0, "repair_scans"), 0)

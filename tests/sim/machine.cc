@@ -91,6 +91,7 @@ void Machine::reuse_counters(const ledger::State& before) {
 void Machine::go_down(Loss loss) {
     lost_power_ = loss != Loss::nothing;
     if (up()) audit_reported_losses();
+    if (up()) remember_trees();
     audit_.forget_requests();
     node_.reset();
     inquiry_.reset();

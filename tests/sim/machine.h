@@ -333,7 +333,7 @@ private:
     void audit_reported_losses();
     void bend_tracking(node::Parts& parts);
     void remember_trees();
-    void restore_old_trees();
+    Result<void> load_trees(const ledger::State& state, bool kept);
     // machine_gossip.cc: checks and planted bugs of gossip and purges in large clusters
     void audit_gossip(bool ends_turn);
     void bend_gossip(wire::Message& message);
@@ -453,7 +453,7 @@ private:
     std::map<std::uint64_t, SerialReading> serial_reads_;  ///< by ref
     Bytes bent_entry_;                                     ///< of the message that is being heard
     std::optional<ledger::State> kept_ledger_;             ///< what the planted bug puts on the next, empty disk
-    Bytes old_trees_;                                      ///< of the last clean stop, for the planted bug
+    std::vector<repair::SavedBucket> unsynced_trees_;  ///< at the last crash, for the planted bug
     std::uint64_t feed_messages_ = 0;
     /// What the planted bugs of change feeds remember.
     struct {

@@ -23,7 +23,7 @@ void Machine::replace_disk() {
     if (!disk_->make_directory("node") || !disk_->make_directory("engine") || !disk_->sync_directory("")) std::abort();
     full_ = rotten_ = false;
     image_.reset();
-    old_trees_.clear();
+    unsynced_trees_.clear();
     is_set_back_ = has_old_folder_ = false;
     seat_.founders.clear();
     seat_.node = {};

@@ -190,6 +190,8 @@ void Machine::answer(port::Ticket ticket, const port::AdminAnswer& given) {
 }
 
 void Machine::run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until) {
+    // Both read queues have any number of threads here, so they need not be told apart.
+    if (lane == port::WorkQueue::background_read) lane = port::WorkQueue::read;
     lanes_[lane].queue.push_back(Waiting{id, &work, until});
     start_lane(lane);
 }

@@ -1,40 +1,20 @@
 // Machine: the checks of its Merkle trees, the silent loss of a key, and the planted bugs of tracking.
 #include <algorithm>
-#include <cstdlib>
 
-#include "kit/bytes.h"
 #include "kit/text.h"
 #include "machine.h"
+#include "node/services.h"
 #include "ring/key_groups.h"
 
 namespace ashlar::sim {
-namespace {
-
-const std::string saved_trees_name = "trees";
-
-/// Reads the head of saved trees (docs/internals/disk.md, section "Trees").
-repair::ValidityStamp stamp_in(View bytes) {
-    constexpr std::size_t magic_and_format_bytes = 12;
-    kit::Reader in(bytes.substr(magic_and_format_bytes));
-    repair::ValidityStamp stamp;
-    stamp.node.value = in.u64();
-    stamp.life = in.u32();
-    stamp.applied = in.u64();
-    stamp.at.us = in.i64();
-    stamp.ways = in.u64();
-    stamp.full = in.u32();
-    return stamp;
-}
-
-}  // namespace
 
 /// Other planted bugs must be found by the checks that they are meant to prove. The audit must not find a damaged block
 /// for the node, either.
 bool Machine::audits_trees() const {
     const Sabotage bug = recipe_.sabotage;
     return !rotten_ && !has_lost_silently_ &&
-           (bug == Sabotage::none || bug == Sabotage::skip_first_write || bug == Sabotage::restore_old_trees ||
-            bug == Sabotage::ignore_overflow);
+           (bug == Sabotage::none || bug == Sabotage::skip_first_write || bug == Sabotage::drop_dirty_marks ||
+            bug == Sabotage::ignore_overflow || bug == Sabotage::accept_torn_save || bug == Sabotage::save_unsynced);
 }
 
 void Machine::audit_heard(NodeId from, const wire::Message& message) {
@@ -70,7 +50,6 @@ bool Machine::lose_silently(const std::string& name, View key) {
 
 void Machine::bend_tracking(node::Parts& parts) {
     const Sabotage bug = recipe_.sabotage;
-    if (bug == Sabotage::restore_old_trees) restore_old_trees();
     if (bug != Sabotage::skip_first_write && bug != Sabotage::ignore_overflow) return;
     bent_tracking_ = std::make_unique<BentTracking>(*parts.engine, bug, parts.limits.tracked_keys_most);
     parts.engine = bent_tracking_.get();
@@ -78,29 +57,30 @@ void Machine::bend_tracking(node::Parts& parts) {
     if (bug == Sabotage::ignore_overflow) parts.limits.tracked_keys_most = port::Limits{}.tracked_keys_most;
 }
 
-/// Call this before the start removes the file.
+/// Takes the buckets that the next save would have stored, had it not waited for the engine's sync.
 void Machine::remember_trees() {
-    if (recipe_.sabotage != Sabotage::restore_old_trees) return;
-    if (Bytes saved = disk_->contents("node/" + saved_trees_name); !saved.empty()) old_trees_ = std::move(saved);
+    if (recipe_.sabotage != Sabotage::save_unsynced) return;
+    bool has_more = false;
+    unsynced_trees_ = node_->services().forest.take_changed(~std::size_t{0}, has_more);
 }
 
-/// Stamps the trees of the last clean stop as valid for this start, whatever was written since.
-void Machine::restore_old_trees() {
-    if (old_trees_.empty()) return;
-    repair::ValidityStamp stamp = stamp_in(old_trees_);
-    auto trees = repair::read_trees(old_trees_, stamp);
-    if (!trees) std::abort();
-    repair::HashTrees forest(stamp.full);
-    forest.plant(std::move(*trees));
-    stamp.life = past_.life != 0 ? past_.life : ledger_->state().life();
-    stamp.applied = engine_->applied();
-    // If the disk is full, the node refuses the incomplete file.
-    auto file = ledger_disk_->create(saved_trees_name);
-    repair::TreeRecording recording(forest, stamp);
-    for (Bytes piece = recording.next(); file && !piece.empty(); piece = recording.next()) (void)(*file)->append(piece);
-    ledger::State stopped;
-    stopped.clean = true;
-    (void)trees_->take(stopped, true);
+/// The planted bugs leave the file that a faulty save would have left, with valid checksums.
+Result<void> Machine::load_trees(const ledger::State& state, bool kept) {
+    trees_ = std::make_unique<repair::TreeFile>(*ledger_disk_);
+    if (!kept || !swarm_.saves_trees) return trees_->remove();
+    const bool tears = recipe_.sabotage == Sabotage::accept_torn_save && !state.clean;
+    std::vector<repair::SavedBucket> buckets = std::exchange(unsynced_trees_, {});
+    if (auto loaded = trees_->load(state, *engine_); !loaded || (!tears && buckets.empty())) return loaded;
+    const auto saved = trees_->take();
+    if (!saved) return {};
+    for (repair::SavedBucket& bucket : buckets) bucket.as_of = engine_->applied();
+    if (tears) {
+        for (const auto& [place, bucket] : saved->buckets.buckets()) buckets.push_back(bucket);
+        // The end of the last chunk did not reach the disk, and reads as zeros.
+        if (!buckets.empty()) buckets.back().content.sum.high = 0;
+    }
+    if (trees_->begin(saved->header) && trees_->append(buckets, saved->written)) (void)trees_->publish();
+    return trees_->load(state, *engine_);
 }
 
 }  // namespace ashlar::sim

@@ -25,6 +25,8 @@ Plan plan_with(std::uint64_t seed, Sabotage sabotage) {
     plan.recipe.engine = "lsm";
     plan.recipe.sabotage = sabotage;
     plan.ignores_invariants = sabotage != Sabotage::none;
+    // These change the course of every run, and a search for new seeds takes an hour.
+    plan.without = {"saved_trees", "tree_lookups", "rebalance_rate"};
     return plan;
 }
 
@@ -120,12 +122,33 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
                                          Planted{Sabotage::forget_past_sums, "forget_past_sums", 55},
                                          Planted{Sabotage::forget_request_records, "forget_request_records", 69},
                                          Planted{Sabotage::skip_first_write, "skip_first_write", 1},
-                                         Planted{Sabotage::restore_old_trees, "restore_old_trees", 11},
                                          Planted{Sabotage::revive_by_old_mark, "revive_by_old_mark", 5},
                                          Planted{Sabotage::keep_withdrawn_accusation, "keep_withdrawn_accusation", 5},
                                          Planted{Sabotage::leave_out_member, "leave_out_member", 20},
                                          Planted{Sabotage::clear_in_other_ring, "clear_in_other_ring", 47},
                                          Planted{Sabotage::ignore_overflow, "ignore_overflow", 20}),
+                         [](const auto& param) { return std::string(param.param.name); });
+
+class PlantedInSavedTrees : public testing::TestWithParam<Planted> {};
+
+Verdict run_with_saved_trees(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan = plan_with(seed, sabotage);
+    plan.cluster = true;
+    plan.without.clear();
+    return run(plan);
+}
+
+TEST_P(PlantedInSavedTrees, IsCaughtByASeedThatIsCleanWithoutIt) {
+    const auto seed = noticing_seed(GetParam(), run_with_saved_trees);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    const Verdict honest = run_with_saved_trees(*seed, Sabotage::none);
+    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedInSavedTrees,
+                         testing::Values(Planted{Sabotage::drop_dirty_marks, "drop_dirty_marks", 1},
+                                         Planted{Sabotage::accept_torn_save, "accept_torn_save", 1},
+                                         Planted{Sabotage::save_unsynced, "save_unsynced", 1}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 class PlantedWhereSizeFollowsLoad : public testing::TestWithParam<Planted> {};
@@ -228,7 +251,7 @@ class PlantedInSerial : public testing::TestWithParam<Planted> {};
 Verdict run_with_serial(std::uint64_t seed, Sabotage sabotage) {
     Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.serial = true;
-    plan.without = {"wrong_clock"};
+    plan.without.emplace_back("wrong_clock");
     return run(plan);
 }
 
@@ -299,7 +322,7 @@ TEST_P(PlantedAgainstAnInvariant, StopsAtThatInvariant) {
     plan.ignores_invariants = false;
     plan.cluster = View(mode) != "single";
     plan.serial = View(mode) == "serial";
-    if (plan.serial) plan.without = {"wrong_clock"};
+    if (plan.serial) plan.without.emplace_back("wrong_clock");
     for (; plan.seed < planted.first_seed + 100; ++plan.seed) {
         const std::string complaint = run(plan).complaint.value_or("");
         if (complaint.starts_with("invariant violated: ") && complaint.find(invariant) != std::string::npos) return;

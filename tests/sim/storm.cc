@@ -129,6 +129,7 @@ void draw_trees(Storm& storm, Swarm& swarm, SeededRandom random) {
     limits.verify_bytes_per_second = 256 << 10;
     // With more data, a pass at that rate would take too long.
     storm.silent_loss = verifies_often && random.one_in(2) && storm.tables == 0 && swarm.value_bytes <= 1'000;
+    if (random.one_in(2)) limits.tree_save_interval = milliseconds(100);
 }
 
 void draw_older(Storm& storm, SeededRandom random) {
@@ -249,7 +250,7 @@ const std::vector<std::string>& fault_kinds() {
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
         "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk",
         "tree_limits",  "doubling",   "silent_loss",
-        "feed"};
+        "feed",         "saved_trees", "tree_lookups", "rebalance_rate"};
     return kinds;
 }
 
@@ -297,6 +298,9 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
         swarm.limits.verify_interval = usual.verify_interval;
         return storm.silent_loss = false, true;
     }
+    if (kind == "saved_trees") return swarm.saves_trees = false, true;
+    if (kind == "tree_lookups") return swarm.limits.tree_lookups = 1, true;
+    if (kind == "rebalance_rate") return swarm.limits.rebalance_bytes_per_second = 0, true;
     if (kind == "haste") return swarm.hasty = false, true;
     if (kind == "older") return storm.older = 0, true;
     if (kind == "tables") return storm.tables = 0, true;

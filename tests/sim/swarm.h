@@ -93,8 +93,10 @@ enum class Sabotage : std::uint8_t {
     touch_needs_own_disk,  ///< a node whose disk is full drops touches
     // Of the tracking of writes for the Merkle trees.
     skip_first_write,   ///< the first write of each batch is not tracked
-    restore_old_trees,  ///< after a crash, a node restores the trees of its last clean stop
+    drop_dirty_marks,  ///< a write to a saved bucket leaves that bucket valid
     ignore_overflow,    ///< a write that does not fit into its batch leaves its bucket known
+    accept_torn_save,  ///< a start believes a chunk of saved trees that a crash has torn
+    save_unsynced,  ///< the saved trees include writes that the engine has not synced
     // Of gossip and purges in large clusters.
     revive_by_old_mark = 100,   ///< a heartbeat mark that was heard before counts as a new heartbeat
     keep_withdrawn_accusation,  ///< an accusation counts after its author has withdrawn it
@@ -169,6 +171,7 @@ struct Swarm {
     Duration turn_delay_max{200};
     std::uint64_t foggy = 0;  ///< look-ups that say needs_disk although memory could tell
     port::Limits limits;
+    bool saves_trees = true;
     std::uint64_t lease_block = 1024;
     std::map<std::string, std::string> engine_settings;
     // Faults.

@@ -35,6 +35,10 @@ public:
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
         if (observer_) std::ranges::for_each(batch, observer_);
+        if (is_dirty_mark(batch.front().key)) {
+            if (sabotage_ == Sabotage::drop_dirty_marks) return engine_.applied();
+            return engine_.apply(batch);
+        }
         if (sabotage_ == Sabotage::drop_tombstones && only_tombstones(batch.front().entry)) return applied_;
         if (sabotage_ == Sabotage::skip_expiry && only_expires(batch.front())) return applied_;
         if (sabotage_ == Sabotage::forget_tombstones_early)
@@ -111,6 +115,9 @@ public:
     std::uint64_t changes() const { return engine_.applied() + retirements_; }
 
 private:
+    static bool is_dirty_mark(const EntryKey& key) {
+        return key.table == tables::hint_table && key.token == tables::dirty_mark_token;
+    }
     bool skips_syncs() const {
         return sabotage_ == Sabotage::acknowledge_before_sync || (sabotage_ == Sabotage::fill_unsynced && moves_());
     }

@@ -13,6 +13,9 @@ constexpr std::uint32_t doubling_milli = 64;
 constexpr std::uint32_t pressure_at_rest = 400;
 constexpr Duration rest_after = seconds(2);
 
+/// Work that has fallen behind its guaranteed rate may make up for this much time.
+constexpr Duration catch_up_most = milliseconds(20);
+
 constexpr Duration steer_interval = milliseconds(100);
 /// With fewer requests per second, background work need not make room for them.
 constexpr std::uint64_t clients_least = 20;
@@ -35,13 +38,17 @@ std::uint64_t Throttle::rate_at(std::uint32_t pressure_milli) {
     return (rate_least << (relief / doubling_milli)) * (doubling_milli + relief % doubling_milli) / doubling_milli;
 }
 
-Duration Throttle::pause_after(Instant now, std::uint64_t cost, std::uint32_t pressure_milli) {
+Duration Throttle::pause_after(Instant now, std::uint64_t cost, std::uint32_t pressure_milli, Duration longest) {
     if (pressure_milli == 0) {
         free_at_ = now;
         return Duration{0};
     }
-    free_at_ =
-        std::max(free_at_, now) + Duration{static_cast<std::int64_t>(cost * 1'000'000 / rate_at(pressure_milli))};
+    const Duration step{static_cast<std::int64_t>(cost * 1'000'000 / rate_at(pressure_milli))};
+    // A guaranteed rate also counts the time that the step itself has taken.
+    const bool is_guaranteed = longest != no_guarantee;
+    const Instant began = is_guaranteed ? Instant{now.us - catch_up_most.us} : now;
+    free_at_ = std::max(free_at_, began) + std::min(step, longest);
+    if (free_at_ < now) return Duration{0};
     return free_at_ - now;
 }
 

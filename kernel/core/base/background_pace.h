@@ -21,11 +21,15 @@ namespace ashlar::base {
 /// Spaces out the steps of one kind of background work. The unit of cost is one byte sent to another node.
 class Throttle {
 public:
+    static constexpr Duration no_guarantee{INT64_MAX};
+
     /// The cost per second that a pressure above 0 allows.
     static std::uint64_t rate_at(std::uint32_t pressure_milli);
 
-    /// Returns how long to wait after a step with this cost. Steps that run side by side share the rate.
-    Duration pause_after(Instant now, std::uint64_t cost, std::uint32_t pressure_milli);
+    /// Returns how long to wait after a step with this cost. Steps that run side by side share the rate. Whatever
+    /// the pressure, the step adds no more than `longest` to the wait.
+    Duration pause_after(Instant now, std::uint64_t cost, std::uint32_t pressure_milli,
+                         Duration longest = no_guarantee);
 
 private:
     Instant free_at_{0};
@@ -74,6 +78,15 @@ public:
     /// bound for the pressure, and can exceed pressure_most when the node is overloaded.
     void pump(Instant now, std::uint64_t served, std::uint32_t load_milli);
 
+    /// Sets the rate that transfers keep under any pressure while data is being moved, or 0.
+    void guarantee(std::uint64_t bytes_per_second) { guaranteed_rate_ = bytes_per_second; }
+    bool has_guarantee() const { return guaranteed_rate_ != 0; }
+    /// The time that the guaranteed rate allows for moving these bytes.
+    Duration longest_step(std::uint64_t bytes) const {
+        if (!has_guarantee()) return Throttle::no_guarantee;
+        return Duration{static_cast<std::int64_t>(bytes * 1'000'000 / guaranteed_rate_)};
+    }
+
     /// 0 if there are no clients.
     std::uint32_t pressure_milli() const { return pressure_; }
     Duration quiet_p99(Request kind) const { return kinds_[static_cast<std::size_t>(kind)].quiet.p99(); }
@@ -88,6 +101,7 @@ private:
 
     std::uint32_t slowdown_percent_;
     std::array<Kind, 2> kinds_;
+    std::uint64_t guaranteed_rate_ = 0;
     std::uint32_t pressure_ = 0;
     std::uint32_t steered_;
     Instant look_at_{0};

@@ -235,7 +235,7 @@ void Hints::count_all(const port::Turn& turn) {
             bytes_ += queue.account.bytes;
         }
     };
-    works_.start(turn, port::WorkQueue::read, std::move(work), counted);
+    works_.start(turn, port::WorkQueue::background_read, std::move(work), counted);
 }
 
 void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
@@ -252,7 +252,7 @@ void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
     }
     auto work = std::make_unique<HintScan>(engine_.snapshot(), owner, queue.cursor, scan_limits);
     HintScan* scan = work.get();
-    works_.start(turn, port::WorkQueue::read, std::move(work),
+    works_.start(turn, port::WorkQueue::background_read, std::move(work),
                  [this, owner, scan](const port::Turn& later, const Result<void>& outcome) {
                      Queue& found = queues_[owner];
                      found.scanning = false;

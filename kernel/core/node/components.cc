@@ -14,7 +14,7 @@ namespace ashlar::node {
 Node::Components::Components(Parts given)
     : parts(std::move(given)),
       forest(parts.limits.keys_per_bucket * 2, parts.limits.tracked_keys_most),
-      engine(*parts.engine, forest),
+      engine(*parts.engine, forest, parts.trees != nullptr),
       changes(*parts.ledger, works),
       guard(changes, *parts.log, *parts.meter),
       dots(changes, parts.past.epoch),
@@ -67,7 +67,7 @@ Node::Components::Components(Parts given)
       joiner(parts.resolvers),
       range_hashes(forest, engine, parts.summing != nullptr ? *parts.summing : joiner, works,
                    coordinator.background_pace(), *parts.meter,
-                   {parts.limits.group_keys_warn, parts.limits.group_bytes_warn}),
+                   {parts.limits.group_keys_warn, parts.limits.group_bytes_warn}, parts.limits.tree_lookups),
       anti_entropy({forest, range_hashes, engine, joiner, works, members, catalogue, fence, entries, commits, hints,
                     missing, past_actors, coordinator.background_pace(), parts.limits, *parts.log, *parts.meter},
                    parts.random->next() >> 1),
@@ -80,7 +80,8 @@ Node::Components::Components(Parts given)
               return repair::partition_sizes(firsts, forest, engine.table_sizes());
           },
           [this](const TokenRange& partition) { return repair::cuts_within(partition, forest); }),
-      saved_trees(parts, forest, works, changes),
+      tree_saver(parts.trees, tree_header(parts, forest), forest, *parts.engine, commits, works, parts.limits,
+                 *parts.log),
       feed(feed_parts(), parts.feed_files, works, *parts.log, wall),
       background_pressure(parts.meter->metric(
           "ashlar_background_throttle_percent",

@@ -21,6 +21,7 @@
 #include "port/works.h"
 #include "repair/bad_block_repair.h"
 #include "repair/engine_maintenance.h"
+#include "repair/hash_tree/tree_saver.h"
 #include "repair/hash_tree/write_tracking_engine.h"
 #include "repair/leftovers.h"
 #include "repair/scheduler/anti_entropy.h"
@@ -105,7 +106,7 @@ struct Node::Components {
     repair::Leftovers leftovers;
     balance::RingMover ring_mover;
     balance::LoadSurvey load_survey;
-    SavedHashTrees saved_trees;
+    repair::TreeSaver tree_saver;
     WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, addresses.unconfirmed_start(), works,
                                *parts.log};
     WallTime wall{0};  ///< of the present step

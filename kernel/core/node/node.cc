@@ -48,7 +48,7 @@ void Node::Components::stop(const port::Turn& turn) {
         stopping = Stop::storing;
         commits.after_all([this](const port::Turn& synced) {
             feed.seal(synced, [this](const port::Turn& sealed) {
-                saved_trees.keep(sealed, [this](const port::Turn& saved) {
+                tree_saver.finish(sealed, [this](const port::Turn& saved) {
                     watermarks.finish(saved,
                                       [this](const port::Turn& later, bool is_marked) { note_stop(later, is_marked); });
                 });
@@ -108,7 +108,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     if (components.quarantine.stands()) return components.quarantine.step(turn, event);
     if (!components.begun) {
         components.begun = true;
-        components.saved_trees.plant(turn, components.catalogue);
+        restore_hash_trees(components.parts, told.wall, components.catalogue, components.missing, components.forest);
         components.coordinator.begin(turn);
         // If the clock was set back over the restart, new writes must not lose to those from before it.
         components.stamps.observe_stamp(components.parts.past.wall, components.parts.past.wall);
@@ -133,6 +133,10 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
 
 void Node::attach(std::unique_ptr<Module> module) {
     components_->modules.push_back(std::move(module));
+}
+
+void Node::set_rebalance_rate(std::uint64_t bytes_per_second) {
+    components_->parts.limits.rebalance_bytes_per_second = bytes_per_second;
 }
 
 Services Node::services() {

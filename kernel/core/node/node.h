@@ -55,7 +55,7 @@ struct Parts {
     bool engine_is_persistent = true;
     std::string default_resolver;
     ledger::Ledger* ledger = nullptr;            ///< already opened
-    repair::TreeFile* trees = nullptr;           ///< already taken; nullptr: hash trees are not saved
+    repair::TreeFile* trees = nullptr;           ///< already loaded; nullptr: hash trees are not saved
     const WatermarkFiles* watermarks = nullptr;  ///< already checked; nullptr: the engine is not persistent
     feed::LogFiles* feed_files = nullptr;        ///< already taken; nullptr: change logs are kept only in memory
     Log* log = nullptr;
@@ -101,6 +101,8 @@ public:
     /// Adds a module, which the node then owns. Call this before the first step.
     void attach(std::unique_ptr<Module> module);
     Services services();
+    /// Changes Limits::rebalance_bytes_per_second.
+    void set_rebalance_rate(std::uint64_t bytes_per_second);
 
     /// For what the host answers by itself, and for what it knows of certificates.
     access::Guard& guard();

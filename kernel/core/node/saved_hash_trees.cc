@@ -2,65 +2,69 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "kit/text.h"
 #include "node/node.h"
 
 namespace ashlar::node {
+namespace {
 
-void SavedHashTrees::plant(const port::Turn& turn, const tables::Catalogue& catalogue) {
-    if (parts_.trees == nullptr) return;
-    auto trees = [&]() -> Result<std::map<TableId, repair::BucketTree>> {
-        auto bytes = parts_.trees->taken();
-        if (!bytes) return bytes.error();
-        repair::ValidityStamp last = bond(turn);
-        if (parts_.past.life != 0) last.life = parts_.past.life;
-        return repair::read_trees(*bytes, last);
-    }();
-    if (!trees) return parts_.log->write(LogLevel::info, "Merkle trees must be rebuilt: " + trees.error().detail);
-    const std::vector<port::Table>& tables = catalogue.tables();
-    std::erase_if(*trees, [&](const auto& tree) {
-        return std::none_of(tables.begin(), tables.end(), [&](const auto& table) { return table.id == tree.first; });
-    });
-    std::size_t known = 0;
-    for (const auto& [table, tree] : *trees) known += tree.known_buckets();
-    forest_.plant(std::move(*trees));
-    parts_.meter
-        ->metric("ashlar_hash_buckets_restored", "Merkle tree buckets restored from the last clean shutdown.",
-                 "hash_buckets_restored", "repair_buckets_kept")
-        .set(static_cast<std::int64_t>(known));
-    parts_.log->write(LogLevel::info, kit::text("restored ", known, " of ", forest_.buckets(), " Merkle tree buckets"));
+/// Returns why none of the saved buckets can be used, or nothing.
+View reason_to_rebuild(const repair::SavedTrees& saved, const repair::TreeHeader& own, WallTime latest_time) {
+    if (saved.header.hashing != own.hashing) return "the hashing of entries has changed";
+    if (saved.header.full != own.full) return "repair.keys_per_bucket was changed";
+    return saved.written > latest_time ? "the clock was set back" : "";
 }
 
-void SavedHashTrees::keep(const port::Turn& turn, std::function<void(const port::Turn&)> then) {
-    const repair::ValidityStamp bond = this->bond(turn);
-    forest_.abandon_waiting();
-    if (parts_.trees == nullptr || forest_.trees().empty()) return then(turn);
-    // A machine crash could still take away what is not synced.
-    if (parts_.engine->synced() != bond.applied) {
-        parts_.log->write(
-            LogLevel::warn,
-            "cannot save the Merkle trees, so the next start will rebuild them: the engine has unsynced writes");
-        return then(turn);
+bool holds_all(const base::TokenRanges& set, const TokenRange& tokens) {
+    const auto range = std::ranges::lower_bound(set, tokens.last, {}, &TokenRange::last);
+    return range != set.end() && range->first <= tokens.first;
+}
+
+/// An engine may make the removal of a range or a damaged block durable before the dirty marks that precede it. The
+/// node metadata is stored first in both cases, and says that the range is missing or belongs to other nodes.
+void invalidate_removed(repair::SavedBuckets& saved, const tables::OwnedTokens& owned,
+                        const tables::MissingRanges& missing) {
+    std::vector<std::pair<TableId, TokenRange>> removed;
+    for (const auto& [place, bucket] : saved.buckets()) {
+        const auto own = owned.find(bucket.table);
+        if (own == owned.end())
+            removed.emplace_back(bucket.table, repair::whole_circle);
+        else if (bucket.content.keys != 0 &&
+                 !(holds_all(*own->second, bucket.tokens) && missing.complete(bucket.table, bucket.tokens)))
+            removed.emplace_back(bucket.table, bucket.tokens);
     }
-    auto written = [this, then = std::move(then)](const port::Turn& later, const Result<void>& outcome) {
-        if (!outcome)
-            parts_.log->write(LogLevel::warn, "cannot save the Merkle trees, so the next start will rebuild them: " +
-                                                  outcome.error().detail);
-        then(later);
-    };
-    parts_.trees->write(turn, works_, forest_, bond, std::move(written));
+    for (const auto& [table, tokens] : removed) saved.invalidate(table, tokens);
 }
 
-repair::ValidityStamp SavedHashTrees::bond(const port::Turn& turn) const {
-    repair::ValidityStamp bond;
-    bond.node = changes_.state().node;
-    bond.life = changes_.state().life();
-    bond.applied = parts_.engine->applied();
-    bond.at = turn.now.wall;
-    bond.ways = repair::ways_of(parts_.resolver_capabilities);
-    bond.full = forest_.full();
-    return bond;
+}  // namespace
+
+repair::TreeHeader tree_header(const Parts& parts, const repair::HashTrees& forest) {
+    return {parts.ledger->state().node, repair::hashing_method(parts.resolver_capabilities), forest.full()};
+}
+
+void restore_hash_trees(const Parts& parts, WallTime now, tables::Catalogue& catalogue,
+                        const tables::MissingRanges& missing, repair::HashTrees& forest) {
+    if (parts.trees == nullptr) return;
+    auto saved = parts.trees->take();
+    const View reason = saved ? reason_to_rebuild(*saved, tree_header(parts, forest), now + parts.limits.clock_skew)
+                              : View(saved.error().detail);
+    if (!reason.empty()) {
+        if (saved) forest.saved().invalidate_file();
+        return parts.log->write(LogLevel::info, kit::text("Merkle trees must be rebuilt: ", reason));
+    }
+    invalidate_removed(saved->buckets, catalogue.owned(), missing);
+    forest.restore(std::move(saved->buckets));
+    const std::size_t restored = forest.saved().buckets().size();
+    // The buckets after the damage get no marks, so a later start must not believe them if it can read them.
+    if (saved->is_torn) forest.save_again();
+    parts.meter
+        ->metric("ashlar_hash_buckets_restored", "Merkle tree buckets that the last start restored from disk.",
+                 "hash_buckets_restored", "repair_buckets_kept")
+        .set(static_cast<std::int64_t>(restored));
+    parts.log->write(LogLevel::info,
+                     kit::text("restored ", restored, " of ", forest.buckets(), " Merkle tree buckets"));
 }
 
 }  // namespace ashlar::node

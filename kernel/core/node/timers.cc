@@ -67,6 +67,8 @@ const Node::Components::Timer Node::Components::timers[] = {
          at.range_hashes.pump(turn);
      },
      [](const Components& at) { return std::min(at.anti_entropy.due(), at.range_hashes.due()); }},
+    {[](Components& at, const port::Turn& turn) { at.tree_saver.pump(turn); },
+     [](const Components& at) { return at.tree_saver.due(); }, false},
     {[](Components& at, const port::Turn& turn) { at.feed.pump(turn); },
      [](const Components& at) { return at.feed.due(); }, false},
     {[](Components& at, const port::Turn& turn) { at.stamps.pump(turn); }, nullptr, true, true},
@@ -163,6 +165,9 @@ void Node::Components::tell_load() {
 
 void Node::Components::pace_background_work(Instant now) {
     base::BackgroundPace& pace = coordinator.background_pace();
+    const port::RingMove& move = changes.state().agreed.move;
+    const bool moves_data = move.any() ? !move.paused : missing.any();
+    pace.guarantee(moves_data ? parts.limits.rebalance_bytes_per_second : 0);
     pace.pump(now, catalogue.loads().served(), members.self().load_milli);
     background_pressure.set(std::min(pace.pressure_milli() * 100 / base::BackgroundPace::pressure_most, 100u));
     quiet_read_p99.set(pace.quiet_p99(base::BackgroundPace::Request::read).us);

@@ -14,15 +14,16 @@
 
 namespace ashlar::port {
 
-/// Which queue of worker threads a piece of work joins. Works of one queue may run side by side only on `read`.
+/// Which queue of worker threads a piece of work joins.
 enum class WorkQueue : std::uint8_t {
-    sync,      ///< one at a time: commit log
-    read,      ///< several: look-ups and scans that need the disk
-    maintain,  ///< one at a time: flush, compaction, scrub, checkpoint
-    ledger,    ///< one at a time: the ledger's file
-    plan,      ///< one at a time, in order: preference lists and plans, which need only the processor
+    sync,             ///< one at a time: commit log
+    read,             ///< several: the look-ups and scans for which a client waits
+    maintain,         ///< one at a time: flush, compaction, scrub, checkpoint
+    ledger,           ///< one at a time: the ledger's file
+    plan,             ///< one at a time, in order: preference lists and plans, which need only the processor
+    background_read,  ///< several: all other look-ups and scans
 };
-inline constexpr std::size_t work_queues = 5;
+inline constexpr std::size_t work_queues = 6;
 
 /// Whom to say something to. The world keeps connections by address; it knows no roster.
 struct Peer {

@@ -40,7 +40,10 @@ struct Limits {
     DayWindow repair_window;                     ///< when routine comparisons may begin
     Duration verify_interval = seconds(3600);    ///< one pass of rereading all data takes at least this long
     std::uint64_t verify_bytes_per_second = 1 << 20;
-    std::uint32_t keys_per_bucket = 1000;        ///< of the hash trees, about
+    std::uint64_t rebalance_bytes_per_second = 32 << 20;  ///< Moving data never yields to clients below this rate.
+    Duration tree_save_interval = seconds(2);             ///< How often the changed Merkle tree buckets are saved.
+    std::uint32_t tree_lookups = 16;       ///< How many threads may look up written keys for the trees; not a setting.
+    std::uint32_t keys_per_bucket = 1000;  ///< of the hash trees, about
     std::uint32_t tracked_keys_most = 32'768;    ///< writes that may wait to enter the hash trees; not a setting
     std::uint32_t keys_fetched_whole = 64;       ///< a token with more is repaired key by key
     std::uint32_t group_keys_warn = 100'000;     ///< a group of keys with so many is named in the status,

@@ -40,7 +40,7 @@ void Leftovers::pump(const port::Turn& turn) {
         *found = holds_entry(*snapshot, run);
         return {};
     });
-    works_.start(turn, port::WorkQueue::read, std::move(work),
+    works_.start(turn, port::WorkQueue::background_read, std::move(work),
                  [this, run, found](const port::Turn& later, const Result<void>& outcome) {
                      working_ = false;
                      look_at_ = later.now.steady;

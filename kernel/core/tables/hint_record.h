@@ -30,6 +30,8 @@ namespace ashlar::tables {
 inline constexpr TableId hint_table{0xffff'fff0};
 /// All hints share one token and are sorted by owner, so a start finds them with one short scan.
 inline constexpr Token hint_token = 0;
+/// The records with this token are not hints, but the dirty marks of repair/hash_tree/saved_buckets.h.
+inline constexpr Token dirty_mark_token = 1;
 /// The first bytes of every record, like a resolver's tag in an entry.
 inline std::uint32_t hint_tag() {
     return kit::resolver_tag("hint");

@@ -211,8 +211,8 @@ struct MemberRows {
                "does so sooner if the table's p99 latency is lower.",
                "speculate_after"),
         member("limits.background_backoff_p99", &Limits::background_backoff_p99, ms, hour,
-               "Hinted handoff, repair and rebalancing nearly stop while the p99 latency of client requests exceeds "
-               "this value.",
+               "Hinted handoff and repair nearly stop while the p99 latency of client requests exceeds this value. "
+               "Rebalancing slows down to repair.rebalance_bytes_per_second.",
                "foreground_p99"),
         member("limits.background_slowdown_percent", &Limits::background_slowdown_percent, 10, 100'000,
                "How far compaction, repair and rebalancing may raise the p99 latency of client requests above its "
@@ -263,6 +263,12 @@ struct MemberRows {
                "Time over which a node rereads all its data to detect entries that it has silently lost."),
         member("repair.verify_bytes_per_second", &Limits::verify_bytes_per_second, 64 * kib, gib,
                "Maximum rate of that verification. With much data, a pass takes longer than verify_interval."),
+        member("repair.rebalance_bytes_per_second", &Limits::rebalance_bytes_per_second, 0, 64 * gib,
+               "Rate below which a node does not slow down rebalancing or its own rebuild for the sake of clients. "
+               "With 0, this work yields like any other repair."),
+        member("repair.save_interval", &Limits::tree_save_interval, 100 * ms, 24 * hour,
+               "How often the changed parts of the Merkle trees are saved. After a crash, a node scans the leaves "
+               "that were written since the last save."),
     };
 
     const std::vector<SettingSpec> storage{
@@ -279,8 +285,12 @@ const MemberRows& member_rows() {
 }
 
 constexpr std::array threads{
-    SettingSpec{"read", integer, "4", 1, 256, nullptr, "Number of threads for reads and scans that access the disk.",
+    SettingSpec{"read", integer, "64", 1, 256, nullptr,
+                "Maximum number of threads for clients' reads and scans that access the disk. They are started as "
+                "they are needed.",
                 "read_threads"},
+    SettingSpec{"background_read", integer, "16", 1, 256, nullptr,
+                "The same for the reads of repair, rebalancing, hinted handoff and backups."},
     SettingSpec{"io", integer, "0", 0, 64, nullptr,
                 "Number of threads for socket I/O and TLS on client connections. They offload the event loop if the "
                 "machine has idle cores. With 0, the event loop does this work itself."},

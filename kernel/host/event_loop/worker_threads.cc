@@ -1,5 +1,6 @@
 #include "host/event_loop/worker_threads.h"
 
+#include <system_error>
 #include <utility>
 
 #include "host/os/clocks.h"
@@ -9,21 +10,23 @@
 namespace ashlar::host {
 namespace {
 
-constexpr std::array<const char*, port::work_queues> thread_names{"sync", "read", "maintain", "ledger", "plan"};
+constexpr std::array<const char*, port::work_queues> thread_names{"sync", "read", "maintain", "ledger", "plan", "scan"};
 
 }  // namespace
 
-WorkerThreads::WorkerThreads(std::uint32_t read_threads, std::function<void()> ready) : ready_(std::move(ready)) {
-    for (std::size_t lane = 0; lane < queues_.size(); ++lane) {
-        std::uint32_t count = lane == static_cast<std::size_t>(port::WorkQueue::read) ? read_threads : 1;
-        for (std::uint32_t i = 0; i < count; ++i) {
-            threads_.emplace_back([this, lane] {
-                enter_thread(thread_names[lane]);
-                if (lane == static_cast<std::size_t>(port::WorkQueue::sync)) sync_times_.measure_this_thread();
-                serve(queues_[lane]);
-            });
-        }
-    }
+WorkerThreads::WorkerThreads(ReadThreads read_threads, std::function<void()> ready) : ready_(std::move(ready)) {
+    queues_[static_cast<std::size_t>(port::WorkQueue::read)].threads_most = read_threads.clients;
+    queues_[static_cast<std::size_t>(port::WorkQueue::background_read)].threads_most = read_threads.background;
+    for (std::size_t lane = 0; lane < queues_.size(); ++lane) start_thread(lane);
+}
+
+void WorkerThreads::start_thread(std::size_t lane) {
+    threads_.emplace_back([this, lane] {
+        enter_thread(thread_names[lane]);
+        if (lane == static_cast<std::size_t>(port::WorkQueue::sync)) sync_times_.measure_this_thread();
+        serve(queues_[lane]);
+    });
+    ++queues_[lane].threads;
 }
 
 WorkerThreads::~WorkerThreads() {
@@ -36,22 +39,32 @@ WorkerThreads::~WorkerThreads() {
 
 void WorkerThreads::run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until) {
     Queue& queue = queues_[static_cast<std::size_t>(lane)];
+    bool must_wait = false;
     {
         std::lock_guard lock(queue.mutex);
         queue.pieces.push_back(Piece{id, &work, until});
+        must_wait = queue.busy + queue.pieces.size() > queue.threads;
     }
     queue.arrived.notify_one();
+    if (!must_wait || queue.threads >= queue.threads_most) return;
+    try {
+        start_thread(static_cast<std::size_t>(lane));
+    } catch (const std::system_error&) {
+        // The system allows no more threads at present, so the existing ones do the work.
+    }
 }
 
 void WorkerThreads::serve(Queue& queue) {
-    for (;;) {
+    for (bool was_busy = false;; was_busy = true) {
         Piece piece;
         {
             std::unique_lock lock(queue.mutex);
+            if (was_busy) --queue.busy;
             queue.arrived.wait(lock, [&] { return queue.closed || !queue.pieces.empty(); });
             if (queue.closed) return;
             piece = queue.pieces.front();
             queue.pieces.pop_front();
+            ++queue.busy;
         }
         const bool timely = piece.until == port::never || steady_now() <= piece.until;
         if (timely) piece.work->run();

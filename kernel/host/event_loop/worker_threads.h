@@ -1,9 +1,9 @@
 // The storage threads: they run Work that may block, and report its id back to the loop.
 //
-// The queues other than read have one thread each, so their work never overlaps; read has several. run() is
-// called on the loop. `ready` is called on a worker thread when the first finished id waits for take_finished(), so one
-// wake-up of the loop serves a batch. The node owns the Work objects throughout. Work whose deadline has passed is
-// reported back without being run.
+// Each of the two read queues starts threads as it needs them, up to its limit. The other queues have one thread each,
+// so their work never overlaps. run() is called on the loop. `ready` is called on a worker thread when the first
+// finished id waits for take_finished(), so one wake-up of the loop serves a batch. The node owns the Work objects
+// throughout. Work whose deadline has passed is reported back without being run.
 //
 // docs/internals/code.md, "Threads", lists the others.
 #pragma once
@@ -22,9 +22,15 @@
 
 namespace ashlar::host {
 
+/// The largest numbers of threads for the queues read and background_read.
+struct ReadThreads {
+    std::uint32_t clients = 1;
+    std::uint32_t background = 1;
+};
+
 class WorkerThreads {
 public:
-    WorkerThreads(std::uint32_t read_threads, std::function<void()> ready);
+    WorkerThreads(ReadThreads read_threads, std::function<void()> ready);
     /// Waits for running work, drops queued work and joins the threads.
     ~WorkerThreads();
     WorkerThreads(const WorkerThreads&) = delete;
@@ -47,7 +53,11 @@ private:
         std::condition_variable arrived;
         std::deque<Piece> pieces;
         bool closed = false;
+        std::size_t busy = 0;     ///< The threads that are running a piece.
+        std::size_t threads = 0;  ///< Only the loop uses this and `threads_most`.
+        std::size_t threads_most = 1;
     };
+    void start_thread(std::size_t lane);
     void serve(Queue& queue);
 
     std::function<void()> ready_;

@@ -79,6 +79,7 @@ void NodeHost::limits_changed() {
     clients_.limit(client_limits(config_));
     handler_.set_rules(deadline_rules(config_));
     budget_.limit = static_cast<std::size_t>(config_.section("limits").integer("buffer_bytes"));
+    if (node_ != nullptr) node_->set_rebalance_rate(node_limits(config_).rebalance_bytes_per_second);
 }
 
 /// Checks the configuration against the ledger, and makes the ledger at the first start.
@@ -117,7 +118,7 @@ Result<void> NodeHost::open_engine() {
     }
     const bool is_data_kept = engine_kept_ != node::EngineKeeps::nothing;
     if (auto taken = feed_files_.take(ledger_.state(), is_data_kept); !taken) return taken;
-    return trees_.take(ledger_.state(), is_data_kept);
+    return is_data_kept ? trees_.load(ledger_.state(), plugins_.engine()) : trees_.remove();
 }
 
 /// Begins a new incarnation, later than any that the other members remember, and announces it.

@@ -80,8 +80,10 @@ private:
     /// Outlives the loop, whose worker threads must end before their work is destroyed.
     std::unique_ptr<node::Node> node_;
     /// Precedes everything that sends, so that the node has produced the replies and messages of a turn by then.
-    NodeLoop loop_{reactor_, ReplyWriter(calls_),
-                   static_cast<std::uint32_t>(config_.section("threads").integer("read"))};
+    NodeLoop loop_{reactor_,
+                   ReplyWriter(calls_),
+                   {static_cast<std::uint32_t>(config_.section("threads").integer("read")),
+                    static_cast<std::uint32_t>(config_.section("threads").integer("background_read"))}};
     /// Precedes the transports, which must never listen to a revoked node.
     NodeAccess access_{reactor_, security_, ledger_, config_, log_};
     PeerTransports transports_{{reactor_, loop_, random_, meter_, log_}, setup_, security_};

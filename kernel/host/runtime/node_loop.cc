@@ -21,7 +21,7 @@ std::size_t weight_of(const port::Event& event) {
 
 }  // namespace
 
-NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, std::uint32_t read_threads)
+NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threads)
     : reactor_(reactor),
       answers_(answers),
       stop_timer_(reactor),

@@ -25,7 +25,7 @@ class RequestTransport;
 
 class NodeLoop final : public EventSink, public port::Effects, public MessageHandler {
 public:
-    NodeLoop(Reactor& reactor, ReplyWriter answers, std::uint32_t read_threads);
+    NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threads);
 
     /// Sets the node, which is made after the loop.
     void set_node(node::Node& node) { node_ = &node; }

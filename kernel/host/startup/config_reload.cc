@@ -14,7 +14,7 @@ namespace {
 constexpr Duration look_every = milliseconds(20);
 
 /// Settings that take effect without a restart.
-constexpr std::array<std::string_view, 16> may_change{
+constexpr std::array<std::string_view, 17> may_change{
     "log.level",
     "limits.connections",
     "limits.connections_per_address",
@@ -25,6 +25,7 @@ constexpr std::array<std::string_view, 16> may_change{
     "limits.handshake_timeout",
     "limits.frame_timeout",
     "limits.request_timeout",
+    "repair.rebalance_bytes_per_second",
     "security.mode",
     "security.bundle",
     "security.certificate",

@@ -139,5 +139,17 @@ TEST(BackgroundThrottle, StepsThatRunSideBySideShareTheRate) {
     EXPECT_EQ(throttle.pause_after(now + seconds(60), rate, 0), Duration{0});
 }
 
+TEST(Throttle, KeepsAGuaranteedRateUnderAnyPressureAlthoughEachStepTakesTime) {
+    BackgroundPace pace(50);
+    pace.guarantee(32 << 20);
+    Throttle throttle;
+    Instant now = Instant{0} + seconds(1);
+    for (int step = 0; step < 2560; ++step) {
+        now = now + milliseconds(2);
+        now = now + throttle.pause_after(now, 128 << 10, 900, pace.longest_step(128 << 10));
+    }
+    EXPECT_NEAR(static_cast<double>(now.us), 11e6, 5e4) << "320 MiB take ten seconds";
+}
+
 }  // namespace
 }  // namespace ashlar::base

@@ -17,7 +17,9 @@ namespace ashlar::repair {
 class HashDriver final : private port::Effects {
 public:
     HashDriver(StorageEngine& engine, const Joiner& joiner, std::uint32_t full, std::size_t waiting_most = 32'768)
-        : forest(full, waiting_most), tracked(engine, forest), hashes(forest, tracked, joiner, works_, pace_, meter_) {}
+        : forest(full, waiting_most),
+          tracked(engine, forest),
+          hashes(forest, tracked, joiner, works_, pace_, meter_, {}, 16) {}
 
     /// Runs all work and lets time pass until the request is answered.
     Result<HashReport> ask(HashRequest request) {
@@ -38,6 +40,7 @@ public:
             ++works_run;
             if (meanwhile) meanwhile();
             work->run();
+            now_.steady = now_.steady + work_time_;
             works_.done(turn, port::WorkDone{id});
         }
     }
@@ -50,6 +53,10 @@ public:
     }
     /// From now on, scans proceed in small steps with pauses, as on a busy node.
     void throttle() { pace_.pump(now_.steady, 0, base::BackgroundPace::pressure_most + 1); }
+
+    /// Each piece of work takes this long from now on.
+    void slow_down(Duration time) { work_time_ = time; }
+    port::Works& works() { return works_; }
 
     std::int64_t scans() const { return meter_.value("repair_scans"); }
     std::int64_t tracked_keys() const { return meter_.value("repair_tracked_keys"); }
@@ -65,6 +72,7 @@ private:
 
     Now now_{Instant{1'000'000}, WallTime{0}};
     std::deque<std::pair<port::WorkId, Work*>> queue_;
+    Duration work_time_{0};
     port::Works works_;
     base::BackgroundPace pace_{50};
     sim::MemoryMeter meter_;

@@ -90,14 +90,12 @@ public:
         trees = std::make_unique<HashDriver>(*engine, counting, options.full, options.waiting_most);
     }
     void restart_with_saved_trees() {
-        ValidityStamp stamp;
-        stamp.full = trees->forest.full();
-        trees->forest.abandon_waiting();
-        Bytes saved;
-        TreeRecording recording(trees->forest, stamp);
-        for (Bytes piece = recording.next(); !piece.empty(); piece = recording.next()) saved += piece;
+        bool has_more = false;
+        trees->forest.note_all_changed();
+        Bytes file = encode_tree_header({});
+        file += encode_tree_chunk(trees->forest.take_changed(~std::size_t{0}, has_more), keep.now, file.size());
         restart();
-        trees->forest.plant(std::move(*read_trees(saved, stamp)));
+        trees->forest.restore(std::move(read_trees(file)->buckets));
     }
 
     /// Tells the trees of so many partitions of equal size, and returns them.

@@ -97,6 +97,24 @@ TEST(WriteTracking, AFailedLookupMakesItsBucketStale) {
     EXPECT_EQ(store.expect_true(lower_half), 1);
 }
 
+TEST(WriteTracking, SeveralThreadsShareABatchOnlyWhileLookupsAreSlow) {
+    HashedStore store;
+    fill_and_hash(store);
+    const auto works_for_a_batch = [&store] {
+        const std::size_t before = store.trees->works_run;
+        for (Token token = 0; token < 64; ++token) store.put(token << 58, "changed");
+        store.trees->pass(RangeHashes::batch_delay);
+        return store.trees->works_run - before;
+    };
+    EXPECT_EQ(works_for_a_batch(), 1u);
+    store.trees->slow_down(milliseconds(64));
+    EXPECT_EQ(works_for_a_batch(), 1u);
+    store.trees->slow_down(Duration{0});
+    EXPECT_EQ(works_for_a_batch(), 16u);
+    EXPECT_EQ(works_for_a_batch(), 1u);
+    EXPECT_EQ(store.expect_true(whole_circle), 0);
+}
+
 TEST(WriteTracking, TheBucketsOfWaitingWritesAreSavedAsStale) {
     HashedStore store;
     fill_and_hash(store);

@@ -238,44 +238,6 @@ void BucketTree::renew_all(std::uint32_t at) {
     add_up(at);
 }
 
-BucketTree::Bucket BucketTree::bucket_at(Token token) const {
-    const Place at = bucket_with(token);
-    const Node& bucket = nodes_[at.node];
-    return lasts(bucket) ? Bucket{at.tokens, true, bucket.content} : Bucket{at.tokens, false, {}};
-}
-
-bool BucketTree::put(const Bucket& bucket) {
-    Place at{0, whole_circle};
-    while (at.tokens != bucket.tokens) {
-        if (at.tokens.first == at.tokens.last) return false;
-        if (nodes_[at.node].quarters == 0) cut_in_four(at);
-        at = quarter_with(at, bucket.tokens.first);
-        if (at.tokens.last < bucket.tokens.last || at.tokens.first > bucket.tokens.first) return false;
-    }
-    Node& node = nodes_[at.node];
-    if (node.quarters != 0) return false;
-    node.content = bucket.content;
-    node.fresh = bucket.known;
-    // The file does not have the purge times. No value can be purged before it has expired.
-    node.content.forgotten = bucket.content.expires;
-    node.writes_left = writes_allowed(at);
-    return true;
-}
-
-std::size_t BucketTree::known_buckets() const {
-    std::size_t known = 0;
-    std::vector<std::uint32_t> below{0};
-    while (!below.empty()) {
-        const Node& node = nodes_[below.back()];
-        below.pop_back();
-        if (node.quarters == 0)
-            known += lasts(node) ? 1 : 0;
-        else
-            for (std::uint32_t child = 0; child < 4; ++child) below.push_back(node.quarters + child);
-    }
-    return known;
-}
-
 std::vector<TokenRange> BucketTree::cut(const TokenRange& range, std::size_t most) const {
     std::vector<Place> pieces{{0, whole_circle}};
     // Descend level by level while there is room for all ranges of the next.

@@ -104,18 +104,19 @@ public:
     std::size_t buckets() const { return buckets_; }
     std::uint32_t full() const { return full_; }
 
-    /// A bucket as it is saved on disk (tree_codec.h).
+    /// A known bucket, as it is saved (tree_saver.h).
     struct Bucket {
         TokenRange tokens;
-        bool known = false;  ///< without regard to permits: it has no tombstone, and none was left out
-        Content content;     ///< valid if known
+        Content content;
     };
-    Bucket bucket_at(Token token) const;
-    /// Restores a saved tree: put() all its buckets in order, then grown(). False: no tree has such a bucket.
-    bool put(const Bucket& bucket);
-    void grown() { renew_all(0); }
-    /// Buckets that bucket_at() calls known.
-    std::size_t known_buckets() const;
+    /// Appends the known buckets that have changed since they were last taken, in order. It visits at most `most`
+    /// changed buckets, which it counts down, and returns whether those were all.
+    bool take_changed(std::size_t& most, std::vector<Bucket>& out) {
+        return take_changed(Place{0, whole_circle}, most, out);
+    }
+    void note_all_changed();
+    /// Fills a new tree with buckets that do not overlap. They count as unchanged.
+    void restore(std::span<const Bucket> buckets);
 
 private:
     struct Node {
@@ -125,6 +126,7 @@ private:
         std::uint32_t scan = 0;         ///< of a bucket: the newest scan begun since the last mark; 0: none
         std::uint32_t writes_left = 0;  ///< of a bucket: until it becomes stale
         bool fresh = false;
+        bool has_changed = true;  ///< This bucket, or one below this node, is yet to be seen by take_changed().
     };
     /// The part of a scan's result that lies in one range.
     struct Findings {
@@ -165,12 +167,7 @@ private:
     void renew(const Place& place);
     void renew_all(std::uint32_t node);
     void add_up(std::uint32_t node);
-    /// A bucket that may hold a large key group is read again after a start, which tells its name (large_tokens.h).
-    bool lasts(const Node& bucket) const {
-        const Content& content = bucket.content;
-        return bucket.fresh && content.expired == before_all && content.purged == before_all &&
-               content.tombstones == 0 && content.keys <= full_ && content.keys < watched_;
-    }
+    bool take_changed(const Place& place, std::size_t& most, std::vector<Bucket>& out);
 
     std::uint32_t full_;
     std::uint32_t watched_ = ~std::uint32_t{0};

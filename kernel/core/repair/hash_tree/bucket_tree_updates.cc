@@ -55,8 +55,11 @@ void BucketTree::update(Token token, const EntryTimeline& before, const EntryTim
     // The inner nodes may keep a transition time that is too early. advance() corrects it when that time has come.
     Content change = bucket.content;
     change += Delta{} - was.totals();
-    for (Place at{0, whole_circle}; at.node != place.node; at = quarter_with(at, token))
+    for (Place at{0, whole_circle}; at.node != place.node; at = quarter_with(at, token)) {
         nodes_[at.node].content += change;
+        nodes_[at.node].has_changed = true;
+    }
+    bucket.has_changed = true;
     const std::uint32_t keys = bucket.content.keys;
     if (is_too_large(place.tokens, keys) || (was.keys < watched_ && watched_ <= keys)) outdate(token);
 }
@@ -66,8 +69,9 @@ void BucketTree::advance(const Place& place, const TokenRange& range, const Keep
     if (!overlap(place.tokens, range)) return;
     if (node.fresh && !node.content.has_due_transitions(keep)) return;
     if (node.quarters == 0) {
-        if (node.transitions != nullptr) node.transitions->advance(keep, node.content);
-        return;
+        if (node.transitions == nullptr) return;
+        node.has_changed = true;
+        return node.transitions->advance(keep, node.content);
     }
     for (unsigned which = 0; which < 4; ++which) advance(quarter(place, which), range, keep);
     add_up(place.node);

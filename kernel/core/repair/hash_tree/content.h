@@ -73,6 +73,7 @@ struct Content {
     WallTime& next(Transition::Kind kind) { return kind == Transition::Kind::expiry ? expires : forgotten; }
     WallTime& latest(Transition::Kind kind) { return kind == Transition::Kind::expiry ? expired : purged; }
     Delta totals() const { return {sum, keys, tombstones, bytes}; }
+    bool operator==(const Content&) const = default;
 
     Content& operator+=(const Delta& delta) {
         sum += delta.sum;

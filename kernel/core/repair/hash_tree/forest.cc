@@ -23,7 +23,8 @@ void HashTrees::track(std::span<const Write> batch, StorageEngine& engine) {
         BucketTree* tree = find(write.key.table);
         if (tree == nullptr) continue;
         tree->note_written(write.key.key.size() + tables::counted_bytes(write.entry));
-        if (waiting() >= waiting_most_ || !waiting_.add(write.key, engine)) tree->mark(write.key.token);
+        if (waiting() >= waiting_most_ || !waiting_.add(write.key, engine, lookup_threads_))
+            tree->mark(write.key.token);
     }
 }
 
@@ -57,12 +58,6 @@ void HashTrees::end_update(const std::vector<std::optional<WrittenKeys::Change>>
     }
 }
 
-void HashTrees::abandon_waiting() {
-    for (const WrittenKeys::Key& key : waiting_.keys())
-        if (BucketTree* tree = find(key.table)) tree->mark(key.token);
-    waiting_ = {};
-}
-
 void HashTrees::configure(TableId table, BucketTree& tree) const {
     tree.divide(partitions_);
     tree.watch_from(watched_tables_.contains(table) ? watched_keys_ : ~std::uint32_t{0});
@@ -86,9 +81,48 @@ void HashTrees::watch(std::set<TableId> tables, std::uint32_t keys) {
     for (auto& [table, tree] : trees_) configure(table, tree);
 }
 
-void HashTrees::plant(std::map<TableId, BucketTree> trees) {
-    trees_ = std::move(trees);
-    for (auto& [table, tree] : trees_) configure(table, tree);
+void HashTrees::restore(SavedBuckets saved) {
+    saved_ = std::move(saved);
+    trees_.clear();
+    std::map<TableId, std::vector<BucketTree::Bucket>> by_table;
+    for (const auto& [place, bucket] : saved_.buckets())
+        by_table[bucket.table].push_back({bucket.tokens, bucket.content});
+    for (const auto& [table, buckets] : by_table) tree(table).restore(buckets);
+}
+
+std::vector<SavedBucket> HashTrees::take_changed(std::size_t most, bool& has_more) {
+    std::vector<SavedBucket> out;
+    has_more = false;
+    for (auto& [table, tree] : trees_) {
+        std::vector<BucketTree::Bucket> changed;
+        has_more = !tree.take_changed(most, changed) || has_more;
+        for (const BucketTree::Bucket& bucket : changed) out.push_back({table, bucket.tokens, bucket.content});
+    }
+    if (out.empty()) return out;
+    // A bucket that is left out here counts as changed again once the write has reached it.
+    std::vector<bool> lacks_write(out.size());
+    const auto end_of = [](const SavedBucket& bucket) { return std::pair(bucket.table, bucket.tokens.last); };
+    for (const WrittenKeys* batch : {&waiting_, updating_.get()}) {
+        if (batch == nullptr) continue;
+        for (const WrittenKeys::Key& key : batch->keys()) {
+            const auto at = std::ranges::lower_bound(out, std::pair(key.table, key.token), {}, end_of);
+            if (at != out.end() && at->table == key.table && at->tokens.holds(key.token))
+                lacks_write[static_cast<std::size_t>(at - out.begin())] = true;
+        }
+    }
+    std::vector<SavedBucket> complete;
+    for (std::size_t i = 0; i < out.size(); ++i)
+        if (!lacks_write[i]) complete.push_back(out[i]);
+    return complete;
+}
+
+void HashTrees::save_again() {
+    saved_.invalidate_file();
+    note_all_changed();
+}
+
+void HashTrees::note_all_changed() {
+    for (auto& [table, tree] : trees_) tree.note_all_changed();
 }
 
 std::size_t HashTrees::buckets() const {

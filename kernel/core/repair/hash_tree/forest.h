@@ -1,6 +1,6 @@
 // The Merkle trees of all tables of this node, and the writes that they do not include yet.
 //
-// A table gets its tree at the first request, with every bucket stale, so nothing needs to be known at a start. Writes
+// A table gets its tree at the first request, with every bucket stale, unless a start has restored it. Writes
 // to a table without a tree are not tracked, and the node's own records (tables/hint_record.h) never have one. A write
 // that does not fit into the batch makes its bucket stale instead. RangeHashes moves the batches into the trees. Loop
 // only.
@@ -15,6 +15,7 @@
 
 #include "ashlar/storage_engine.h"
 #include "repair/hash_tree/bucket_tree.h"
+#include "repair/hash_tree/saved_buckets.h"
 #include "repair/hash_tree/written_keys.h"
 
 namespace ashlar::repair {
@@ -44,8 +45,8 @@ public:
     std::shared_ptr<const WrittenKeys> begin_update();
     /// Applies the changes of those keys.
     void end_update(const std::vector<std::optional<WrittenKeys::Change>>& changes);
-    /// Makes the buckets of the waiting writes stale, so that the trees can be saved without reading anything.
-    void abandon_waiting();
+    /// Lets so many threads share the lookups of each further batch.
+    void plan_lookups(std::size_t threads) { lookup_threads_ = threads; }
 
     BucketTree& tree(TableId table);
     /// The first tokens of all partitions of the ring, ascending (BucketTree::divide).
@@ -58,10 +59,19 @@ public:
     /// Divides the memory for expiries and purges among the present buckets. Call it from time to time.
     void share_transition_memory();
 
-    /// To save the trees and to restore them (tree_codec.h).
     std::uint32_t full() const { return full_; }
     const std::map<TableId, BucketTree>& trees() const { return trees_; }
-    void plant(std::map<TableId, BucketTree> trees);
+
+    SavedBuckets& saved() { return saved_; }
+    /// Replaces the trees with the buckets of a saved file.
+    void restore(SavedBuckets saved);
+    /// Returns some of the buckets that have changed since they were last taken, and that include all writes so far.
+    /// It visits at most `most` changed buckets, and sets `has_more` if there are others.
+    std::vector<SavedBucket> take_changed(std::size_t most, bool& has_more);
+    /// Makes take_changed() return every known bucket again.
+    void note_all_changed();
+    /// Invalidates everything that was saved, so that all buckets are saved again.
+    void save_again();
 
 private:
     static constexpr std::size_t transitions_least = 32, transitions_most = 512;
@@ -76,6 +86,8 @@ private:
     std::size_t transitions_ = transitions_most;  ///< of each kind in a bucket
     BucketTree::Partitions partitions_;
     std::map<TableId, BucketTree> trees_;
+    SavedBuckets saved_;
+    std::size_t lookup_threads_ = 1;
     WrittenKeys waiting_;
     std::shared_ptr<WrittenKeys> updating_;
 };

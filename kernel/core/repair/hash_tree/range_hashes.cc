@@ -13,22 +13,27 @@ namespace {
 constexpr std::size_t scan_cost = 8;
 /// Hashing this many bytes disturbs clients about as much as sending one byte to another node does.
 constexpr std::uint64_t scanned_bytes_per_cost = 8;
+/// Data that moves is also hashed, which must not hold up a rebalancing with a guaranteed rate.
+constexpr std::uint64_t scanned_bytes_per_moved_byte = 4;
 
 /// At high write rates, larger batches save wake-ups and repeated lookups of the same key.
 constexpr Duration batch_pause = milliseconds(4);
+/// Fewer lookups are not worth waking another thread.
+constexpr std::size_t lookups_per_thread_least = 4;
 
 static_assert(HashTrees::full_most < RangeHashes::tokens_max);
 
 }  // namespace
 
 RangeHashes::RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works,
-                         base::BackgroundPace& pace, Meter& meter, TokenSize large_from)
+                         base::BackgroundPace& pace, Meter& meter, TokenSize large_from, std::size_t lookup_threads)
     : forest_(forest),
       engine_(engine),
       joiner_(joiner),
       works_(works),
       pace_(pace),
       large_from_(large_from),
+      lookup_threads_most_(lookup_threads),
       scans_(
           meter.metric("ashlar_repair_scans_total", "Merkle tree buckets that were scanned to compute their hashes.")),
       scanned_bytes_(
@@ -91,18 +96,34 @@ void RangeHashes::update_trees(const port::Turn& turn, std::shared_ptr<const Sna
     if (keys->empty()) return forest_.end_update({});
     tracked_keys_.add(static_cast<std::int64_t>(keys->keys().size()));
     working_ = true;
-    const auto changes = std::make_shared<std::vector<std::optional<WrittenKeys::Change>>>();
-    auto work = base::work_of([changes, keys, now, &joiner = joiner_]() -> Result<void> {
-        *changes = keys->changes_until(*now, joiner);
-        return {};
-    });
-    works_.start(turn, port::WorkQueue::read, std::move(work),
-                 [this, changes](const port::Turn& later, const Result<void>&) {
-                     working_ = false;
-                     forest_.end_update(*changes);
-                     if (!waiting_.empty()) waiting_.front().is_advanced = false;
-                     go_on(later);
-                 });
+    struct Lookups {
+        std::vector<std::optional<WrittenKeys::Change>> changes;
+        std::size_t threads, running;
+        Instant began;
+    };
+    const std::size_t count = keys->keys().size();
+    const std::size_t threads = std::clamp<std::size_t>(count / lookups_per_thread_least, 1, keys->threads());
+    const auto lookups = std::make_shared<Lookups>(Lookups{{}, threads, threads, turn.now.steady});
+    lookups->changes.resize(count);
+    const auto then = [this, lookups](const port::Turn& later, const Result<void>&) {
+        if (--lookups->running != 0) return;
+        working_ = false;
+        forest_.end_update(lookups->changes);
+        // The next batch gets as many threads as would have finished this one within the pause between batches.
+        const auto pauses = static_cast<std::size_t>((later.now.steady - lookups->began).us) * lookups->threads /
+                            static_cast<std::size_t>(batch_pause.us);
+        forest_.plan_lookups(std::min(pauses + 1, lookup_threads_most_));
+        if (!waiting_.empty()) waiting_.front().is_advanced = false;
+        go_on(later);
+    };
+    for (std::size_t share = 0; share < threads; ++share) {
+        auto work = base::work_of([lookups, keys, share, snapshot = share == 0 ? now : engine_.snapshot(),
+                                   &joiner = joiner_]() -> Result<void> {
+            keys->find_changes(share, lookups->threads, *snapshot, joiner, lookups->changes);
+            return {};
+        });
+        works_.start(turn, port::WorkQueue::background_read, std::move(work), then);
+    }
 }
 
 bool RangeHashes::advance(Waiting& front, Scan& next) {
@@ -174,7 +195,8 @@ void RangeHashes::continue_scan(const port::Turn& turn) {
         const std::uint64_t bytes = scan_->reader.bytes() - before, cost = bytes / scanned_bytes_per_cost;
         scanned_bytes_.add(static_cast<std::int64_t>(bytes));
         pace_.worked(cost);
-        scan_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pressure_milli());
+        scan_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pressure_milli(),
+                                                            pace_.longest_step(bytes / scanned_bytes_per_moved_byte));
         if (stopped_ || !outcome) scan_.reset();
         if (stopped_) return;
         if (!outcome)
@@ -183,7 +205,7 @@ void RangeHashes::continue_scan(const port::Turn& turn) {
             end_scan();
         go_on(later);
     };
-    works_.start(turn, port::WorkQueue::read, std::move(work), std::move(stepped));
+    works_.start(turn, port::WorkQueue::background_read, std::move(work), std::move(stepped));
 }
 
 void RangeHashes::end_scan() {

@@ -2,8 +2,9 @@
 //
 // Requests are answered in order, and each answer includes all writes that were applied before the request. The writes
 // reach the trees in batches (written_keys.h), and whatever the trees do not know is scanned. One batch or one scan
-// runs at a time, on the read queue. A scan reads the snapshot with which the last batch ended, so its result stays
-// valid while the bucket is being written. While the node has clients, scans are throttled (base/background_pace.h).
+// runs at a time, and several threads share a batch if the disk is slow. A scan reads the snapshot with which the last
+// batch ended, so its result stays valid while the bucket is being written. While the node has clients, scans are
+// throttled (base/background_pace.h).
 //
 // If a stale bucket is larger than the requested range, only the requested part is scanned, until such parts have cost
 // as much as the whole bucket. A bucket with keys of several partitions is scanned whole, which splits it. If a scan
@@ -59,7 +60,7 @@ public:
     using Then = std::function<void(const port::Turn&, const Result<HashReport>&)>;
 
     RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works,
-                base::BackgroundPace& pace, Meter& meter, TokenSize large_from = {});
+                base::BackgroundPace& pace, Meter& meter, TokenSize large_from = {}, std::size_t lookup_threads = 1);
 
     /// `then` gets the report later, or within the call if everything is known; overloaded: too many requests wait.
     void ask(const port::Turn& turn, HashRequest request, Then then);
@@ -127,6 +128,7 @@ private:
     port::Works& works_;
     base::BackgroundPace& pace_;
     TokenSize large_from_;
+    std::size_t lookup_threads_most_;
     LargeTokens large_;
     /// In tokens: the cost of the last scan of the whole bucket, and of the scans of its parts since.
     struct Cost {

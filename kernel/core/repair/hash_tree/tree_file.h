@@ -1,47 +1,45 @@
-// The file `trees` beside the ledger: the hash trees at a clean stop, for the next start only.
+// The file `trees` beside the node metadata, which holds the saved buckets of the Merkle trees.
 //
-// A start reads the file if the last stop was clean, and removes it durably before the node serves. So it is never read
-// after a later crash. A stop writes the file under another name, in synced pieces, and renames it. Only then is the
-// stop recorded as clean, so the file of an interrupted stop is never used. A failure costs a scan, but never prevents
-// the stop. Only a file that cannot be removed prevents the start, like a ledger that cannot be stored.
+// The file is a cache. If it cannot be read or written, the node scans its data instead. But a file that a start has
+// not loaded would get no dirty marks (saved_buckets.h), so it is removed, and the start fails if that is impossible.
+// All methods but take() block, and only one may run at a time.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <string>
-#include <utility>
+#include <span>
 
 #include "ashlar/disk.h"
 #include "ledger/ledger.h"
-#include "port/works.h"
 #include "repair/hash_tree/tree_codec.h"
 
 namespace ashlar::repair {
 
 class TreeFile {
 public:
-    /// A stop waits no longer than this, apart from the piece that is being written.
-    static constexpr Duration patience = seconds(1);
-
     explicit TreeFile(Disk& disk) : disk_(disk) {}
 
-    /// Blocking. Call after node::prepare and before node::start_incarnation. `kept`: the engine keeps its data
-    /// over a restart.
-    Result<void> take(const ledger::State& last, bool kept);
-    /// The record that take() has read, once; or why there is none.
-    Result<Bytes> taken();
+    /// Loads the buckets that are still valid for an engine that has just been opened, or removes the file.
+    Result<void> load(const ledger::State& state, StorageEngine& engine);
+    /// Removes the file durably, because the engine has not kept the data that it describes.
+    Result<void> remove();
+    /// Hands over what load() has found, or the reason why it has found nothing.
+    Result<SavedTrees> take();
 
-    using Then = std::function<void(const port::Turn&, const Result<void>&)>;
-    /// Saves the forest, which must not be marked until `then`. On failure it leaves no file and says why.
-    void write(const port::Turn& turn, port::Works& works, const HashTrees& forest, const ValidityStamp& bond,
-               Then then);
+    /// Begins a new file under a temporary name. It must precede the first append() of a process.
+    Result<void> begin(const TreeHeader& header);
+    /// Appends one chunk and syncs it.
+    Result<void> append(std::span<const SavedBucket> buckets, WallTime now);
+    /// Replaces the old file with the new one, to which further chunks can be appended.
+    Result<void> publish();
+    /// Closes the file after a failure, and frees the space of a new file that was not published.
+    void abandon();
 
 private:
-    struct Writing;
-    void go_on(const port::Turn& turn, const std::shared_ptr<Writing>& writing);
+    Result<SavedTrees> read(const ledger::State& state, StorageEngine& engine);
 
     Disk& disk_;
-    Result<Bytes> taken_ = fail(Code::not_found, "none were saved");
+    Result<SavedTrees> loaded_ = fail(Code::not_found, "none were saved");
+    std::unique_ptr<AppendFile> file_;
 };
 
 }  // namespace ashlar::repair

@@ -1,9 +1,13 @@
-// The storage engine as the modules of a node see it: whatever they write or drop is reported to the Merkle trees, and
-// whatever they write also to the change feeds and watches.
+// The storage engine as the modules of a node see it. Whatever they write or drop is reported to the Merkle trees, and
+// whatever they write is also reported to the change feeds and watches.
 //
 // All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
-// a copy of its key. Loop only, like the engine.
+// a copy of its key, and the first write to a saved bucket also a dirty mark. Loop only, like the engine.
 #pragma once
+
+#include <map>
+#include <string>
+#include <utility>
 
 #include "base/forwarding_engine.h"
 #include "repair/hash_tree/forest.h"
@@ -13,43 +17,24 @@ namespace ashlar::repair {
 
 class WriteTrackingEngine final : public base::ForwardingEngine {
 public:
-    WriteTrackingEngine(StorageEngine& engine, HashTrees& forest) : ForwardingEngine(engine), forest_(forest) {}
+    WriteTrackingEngine(StorageEngine& engine, HashTrees& forest, bool are_trees_saved = false)
+        : ForwardingEngine(engine), forest_(forest), are_trees_saved_(are_trees_saved) {}
     void connect(tables::WriteObserver& observer) { observer_ = &observer; }
 
-    Result<Sequence> apply(std::span<const Write> batch) noexcept override {
-        forest_.track(batch, engine_);
-        Result<Sequence> applied = engine_.apply(batch);
-        if (is_observed() && applied) observer_->written(batch);
-        return applied;
-    }
-    Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
-        forest_.track(std::span<const Write>(&write, 1), engine_);
-        Result<Sequence> applied = engine_.apply_update(write, seen);
-        if (is_observed() && applied) observer_->written(std::span<const Write>(&write, 1));
-        return applied;
-    }
-    Result<void> retire(const Retirement& retirement) noexcept override {
-        auto retired = engine_.retire(retirement);
-        // A purge changes no hash: whether a tombstone counts depends on the permit alone (BucketTree).
-        if (!retired || !retirement.whole) return retired;
-        // For a dropped table, no tree is the same as one that is all stale.
-        if (retirement.tokens == whole_circle)
-            forest_.forget(retirement.table);
-        else
-            forest_.mark_range(retirement.table, retirement.tokens);
-        return retired;
-    }
-    Result<void> give_up(const BadBlock& bad) noexcept override {
-        auto given_up = engine_.give_up(bad);
-        if (given_up) forest_.mark_range(TableId{}, bad.tokens);
-        return given_up;
-    }
+    Result<Sequence> apply(std::span<const Write> batch) noexcept override;
+    Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override;
+    Result<void> retire(const Retirement& retirement) noexcept override;
+    Result<void> give_up(const BadBlock& bad) noexcept override;
 
 private:
     bool is_observed() const { return observer_ != nullptr && observer_->is_active; }
+    bool may_lose_marks_in(const BadBlock& bad);
 
     HashTrees& forest_;
+    bool are_trees_saved_;
     tables::WriteObserver* observer_ = nullptr;
+    /// The marks that have invalidated the whole file for the sake of a damaged block, by the block's file and offset.
+    std::map<std::pair<std::string, std::uint64_t>, Sequence> replacing_marks_;
 };
 
 }  // namespace ashlar::repair

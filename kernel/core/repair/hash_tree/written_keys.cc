@@ -16,9 +16,9 @@ Result<EntryTimeline> timeline_in(const Snapshot& snapshot, const Joiner& joiner
 
 }  // namespace
 
-bool WrittenKeys::add(const EntryKey& key, StorageEngine& engine) {
+bool WrittenKeys::add(const EntryKey& key, StorageEngine& engine, std::size_t threads) {
     if (bytes_.size() + key.key.size() > key_bytes_most) return false;
-    if (before_ == nullptr) before_ = engine.snapshot();
+    while (keys_.empty() && before_.size() < threads) before_.push_back(engine.snapshot());
     if (keys_.empty() || keys_.back().table != key.table) tables_.insert(key.table);
     keys_.push_back(
         {key.token, key.table, static_cast<std::uint32_t>(bytes_.size()), static_cast<std::uint32_t>(key.key.size())});
@@ -33,16 +33,14 @@ void WrittenKeys::sort() {
     keys_.erase(std::unique(keys_.begin(), keys_.end(), same), keys_.end());
 }
 
-std::vector<std::optional<WrittenKeys::Change>> WrittenKeys::changes_until(const Snapshot& later,
-                                                                           const Joiner& joiner) const {
-    std::vector<std::optional<Change>> changes(keys_.size());
-    for (std::size_t i = 0; i < keys_.size(); ++i) {
-        auto before = timeline_in(*before_, joiner, full_key(keys_[i]));
+void WrittenKeys::find_changes(std::size_t share, std::size_t shares, const Snapshot& later, const Joiner& joiner,
+                               std::span<std::optional<Change>> changes) const {
+    for (std::size_t i = keys_.size() * share / shares; i < keys_.size() * (share + 1) / shares; ++i) {
+        auto before = timeline_in(*before_[share], joiner, full_key(keys_[i]));
         if (!before) continue;
         auto after = timeline_in(later, joiner, full_key(keys_[i]));
         if (after) changes[i] = Change{std::move(*before), std::move(*after)};
     }
-    return changes;
 }
 
 }  // namespace ashlar::repair

@@ -2,14 +2,15 @@
 //
 // Replicas apply writes without reading, so the write path does not know the entry that a write replaces. The batch
 // therefore holds a snapshot of the engine from before its first write. Looking each key up in that snapshot and in a
-// later one gives the change of its hash, however often the key was written in between. The lookups run on a worker
-// thread, and everything else on the event loop.
+// later one gives the change of its hash, however often the key was written in between. The lookups run on worker
+// threads, each with snapshots of its own, and everything else on the event loop.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "ashlar/storage_engine.h"
@@ -30,8 +31,10 @@ public:
         EntryTimeline before, after;
     };
 
-    /// Call this before the key is written. Returns false if the key would exceed key_bytes_most.
-    bool add(const EntryKey& key, StorageEngine& engine);
+    /// Call this before the key is written. Returns false if the key would exceed key_bytes_most. The first call
+    /// decides how many `threads` can share the lookups.
+    bool add(const EntryKey& key, StorageEngine& engine, std::size_t threads);
+    std::size_t threads() const { return before_.size(); }
     const std::vector<Key>& keys() const { return keys_; }
     bool empty() const { return keys_.empty(); }
     /// Whether a key of this table was ever added.
@@ -40,15 +43,17 @@ public:
     /// Sorts the keys in the engine's order and removes duplicates.
     void sort();
     void erase_if(const std::function<bool(const Key&)>& is_unwanted) { std::erase_if(keys_, is_unwanted); }
-    /// Returns the change of each key up to a later snapshot, or no value for a key that could not be read.
-    std::vector<std::optional<Change>> changes_until(const Snapshot& later, const Joiner& joiner) const;
+    /// Finds the changes up to a later snapshot for one of `shares` equal shares of the keys, of which there may be at
+    /// most threads(). `changes` has an element for each key, which stays empty if the key cannot be read.
+    void find_changes(std::size_t share, std::size_t shares, const Snapshot& later, const Joiner& joiner,
+                      std::span<std::optional<Change>> changes) const;
 
 private:
     EntryKey full_key(const Key& key) const {
         return {key.token, key.table, View(bytes_).substr(key.offset, key.length)};
     }
 
-    std::shared_ptr<const Snapshot> before_;
+    std::vector<std::shared_ptr<const Snapshot>> before_;
     std::vector<Key> keys_;
     Bytes bytes_;
     std::set<TableId> tables_;

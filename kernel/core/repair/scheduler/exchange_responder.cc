@@ -152,7 +152,7 @@ void ExchangeResponder::sum_slices(const port::Turn& turn, NodeId from, const wi
         answer.slice_bits = bits;
         say(later, from, port::Channel::background, answer);
     };
-    tools_.works.start(turn, port::WorkQueue::read, std::move(work), std::move(summed));
+    tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(summed));
 }
 
 void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::HashRequest& ask,
@@ -252,7 +252,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
                         ask.entries_max, ask.only};
     auto work = std::make_unique<EntryScan>(tools_.engine.snapshot(), tools_.joiner, std::move(request));
     EntryScan* scan = work.get();
-    tools_.works.start(turn, port::WorkQueue::read, std::move(work),
+    tools_.works.start(turn, port::WorkQueue::background_read, std::move(work),
                        [this, from, ref = ask.ref, scan](const port::Turn& later, const Result<void>& outcome) {
                            --under_way_;
                            wire::FetchResponse answer;

@@ -92,7 +92,7 @@ void ClearSurvey::check_self(const port::Turn& turn, WallTime as_of, Then then) 
             for (const ForeignRange& range : *held) (void)drop_range(tools_.engine, tools_.forest, range);
         then(later, Clearance{{}, {self()}});
     };
-    tools_.works.start(turn, port::WorkQueue::read, std::move(work), std::move(checked));
+    tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(checked));
 }
 
 void ClearSurvey::pump(const port::Turn& turn) {

@@ -65,7 +65,7 @@ void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within,
         };
         self->tools_.requests.ask(later, self->peer_, port::Channel::background, ask, std::move(heard));
     };
-    tools_.works.start(turn, port::WorkQueue::read, std::move(work), std::move(summed));
+    tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(summed));
 }
 
 void KeyExchange::told(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,

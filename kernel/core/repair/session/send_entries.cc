@@ -13,7 +13,7 @@ void SendEntries::go_on(const port::Turn& turn) {
         tools_.engine.snapshot(), tools_.joiner,
         PageRequest{task_->table, task_->keep, pieces_, after_, tools_.transfers.window(peer_), only_});
     EntryScan* scan = work.get();
-    tools_.works.start(turn, port::WorkQueue::read, std::move(work),
+    tools_.works.start(turn, port::WorkQueue::background_read, std::move(work),
                        [self = shared_from_this(), scan](const port::Turn& later, const Result<void>& outcome) {
                            if (!outcome) return self->end(later, outcome);
                            self->scanned(later, *scan);

@@ -15,8 +15,10 @@ constexpr std::uint64_t round_cost = 256 << 10;
 constexpr std::size_t short_page_entries = 128;
 
 /// Each entry costs about as much as 300 bytes do.
+constexpr std::size_t entry_cost = 300;
+
 std::uint64_t page_cost(std::size_t entries, std::size_t bytes) {
-    return entries * 300 + bytes;
+    return entries * entry_cost + bytes;
 }
 
 }  // namespace
@@ -28,6 +30,7 @@ void TransferPace::served(std::size_t entries, std::size_t bytes) {
 std::size_t TransferPace::window(NodeId peer) {
     const Peer& of = peers_[peer];
     const bool has_clients = of.pressure_milli != 0 || own_pressure() != 0;
+    if (has_clients && pace_.has_guarantee()) return short_page_entries;
     return has_clients ? std::min<std::size_t>(of.window.window(), short_page_entries) : of.window.window();
 }
 
@@ -43,9 +46,11 @@ Duration TransferPace::pause_after_page(Instant now, NodeId peer, std::size_t en
     Peer& of = peers_[peer];
     const std::uint64_t cost = page_cost(entries, bytes);
     pace_.worked(cost);
-    if (std::max(of.pressure_milli, own_pressure()) > base::Pace::busy_milli) return overload_pause;
-    return std::max(of.throttle.pause_after(now, cost, of.pressure_milli),
-                    throttle_.pause_after(now, cost, own_pressure()));
+    const bool is_overloaded = std::max(of.pressure_milli, own_pressure()) > base::Pace::busy_milli;
+    if (is_overloaded && !pace_.has_guarantee()) return overload_pause;
+    const Duration longest = pace_.longest_step(std::max(bytes, entries * entry_cost));
+    return std::max(of.throttle.pause_after(now, cost, of.pressure_milli, longest),
+                    throttle_.pause_after(now, cost, own_pressure(), longest));
 }
 
 Duration TransferPace::pause_after_round(Instant now) {
@@ -53,7 +58,7 @@ Duration TransferPace::pause_after_round(Instant now) {
     for (const auto& [peer, of] : peers_)
         if (now < of.heard_at + pressure_lasts) highest = std::max(highest, of.pressure_milli);
     pace_.worked(round_cost);
-    return base::Throttle().pause_after(now, round_cost, highest);
+    return std::min(base::Throttle().pause_after(now, round_cost, highest), pace_.longest_step(round_cost));
 }
 
 }  // namespace ashlar::repair

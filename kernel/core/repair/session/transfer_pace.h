@@ -2,7 +2,7 @@
 //
 // Both ends of a transfer may have clients. The node that drives it therefore obeys its own pressure
 // (base/background_pace.h) for all its transfers together, and the pressure that a peer reports for the transfers with
-// that peer. Loop only.
+// that peer. While data is being moved, neither pressure takes the transfers below the guaranteed rate. Loop only.
 #pragma once
 
 #include <map>

@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "host/files/page_cache_misses.h"
 #include "host/os/clocks.h"
 #include "port/turn.h"
 
@@ -74,7 +75,7 @@ TEST(WorkerThreads, RunsEachWorkOnceAndHandsItsIdBack) {
     std::atomic<int> most = 0;
     Gate gate;
     std::vector<std::unique_ptr<Counted>> works;
-    WorkerThreads workers(2, [&] { gate.wake(); });
+    WorkerThreads workers({2, 1}, [&] { gate.wake(); });
     for (std::uint64_t i = 0; i < 100; ++i) {
         works.push_back(std::make_unique<Counted>(running, most));
         workers.run(port::WorkQueue::sync, port::WorkId{i}, *works.back(), port::never);
@@ -94,7 +95,7 @@ TEST(WorkerThreads, ReadersRunSideBySideAndOtherLanesDoNotWait) {
     Gate gate;
     Gate blocked;
     std::vector<std::unique_ptr<Counted>> works;
-    WorkerThreads workers(3, [&] { gate.wake(); });
+    WorkerThreads workers({3, 1}, [&] { gate.wake(); });
     for (std::uint64_t i = 0; i < 3; ++i) {
         works.push_back(std::make_unique<Counted>(running, most, &blocked));
         workers.run(port::WorkQueue::read, port::WorkId{i}, *works.back(), port::never);
@@ -112,12 +113,47 @@ TEST(WorkerThreads, ReadersRunSideBySideAndOtherLanesDoNotWait) {
     EXPECT_GE(most, 3);
 }
 
+TEST(WorkerThreads, ClientsReadsDoNotQueueBehindBackgroundReads) {
+    std::atomic<int> running = 0;
+    std::atomic<int> most = 0;
+    Gate gate;
+    Gate blocked;
+    std::vector<std::unique_ptr<Counted>> works;
+    WorkerThreads workers({1, 2}, [&] { gate.wake(); });
+    for (std::uint64_t i = 0; i < 5; ++i) {
+        works.push_back(std::make_unique<Counted>(running, most, &blocked));
+        workers.run(port::WorkQueue::background_read, port::WorkId{i}, *works.back(), port::never);
+    }
+    while (running < 2) std::this_thread::yield();
+    Counted read(running, most);
+    workers.run(port::WorkQueue::read, port::WorkId{9}, read, port::never);
+    EXPECT_EQ(collect(workers, gate, 1), std::vector<std::uint64_t>{9});
+    blocked.free_buffer();
+    for (std::vector<port::WorkDone> rest; rest.size() < 5; std::this_thread::yield()) workers.take_finished(rest);
+    EXPECT_EQ(most, 3);
+}
+
+TEST(PageCacheMisses, FewAttemptsAreMadeWhileMostMiss) {
+    PageCacheMisses misses;
+    const auto attempts = [&misses](int hits_in_ten) {
+        int made = 0;
+        for (int read = 0; read < 1600; ++read)
+            if (misses.is_worth_trying()) misses.record(made++ % 10 < hits_in_ten);
+        return made;
+    };
+    EXPECT_EQ(attempts(6), 1600);
+    attempts(2);
+    EXPECT_EQ(attempts(2), 100);
+    attempts(10);
+    EXPECT_EQ(attempts(10), 1600);
+}
+
 TEST(WorkerThreads, WhatWaitedPastItsTimeIsHandedBackAndNotRun) {
     std::atomic<int> running = 0;
     std::atomic<int> most = 0;
     Gate gate;
     Gate blocked;
-    WorkerThreads workers(1, [&] { gate.wake(); });
+    WorkerThreads workers({1, 1}, [&] { gate.wake(); });
     Counted first(running, most, &blocked);
     Counted late(running, most);
     Counted timely(running, most);
@@ -148,7 +184,7 @@ TEST(WorkerThreads, WhatHasNotBegunIsDroppedAtTheEnd) {
     Counted second(running, most);
     std::thread opener;
     {
-        WorkerThreads workers(1, [] {});
+        WorkerThreads workers({1, 1}, [] {});
         workers.run(port::WorkQueue::sync, port::WorkId{1}, first, port::never);
         while (running == 0) std::this_thread::yield();
         workers.run(port::WorkQueue::sync, port::WorkId{2}, second, port::never);

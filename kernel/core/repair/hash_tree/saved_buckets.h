@@ -1,0 +1,71 @@
+// Remembers which Merkle tree buckets are in the file of saved trees, and invalidates them before their data changes.
+//
+// The file is never updated in place. Instead, the first change to a saved bucket is preceded by a dirty mark, which
+// is an ordinary write to the storage engine. Writes become durable in order, so no change survives a crash without its
+// mark. Every bucket in the file is therefore either correct or overlapped by a mark with a later sequence number,
+// whatever the age of the file, and saving needs no sync on the write path. Loop only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "ashlar/storage_engine.h"
+#include "repair/hash_tree/content.h"
+
+namespace ashlar::repair {
+
+struct SavedBucket {
+    TableId table;
+    TokenRange tokens;
+    Content content;
+    Sequence as_of = 0;  ///< The content includes exactly the engine's writes up to this one.
+};
+
+struct DirtyMark {
+    TableId table;  ///< {0} stands for all tables.
+    TokenRange tokens;
+    Sequence sequence = 0;  ///< The buckets that were saved before this write are invalid.
+};
+
+/// Calls `visit` for each dirty mark in the engine. It blocks.
+Result<void> read_dirty_marks(const Snapshot& snapshot, const std::function<void(const DirtyMark&)>& visit);
+
+class SavedBuckets {
+public:
+    using Buckets = std::map<std::pair<TableId, Token>, SavedBucket>;
+    /// Further buckets are not saved, which bounds the size of the file.
+    static constexpr std::size_t buckets_most = 2 << 20;
+
+    /// Invalidates the buckets that the batch touches, and writes all marks that are still owed. The batch may be
+    /// applied only if this succeeds.
+    Result<void> prepare(std::span<const Write> batch, StorageEngine& engine);
+    /// Invalidates the buckets in a range of one table, or of all tables if `table` is {0}.
+    void invalidate(TableId table, const TokenRange& tokens);
+    /// Also invalidates the buckets in the file that this object does not know.
+    void invalidate_file();
+    /// Lets the engine purge a mark that is no longer needed.
+    void discard(const DirtyMark& mark) { obsolete_.push_back(mark); }
+
+    /// Returns whether a bucket with this content has yet to be saved. If so, it makes way for that bucket.
+    bool make_way(const SavedBucket& bucket);
+    /// Adds a bucket in place of those that overlap it.
+    void add(const SavedBucket& bucket);
+    /// Removes the buckets that a mark from the engine invalidates.
+    void apply(const DirtyMark& mark) { erase(mark); }
+
+    const Buckets& buckets() const { return buckets_; }
+
+private:
+    /// Removes the buckets that the mark invalidates, and returns whether there were any.
+    bool erase(const DirtyMark& mark);
+    Buckets::iterator first_overlapping(TableId table, const TokenRange& tokens);
+    bool overlaps(Buckets::const_iterator at, TableId table, const TokenRange& tokens) const;
+
+    Buckets buckets_;  ///< They are indexed by table and first token, and do not overlap.
+    std::vector<DirtyMark> owed_, obsolete_;
+};
+
+}  // namespace ashlar::repair

@@ -1,0 +1,74 @@
+// Saves the buckets of the Merkle trees that have changed, so that a start scans only those written just before it.
+//
+// A save collects the changed buckets in small steps, waits until the engine has synced the writes that they include,
+// and appends them to the file. When most of the file is obsolete, all buckets are written to a new one instead. A node
+// whose trees do not change writes nothing. Loop only.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "ashlar/host.h"
+#include "repair/hash_tree/forest.h"
+#include "repair/hash_tree/tree_file.h"
+#include "tables/group_commit.h"
+
+namespace ashlar::repair {
+
+class TreeSaver {
+public:
+    /// A stop saves for about this long. What is left is scanned after the next start.
+    static constexpr Duration patience = seconds(1);
+
+    /// Without a file, nothing is saved.
+    TreeSaver(TreeFile* file, const TreeHeader& header, HashTrees& forest, StorageEngine& engine,
+              tables::GroupCommit& commits, port::Works& works, const port::Limits& limits, Log& log)
+        : file_(file),
+          header_(header),
+          forest_(forest),
+          engine_(engine),
+          commits_(commits),
+          works_(works),
+          limits_(limits),
+          log_(log) {}
+
+    void pump(const port::Turn& turn);
+    /// A save begins at the first pump() after its time, so an idle node needs no alarm for it.
+    Instant due() const { return stage_ == Stage::collecting ? Instant{0} : port::never; }
+    /// Saves once more. Call it when the node writes nothing else and no work is under way. It calls `then` unless the
+    /// engine fails to sync.
+    void finish(const port::Turn& turn, std::function<void(const port::Turn&)> then);
+
+private:
+    enum class Stage : std::uint8_t { resting, collecting, awaiting_sync, writing };
+    using Place = SavedBuckets::Buckets::key_type;
+
+    /// Returns whether there may be more to collect.
+    bool collect();
+    void write(const port::Turn& turn);
+    /// Writes the next chunk of a new file, beginning at this bucket, or at the first one.
+    void rewrite(const port::Turn& turn, std::optional<Place> from);
+    void run(const port::Turn& turn, std::function<Result<void>()> step, std::optional<Place> next);
+    void end(const port::Turn& turn);
+
+    TreeFile* file_;
+    const TreeHeader header_;
+    HashTrees& forest_;
+    StorageEngine& engine_;
+    tables::GroupCommit& commits_;
+    port::Works& works_;
+    const port::Limits& limits_;
+    Log& log_;
+
+    Stage stage_ = Stage::resting;
+    Instant save_at_{0};
+    std::vector<SavedBucket> collected_;
+    Sequence as_of_ = 0;                  ///< The engine must have synced this write before a bucket is stored.
+    std::optional<std::size_t> in_file_;  ///< The number of buckets in the file, if it can be appended to.
+    bool has_failed_ = false;
+    std::function<void(const port::Turn&)> finished_;
+    Instant finish_by_ = port::never;
+};
+
+}  // namespace ashlar::repair

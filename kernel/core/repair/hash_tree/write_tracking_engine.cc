@@ -1,0 +1,60 @@
+#include "repair/hash_tree/write_tracking_engine.h"
+
+#include "tables/hint_record.h"
+
+namespace ashlar::repair {
+
+Result<Sequence> WriteTrackingEngine::apply(std::span<const Write> batch) noexcept {
+    if (auto marked = forest_.saved().prepare(batch, engine_); !marked) return marked.error();
+    forest_.track(batch, engine_);
+    Result<Sequence> applied = engine_.apply(batch);
+    if (is_observed() && applied) observer_->written(batch);
+    return applied;
+}
+
+Result<Sequence> WriteTrackingEngine::apply_update(const Write& write, Sequence seen) noexcept {
+    const std::span<const Write> batch(&write, 1);
+    if (auto marked = forest_.saved().prepare(batch, engine_); !marked) return marked.error();
+    forest_.track(batch, engine_);
+    Result<Sequence> applied = engine_.apply_update(write, seen);
+    if (is_observed() && applied) observer_->written(batch);
+    return applied;
+}
+
+Result<void> WriteTrackingEngine::retire(const Retirement& retirement) noexcept {
+    // A purge changes no hash, because whether a tombstone counts depends on the permit alone (BucketTree).
+    if (!retirement.whole) return engine_.retire(retirement);
+    forest_.saved().invalidate(retirement.table, retirement.tokens);
+    // This must work on a full disk too. The mark is then written before the next write.
+    (void)forest_.saved().prepare({}, engine_);
+    if (auto retired = engine_.retire(retirement); !retired) return retired;
+    // For a dropped table, no tree is the same as one that is all stale.
+    if (retirement.tokens == whole_circle)
+        forest_.forget(retirement.table);
+    else
+        forest_.mark_range(retirement.table, retirement.tokens);
+    return {};
+}
+
+Result<void> WriteTrackingEngine::give_up(const BadBlock& bad) noexcept {
+    if (!may_lose_marks_in(bad)) return fail(Code::overloaded, "the saved Merkle trees are not yet invalidated");
+    forest_.saved().invalidate(TableId{}, bad.tokens);
+    (void)forest_.saved().prepare({}, engine_);
+    if (auto given_up = engine_.give_up(bad); !given_up) return given_up;
+    replacing_marks_.erase({bad.file, bad.offset});
+    forest_.mark_range(TableId{}, bad.tokens);
+    return {};
+}
+
+/// Losing a dirty mark would make an outdated bucket valid again. A block that may hold marks is therefore discarded
+/// only after a newer mark, which invalidates all buckets saved so far, has become durable.
+bool WriteTrackingEngine::may_lose_marks_in(const BadBlock& bad) {
+    if (!are_trees_saved_ || !bad.tokens.holds(tables::dirty_mark_token)) return true;
+    if (const auto mark = replacing_marks_.find({bad.file, bad.offset}); mark != replacing_marks_.end())
+        return mark->second <= engine_.synced();
+    forest_.save_again();
+    if (forest_.saved().prepare({}, engine_)) replacing_marks_[{bad.file, bad.offset}] = engine_.applied();
+    return false;
+}
+
+}  // namespace ashlar::repair
