@@ -102,8 +102,9 @@ TEST(WriteTracking, SeveralThreadsShareABatchOnlyWhileLookupsAreSlow) {
     fill_and_hash(store);
     const auto works_for_a_batch = [&store] {
         const std::size_t before = store.trees->works_run;
+        store.trees->pass(seconds(1));
         for (Token token = 0; token < 64; ++token) store.put(token << 58, "changed");
-        store.trees->pass(RangeHashes::batch_delay);
+        store.trees->pass(Duration{0});
         return store.trees->works_run - before;
     };
     EXPECT_EQ(works_for_a_batch(), 1u);
