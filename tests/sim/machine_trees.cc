@@ -67,7 +67,8 @@ void Machine::remember_trees() {
 /// The planted bugs leave the file that a faulty save would have left, with valid checksums.
 Result<void> Machine::load_trees(const ledger::State& state, bool kept) {
     trees_ = std::make_unique<repair::TreeFile>(*ledger_disk_);
-    if (!kept || !swarm_.saves_trees) return trees_->remove();
+    // Without saved trees, a start makes the disk calls with which the seeds of the planted bugs were recorded.
+    if (!kept || (!swarm_.saves_trees && !state.clean)) return trees_->remove();
     const bool tears = recipe_.sabotage == Sabotage::accept_torn_save && !state.clean;
     std::vector<repair::SavedBucket> buckets = std::exchange(unsynced_trees_, {});
     if (auto loaded = trees_->load(state, *engine_); !loaded || (!tears && buckets.empty())) return loaded;

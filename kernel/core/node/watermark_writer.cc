@@ -14,7 +14,9 @@ Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
 void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (files_ == nullptr || turn.now.steady < not_before_) return;
     const bool has_writes = engine_.synced() != written_;
-    const bool has_new_lease = changes_.state().counter_lease != written_lease_;
+    // A new lease is usually recorded together with the next writes.
+    if (changes_.state().counter_lease == written_lease_) lease_at_ = turn.now.steady + interval;
+    const bool has_new_lease = lease_at_ <= turn.now.steady;
     // A purge can also follow the return of a member, without any write.
     const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
     if (has_writes || has_news || idle_renewal_at_.us < 0)

@@ -46,6 +46,7 @@ private:
     std::uint64_t written_lease_ = changes_.state().counter_lease;
     std::size_t unheard_ = start_.unheard.size();
     Instant not_before_{0};
+    Instant lease_at_ = port::never;  ///< From then on, a new lease is recorded even without any write.
     Instant idle_renewal_at_{-1};  ///< It is negative before the first turn, and `never` once that renewal is done.
 };
 
