@@ -278,6 +278,8 @@ struct GetRequest {
    * Requires the read and write permissions. Since API_VERSION 7.
    */
   5: optional i64 touch_s
+  /** Like touch_s, in milliseconds. It takes precedence; send both, as with PutRequest.ttl_ms. Since API_VERSION 11. */
+  6: optional i64 touch_ms
 }
 struct GetResponse {
   1: i32 status
@@ -340,6 +342,11 @@ struct PutRequest {
    * before API_VERSION 5 use the current time instead.
    */
   10: optional i64 written_us
+  /**
+   * The TTL in milliseconds. It takes precedence over ttl_s. Send both, with ttl_s rounded up, because nodes before
+   * API_VERSION 11 know only ttl_s.
+   */
+  11: optional i64 ttl_ms
 }
 struct PutResponse {
   1: i32 status
@@ -431,6 +438,8 @@ struct PutItem {
   5: optional i64 ttl_s
   6: optional i64 expires_us
   7: optional i64 written_us
+  /** As in PutRequest. */
+  8: optional i64 ttl_ms
 }
 struct MultiPutRequest {
   1: string table
@@ -512,6 +521,8 @@ struct PutIfRequest {
    * serial tables.
    */
   8: optional bool only_serial
+  /** As in PutRequest. */
+  9: optional i64 ttl_ms
 }
 struct PutIfResponse {
   1: i32 status
@@ -641,6 +652,8 @@ struct IncrementRequest {
   /** Do not create a missing key. */
   7: optional bool only_existing
   8: optional RequestOptions options
+  /** Like ttl_s, in milliseconds, as in PutRequest. */
+  9: optional i64 ttl_ms
 }
 struct IncrementResponse {
   1: i32 status

@@ -87,6 +87,20 @@ class Increments(WithSeats):
             self.assertIsNone(store.increment(IncrementRequest(table="windows", key=b"total", amount=1)).expires_in_ms)
             self.assertIsNotNone(store.increment(IncrementRequest(table="windows", key=b"new", amount=1)).expires_in_ms)
 
+    def test_a_ttl_in_milliseconds_takes_precedence_in_every_call(self):
+        both = dict(ttl_s=9000, ttl_ms=1_000_250)
+        self.assertTrue(500_000 < self.expires_in_ms(b"exact", **both) <= 1_000_250)
+        with self.cluster.store(0) as store:
+            store.put(PutRequest(table="default", key=b"put", value=b"v", **both))
+            store.put_if(PutIfRequest(table="seats", key=b"put_if", value=b"v", expected=b"", **both))
+            store.multi_put(MultiPutRequest(table="default", items=[PutItem(key=b"item", value=b"v", **both)]))
+            for table, key in ("default", b"put"), ("seats", b"put_if"), ("default", b"item"):
+                value = store.get(GetRequest(table=table, key=key)).values[0]
+                self.assertTrue(500e6 < value.expires_us - value.written_us <= 1_000_250_000, key)
+            touched = store.get(GetRequest(table="default", key=b"put", touch_s=90_000, touch_ms=4_000_400)).values[0]
+            self.assertTrue(4_000e6 < touched.expires_us - touched.written_us < 9_000e6)
+        self.assertEqual(self.refusal(self.add, b"wrong", ttl_ms=-1).error_code, constants.ERROR_INVALID_REQUEST)
+
     def test_an_increment_makes_the_context_of_an_earlier_read_stale(self):
         context = self.seats.put(b"stock", b"3").context
         self.add(b"stock", -1)

@@ -38,10 +38,17 @@ void take_put(const From& from, port::Item& item) {
     if (from.__isset.written_us) item.written = WallTime{from.written_us};
 }
 
+template <class From>
+void take_ttl(const From& from, RequestOptions& options) {
+    if (from.__isset.ttl_s) options.ttl_s = from.ttl_s;
+    if (from.__isset.ttl_ms) options.ttl_ms = from.ttl_ms;
+}
+
 void fill(const thrift::GetRequest& from, ParsedRequest& out) {
     out.node_request.item.key = from.key;
     out.node_request.item.without_values = from.__isset.without_values && from.without_values;
     if (from.__isset.touch_s) out.options.touch_s = from.touch_s;
+    if (from.__isset.touch_ms) out.options.touch_ms = from.touch_ms;
 }
 void fill(const thrift::ExistsRequest& from, ParsedRequest& out) {
     out.node_request.item.key = from.key;
@@ -50,7 +57,7 @@ void fill(const thrift::ExistsRequest& from, ParsedRequest& out) {
 void fill(const thrift::PutRequest& from, ParsedRequest& out) {
     take_put(from, out.node_request.item);
     out.node_request.item.operation = from.__isset.operation && from.operation;
-    if (from.__isset.ttl_s) out.options.ttl_s = from.ttl_s;
+    take_ttl(from, out.options);
 }
 
 void fill(const thrift::RemoveRequest& from, ParsedRequest& out) {
@@ -66,7 +73,7 @@ void fill(const thrift::PutIfRequest& from, ParsedRequest& out) {
     out.node_request.item.context = from.expected;
     out.node_request.item.has_context = true;
     out.node_request.only_serial = from.__isset.only_serial && from.only_serial;
-    if (from.__isset.ttl_s) out.options.ttl_s = from.ttl_s;
+    take_ttl(from, out.options);
     if (from.__isset.expires_us) out.node_request.item.expires = WallTime{from.expires_us};
 }
 
@@ -84,7 +91,7 @@ void fill(const thrift::IncrementRequest& from, ParsedRequest& out) {
     if (from.__isset.min) increment.min = from.min;
     if (from.__isset.max) increment.max = from.max;
     increment.only_existing = from.__isset.only_existing && from.only_existing;
-    if (from.__isset.ttl_s) out.options.ttl_s = from.ttl_s;
+    take_ttl(from, out.options);
     if (!from.__isset.amount) out.verdict = fail(Code::invalid_request, "the field `amount` is not set");
 }
 
@@ -101,8 +108,8 @@ void fill(const thrift::MultiPutRequest& from, ParsedRequest& out) {
     for (const thrift::PutItem& one : from.items) {
         port::Item item;
         take_put(one, item);
-        // An invalid ttl_s fails this item only, not the whole batch.
-        if (one.__isset.ttl_s && !apply_ttl(one.ttl_s, item)) {
+        // An invalid TTL fails this item only, not the whole batch.
+        if (one.__isset.ttl_ms ? !apply_ttl_ms(one.ttl_ms, item) : one.__isset.ttl_s && !apply_ttl(one.ttl_s, item)) {
             item.has_ttl = true;
             item.ttl = Duration{-1};
         }

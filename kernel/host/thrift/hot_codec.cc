@@ -91,6 +91,8 @@ void read_get(HotReader& in, port::Request& node_request, RequestOptions& option
             node_request.item.without_values = in.boolean();
         else if (f.is(5, i64) && node_request.call == port::Call::get)
             options.touch_s = in.i64();
+        else if (f.is(6, i64) && node_request.call == port::Call::get)
+            options.touch_ms = in.i64();
         else
             in.skip(f.type, 2);
     }
@@ -114,6 +116,8 @@ void read_put(HotReader& in, port::Request& node_request, RequestOptions& option
             node_request.item.expires = WallTime{in.i64()};
         else if (f.is(10, i64))
             node_request.item.written = WallTime{in.i64()};
+        else if (f.is(11, i64))
+            options.ttl_ms = in.i64();
         else
             in.skip(f.type, 2);
     }

@@ -66,12 +66,25 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     Duration time = timeout_ms != 0 ? milliseconds(timeout_ms) : rules.usual;
     if (time.us < 0) return bad("options.timeout_ms", timeout_ms, "it must not be negative");
     node_request.deadline = now + std::min(time, rules.longest);
-    if (options.touch_s != 0) {
+    if (options.touch_ms != 0) {
+        if (options.touch_ms < 0 || options.touch_ms > ttl_max_s * 1000)
+            return bad("touch_ms", options.touch_ms, "it must be 0 (none) to 3200000000000");
+        node_request.item.touch = milliseconds(options.touch_ms);
+    } else if (options.touch_s != 0) {
         if (options.touch_s < 0 || options.touch_s > ttl_max_s)
             return bad("touch_s", options.touch_s, "it must be 0 (none) to 3200000000");
         node_request.item.touch = seconds(options.touch_s);
     }
+    if (options.ttl_ms) return apply_ttl_ms(*options.ttl_ms, node_request.item);
     if (options.ttl_s) return apply_ttl(*options.ttl_s, node_request.item);
+    return {};
+}
+
+Result<void> apply_ttl_ms(std::int64_t ttl_ms, port::Item& item) {
+    if (ttl_ms < 0 || ttl_ms > ttl_max_s * 1000)
+        return bad("ttl_ms", ttl_ms, "it must be 0 (never expires) to 3200000000000");
+    item.has_ttl = true;
+    item.ttl = milliseconds(ttl_ms);
     return {};
 }
 

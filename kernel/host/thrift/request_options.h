@@ -21,8 +21,8 @@ struct RequestOptions {
     std::optional<std::int32_t> sync;
     std::optional<View> request_id;
     bool repeated = false;
-    std::optional<std::int64_t> ttl_s;
-    std::int64_t touch_s = 0;
+    std::optional<std::int64_t> ttl_s, ttl_ms;
+    std::int64_t touch_s = 0, touch_ms = 0;
     bool strict = false;  ///< the earlier name of the next one, which could only say yes
     std::optional<bool> owners_only;
     View traceparent;
@@ -36,6 +36,7 @@ Result<Consistency> consistency_of(std::int32_t level, std::int32_t replicas);
 
 /// For a put, and for each item of a multi_put.
 Result<void> apply_ttl(std::int64_t ttl_s, port::Item& item);
+Result<void> apply_ttl_ms(std::int64_t ttl_ms, port::Item& item);
 
 /// Writes a dot as node:incarnation:counter, such as "0123456789abcdef:1:42". Returns the length.
 inline constexpr std::size_t dot_text_max = 16 + 1 + 10 + 1 + 20;
