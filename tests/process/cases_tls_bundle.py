@@ -77,6 +77,9 @@ class Bundles(unittest.TestCase):
                   base64.b64encode(self.bundle.encode()).decode(), " %s\n" % base64.encodebytes(crlf.encode()).decode(),
                   base64.encodebytes((self.bundle + "x").encode()).decode().replace("\n", "\\n"),
                   base64.b64encode((self.bundle + "xx").encode()).decode()]
+        encoded = base64.b64encode(self.bundle.encode()).decode()
+        forms += [self.bundle.replace("\n", line_break) for line_break in (" ", "", "\\\\n")]
+        forms += [wrapping % text for wrapping in ('"%s"', "'%s'", "\ufeff%s") for text in (self.bundle, encoded)]
         for form in forms:
             self.assertEqual(self.user(ASHLAR_TLS_BUNDLE=form), "web", form)
 

@@ -20,13 +20,13 @@ auto bad_bundle(const char* flaw) {
     return fail(Code::invalid_request, flaw);
 }
 
-/// Removes whitespace, and the sequences \n and \r with which some platforms store line breaks.
+/// Removes whitespace and what platforms add to a secret: quotes, a byte order mark, and escaped line breaks.
 std::string without_blanks(std::string_view text) {
     std::string out;
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text.substr(i, 2) == "\\n" || text.substr(i, 2) == "\\r")
             ++i;
-        else if (std::string_view(" \t\r\n\f\v").find(text[i]) == std::string_view::npos)
+        else if (std::string_view(" \t\r\n\f\v\\\"'\xef\xbb\xbf").find(text[i]) == std::string_view::npos)
             out += text[i];
     }
     return out;

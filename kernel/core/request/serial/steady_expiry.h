@@ -13,8 +13,8 @@
 
 namespace ashlar::request {
 
-/// The TTL that a value was written with, if the entry shows it. TTLs are whole seconds, and the leader makes sure that
-/// expiry and time differ by whole seconds only if both come from one reading of its clock.
+/// The TTL that a value was written with, if that was a whole number of seconds. The leader makes sure that the
+/// expiry and the time differ by whole seconds only if both come from one reading of its clock.
 inline std::optional<Duration> written_ttl(const kit::SerialEntry& entry) {
     if (!entry.has_value || entry.expires <= entry.time) return std::nullopt;
     const Duration ttl{entry.expires.us - entry.time.us};
