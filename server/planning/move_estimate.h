@@ -30,12 +30,15 @@ public:
             const auto elapsed_ms = static_cast<std::uint64_t>((now - progress.since).us / 1000);
             const std::uint64_t left_ms =
                 elapsed_ms * progress.left_milli / (progress.first_milli - progress.left_milli);
-            longest = std::max(longest, left_ms / 1000 + 1);
+            longest = std::max(longest, left_ms / 1000 + handover_seconds);
         }
         return longest;
     }
 
 private:
+    /// After the copy, the partitions change their owners in several steps.
+    static constexpr std::uint64_t handover_seconds = 10;
+
     struct Progress {
         Instant since{0};
         std::uint32_t first_milli = 0;  ///< What was left at that time.

@@ -14,10 +14,10 @@ TEST(MoveEstimate, FollowsTheSlowestNodeOnceEachHasMadeProgress) {
     estimate.observe(at(110), fast, 200);
     EXPECT_EQ(estimate.seconds_left(at(110)), 0u);
     estimate.observe(at(110), slow, 290);
-    EXPECT_EQ(estimate.seconds_left(at(110)), 291u);
-    EXPECT_EQ(estimate.seconds_left(at(120)), 581u) << "a transfer that stalls takes ever longer";
+    EXPECT_EQ(estimate.seconds_left(at(110)), 300u);
+    EXPECT_EQ(estimate.seconds_left(at(120)), 590u) << "a transfer that stalls takes ever longer";
     estimate.observe(at(120), slow, 0);
-    EXPECT_EQ(estimate.seconds_left(at(120)), 41u);
+    EXPECT_EQ(estimate.seconds_left(at(120)), 50u);
     estimate.observe(at(120), fast, 500);
     EXPECT_EQ(estimate.seconds_left(at(121)), 0u) << "more data was added, so the rate is measured again";
 }
