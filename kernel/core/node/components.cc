@@ -80,8 +80,9 @@ Node::Components::Components(Parts given)
               return repair::partition_sizes(firsts, forest, engine.table_sizes());
           },
           [this](const TokenRange& partition) { return repair::cuts_within(partition, forest); }),
-      tree_saver(parts.trees, tree_header(parts, forest), forest, *parts.engine, commits, works, parts.limits,
-                 *parts.log),
+      tree_saver(
+          parts.trees, [this] { return tree_header(parts, forest); }, forest, *parts.engine, commits, works,
+          parts.limits, *parts.log),
       feed(feed_parts(), parts.feed_files, works, *parts.log, wall),
       background_pressure(parts.meter->metric(
           "ashlar_background_throttle_percent",

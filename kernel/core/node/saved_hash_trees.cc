@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "kit/hash.h"
 #include "kit/text.h"
 #include "node/node.h"
 
@@ -41,7 +42,9 @@ void invalidate_removed(repair::SavedBuckets& saved, const tables::OwnedTokens& 
 }  // namespace
 
 repair::TreeHeader tree_header(const Parts& parts, const repair::HashTrees& forest) {
-    return {parts.ledger->state().node, repair::hashing_method(parts.resolver_capabilities), forest.full()};
+    const ledger::State& state = parts.ledger->state();
+    return {state.node, state.life(), kit::hash64(state.engine), repair::hashing_method(parts.resolver_capabilities),
+            forest.full()};
 }
 
 void restore_hash_trees(const Parts& parts, WallTime now, tables::Catalogue& catalogue,
@@ -57,8 +60,6 @@ void restore_hash_trees(const Parts& parts, WallTime now, tables::Catalogue& cat
     invalidate_removed(saved->buckets, catalogue.owned(), missing);
     forest.restore(std::move(saved->buckets));
     const std::size_t restored = forest.saved().buckets().size();
-    // The buckets after the damage get no marks, so a later start must not believe them if it can read them.
-    if (saved->is_torn) forest.save_again();
     parts.meter
         ->metric("ashlar_hash_buckets_restored", "Merkle tree buckets that the last start restored from disk.",
                  "hash_buckets_restored", "repair_buckets_kept")

@@ -8,12 +8,10 @@
 namespace ashlar::repair {
 namespace {
 
-const TreeHeader saved_header{NodeId{42}, 9, 8};
-
 class SavedTreesTest : public testing::Test {
 protected:
     SavedTreesTest() {
-        state_.node = saved_header.node;
+        state_.node = NodeId{42};
         state_.agreed.tables.emplace_back().id = summed_table;
         for (Token token = 0; token < 256; ++token) store_.put(token << 56, "value");
         store_.maintain();
@@ -53,8 +51,16 @@ protected:
     ledger::State state_;
     port::Limits limits_;
     tables::GroupCommit commits_{*store_.engine, store_.trees->works(), limits_};
-    TreeSaver saver_{&file_,  saved_header,     store_.trees->forest, *store_.engine, commits_, store_.trees->works(),
-                     limits_, store_.host.log()};
+    TreeSaver saver_{&file_,
+                     [this] {
+                         return TreeHeader{state_.node, state_.life(), kit::hash64(state_.engine), 9, 8};
+                     },
+                     store_.trees->forest,
+                     *store_.engine,
+                     commits_,
+                     store_.trees->works(),
+                     limits_,
+                     store_.host.log()};
 };
 
 TEST_F(SavedTreesTest, ACrashCostsOnlyTheBucketsWrittenSinceTheLastSave) {
@@ -148,6 +154,16 @@ TEST_F(SavedTreesTest, AFileThatDoesNotFitTheEngineOrTheNodeIsRemoved) {
     };
     expect_removed(state_, *HashedStore().engine, "the storage engine has only 0");
     expect_removed(ledger::State{}, *store_.engine, "another node");
+    ledger::State restarted = state_, converted = state_;
+    ++restarted.starts;
+    converted.engine = "rocksdb";
+    for (const ledger::State& state : {restarted, converted}) expect_removed(state, *store_.engine, "the last run");
+}
+
+TEST_F(SavedTreesTest, ANewIncarnationSavesAllBucketsAgain) {
+    ++state_.starts;
+    save();
+    EXPECT_EQ(restored_after_crash(), 64u);
 }
 
 TEST_F(SavedTreesTest, AFileThatCanBeNeitherReadNorRemovedPreventsTheStart) {
@@ -172,7 +188,7 @@ TEST_F(SavedTreesTest, ADamagedFileIsUsedUpToTheDamage) {
             if (at < first_save.size())
                 ASSERT_TRUE(!trees || trees->buckets.buckets().empty()) << at;
             else
-                ASSERT_TRUE(hash_in(*trees) == earlier && trees->is_torn == (damaged.size() > first_save.size())) << at;
+                ASSERT_EQ(hash_in(*trees), earlier) << at;
         }
     }
 }

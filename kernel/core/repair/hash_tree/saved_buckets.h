@@ -3,7 +3,7 @@
 // The file is never updated in place. Instead, the first change to a saved bucket is preceded by a dirty mark, which
 // is an ordinary write to the storage engine. Writes become durable in order, so no change survives a crash without its
 // mark. Every bucket in the file is therefore either correct or overlapped by a mark with a later sequence number,
-// whatever the age of the file, and saving needs no sync on the write path. Loop only.
+// however old the bucket is, and saving needs no sync on the write path. Loop only.
 #pragma once
 
 #include <functional>

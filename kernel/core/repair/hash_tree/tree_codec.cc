@@ -83,6 +83,8 @@ Bytes encode_tree_header(const TreeHeader& header) {
     out.u64(trees_magic);
     out.u32(trees_format);
     out.u64(header.node.value);
+    out.u32(header.life);
+    out.u64(header.engine);
     out.u64(header.hashing);
     out.u32(header.full);
     out.u64(kit::hash64(bytes));
@@ -106,7 +108,7 @@ Result<SavedTrees> read_trees(View bytes) {
     if (in.u64() != trees_magic) return damaged;
     if (in.u32() != trees_format) return fail(Code::unsupported, "the saved file has a different format");
     SavedTrees trees;
-    trees.header = {NodeId{in.u64()}, in.u64(), in.u32()};
+    trees.header = {NodeId{in.u64()}, in.u32(), in.u64(), in.u64(), in.u32()};
     in.u64();
     if (!bytes.starts_with(encode_tree_header(trees.header))) return damaged;
     while (!in.done()) {
@@ -114,8 +116,7 @@ Result<SavedTrees> read_trees(View bytes) {
         const std::uint32_t length = in.u32();
         const std::uint64_t checksum = in.u64();
         const View body = in.bytes(length);
-        trees.is_torn = in.bad() || kit::hash64(body, offset) != checksum;
-        if (trees.is_torn) break;
+        if (in.bad() || kit::hash64(body, offset) != checksum) break;
         kit::Reader fields(body);
         trees.written = WallTime{fields.i64()};
         while (!fields.done()) {

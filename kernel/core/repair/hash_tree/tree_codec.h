@@ -17,16 +17,18 @@ namespace ashlar::repair {
 /// Says whose buckets a file holds, and how they were computed.
 struct TreeHeader {
     NodeId node;
+    std::uint32_t life = 0;     ///< Only the run in this incarnation is known to have written the file's dirty marks.
+    std::uint64_t engine = 0;   ///< The hash of the storage engine's name.
     std::uint64_t hashing = 0;  ///< hashing_method()
     std::uint32_t full = 0;     ///< HashTrees::full()
+    bool operator==(const TreeHeader&) const = default;
 };
 
 struct SavedTrees {
     TreeHeader header;
     SavedBuckets buckets;
-    Sequence as_of = 0;    ///< The highest of any bucket in the file.
-    WallTime written{0};   ///< The time of the last chunk.
-    bool is_torn = false;  ///< The file goes on with bytes that are not a valid chunk.
+    Sequence as_of = 0;   ///< The highest of any bucket in the file.
+    WallTime written{0};  ///< The time of the last chunk.
 };
 
 /// Identifies how entries are hashed, given the capabilities of each resolver by its name.

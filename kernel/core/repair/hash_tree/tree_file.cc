@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/whole_file.h"
+#include "kit/hash.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -28,6 +29,8 @@ Result<SavedTrees> TreeFile::read(const ledger::State& state, StorageEngine& eng
     auto trees = read_trees(*bytes);
     if (!trees) return trees;
     if (trees->header.node != state.node) return fail(Code::conflict, "the saved file belongs to another node");
+    if (trees->header.life != state.life() || trees->header.engine != kit::hash64(state.engine))
+        return fail(Code::conflict, "the saved file is not from the last run of this node");
     if (trees->as_of > engine.applied())
         return fail(Code::conflict, kit::text("the saved file covers ", trees->as_of,
                                               " writes, but the storage engine has only ", engine.applied()));

@@ -64,7 +64,9 @@ bool TreeSaver::collect() {
 
 void TreeSaver::write(const port::Turn& turn) {
     stage_ = Stage::writing;
-    if (collected_.empty() && !has_failed_) return end(turn);
+    const TreeHeader header = header_();
+    if (std::exchange(written_header_, header) != header) in_file_.reset();
+    if (collected_.empty() && (in_file_ || forest_.saved().buckets().empty())) return end(turn);
     kit::invariant(as_of_ <= engine_.synced(), "a saved Merkle tree includes only writes that are durable");
     std::vector<SavedBucket> buckets = std::exchange(collected_, {});
     if (!in_file_ || *in_file_ > 2 * forest_.saved().buckets().size() + buckets_per_chunk)
@@ -82,7 +84,8 @@ void TreeSaver::rewrite(const port::Turn& turn, std::optional<Place> from) {
     for (; at != all.end() && buckets.size() < buckets_per_chunk; ++at) buckets.push_back(at->second);
     const bool is_first = !from, is_last = at == all.end();
     in_file_ = (is_first ? 0 : in_file_.value_or(0)) + buckets.size();
-    auto step = [file = file_, header = header_, buckets = std::move(buckets), now = turn.now.wall, is_first, is_last] {
+    auto step = [file = file_, header = written_header_, buckets = std::move(buckets), now = turn.now.wall, is_first,
+                 is_last] {
         Result<void> done = is_first ? file->begin(header) : Result<void>();
         if (done) done = file->append(buckets, now);
         return done && is_last ? file->publish() : done;

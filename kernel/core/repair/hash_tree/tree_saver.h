@@ -1,8 +1,8 @@
 // Saves the buckets of the Merkle trees that have changed, so that a start scans only those written just before it.
 //
 // A save collects the changed buckets in small steps, waits until the engine has synced the writes that they include,
-// and appends them to the file. When most of the file is obsolete, all buckets are written to a new one instead. A node
-// whose trees do not change writes nothing. Loop only.
+// and appends them to the file. After a start, and when most of the file is obsolete, all buckets are written to a new
+// one instead. Otherwise a node whose trees do not change writes nothing. Loop only.
 #pragma once
 
 #include <functional>
@@ -22,10 +22,10 @@ public:
     static constexpr Duration patience = seconds(1);
 
     /// Without a file, nothing is saved.
-    TreeSaver(TreeFile* file, const TreeHeader& header, HashTrees& forest, StorageEngine& engine,
+    TreeSaver(TreeFile* file, std::function<TreeHeader()> header, HashTrees& forest, StorageEngine& engine,
               tables::GroupCommit& commits, port::Works& works, const port::Limits& limits, Log& log)
         : file_(file),
-          header_(header),
+          header_(std::move(header)),
           forest_(forest),
           engine_(engine),
           commits_(commits),
@@ -53,7 +53,7 @@ private:
     void end(const port::Turn& turn);
 
     TreeFile* file_;
-    const TreeHeader header_;
+    std::function<TreeHeader()> header_;
     HashTrees& forest_;
     StorageEngine& engine_;
     tables::GroupCommit& commits_;
@@ -66,6 +66,7 @@ private:
     std::vector<SavedBucket> collected_;
     Sequence as_of_ = 0;                  ///< The engine must have synced this write before a bucket is stored.
     std::optional<std::size_t> in_file_;  ///< The number of buckets in the file, if it can be appended to.
+    TreeHeader written_header_;
     bool has_failed_ = false;
     std::function<void(const port::Turn&)> finished_;
     Instant finish_by_ = port::never;
