@@ -4,6 +4,7 @@
 
 const { AshlarError, CODES, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
+const { Predecessor, snapshot } = require('./lib/session-predecessor.js')
 const { changed, codec, compressed, joined, valuesOf } = require('./lib/session-records.js')
 const { connect } = require('./lib/store.js')
 
@@ -15,12 +16,6 @@ const { connect } = require('./lib/store.js')
  * @property {number} until when it expires
  * @property {number} life the lifetime that it was written with
  */
-/**
- * @typedef {object} Predecessor the keys, as JSON, of a session whose ID a request has regenerated
- * @property {Map<string, string>} loaded as the request loaded them
- * @property {Map<string, string>} last with the request's own changes
- * @property {Map<string, string>} stored with those of other requests
- */
 
 const DAY_MS = 86_400_000
 /** How long an end marker outlives the session, for a write that is in progress. */
@@ -29,6 +24,8 @@ const MARGIN_MS = 120_000
 const EXACT_BELOW_MS = 4000
 /** express-session recomputes originalMaxAge from the clock at each request, so the number drifts. */
 const DRIFT_MS = 50
+/** A login that was sent twice waits about a second for its twin to save the new session. */
+const [SUCCESSOR_READS, SUCCESSOR_PAUSE_MS] = [20, 50]
 
 /** The number of sessions that clear() ends with one request. */
 const BATCH = 1000
@@ -46,12 +43,6 @@ const secondsOf = ms => Math.ceil(ms / 1000)
  */
 const markerOf = record => ({ life: (record.life ?? 0) * SPARE + MARGIN_MS, ended: true })
 
-/** @param {any} data */
-function snapshot(data) {
-  const { cookie, ...rest } = JSON.parse(JSON.stringify(data))
-  return { cookie, parts: new Map(Object.entries(rest).map(([name, value]) => [name, JSON.stringify(value)])) }
-}
-
 /**
  * Whether two cookies have the same settings. The expiry that follows from a maxAge differs at each request.
  * @param {any} a
@@ -61,23 +52,6 @@ function sameSettings(a = {}, b = {}) {
   const slides = typeof a.originalMaxAge === 'number' && typeof b.originalMaxAge === 'number'
   if (slides && Math.abs(a.originalMaxAge - b.originalMaxAge) > Math.min(DRIFT_MS, b.originalMaxAge / 10)) return false
   return Object.keys({ ...a, ...b }).every(name => (slides && (name === 'originalMaxAge' || name === 'expires')) || a[name] === b[name])
-}
-
-/**
- * Applies to a regenerated session what concurrent requests had changed in the old one, if the application has copied all of the old one.
- * Otherwise the application wants to start afresh, perhaps for another user, and nothing is carried over.
- * @param {any} data
- * @param {Predecessor} old
- */
-function inherit(data, { loaded, last, stored }) {
-  const { parts } = snapshot(data)
-  if (!last.size || [...last].some(([key, value]) => parts.get(key) !== value)) return
-  for (const key of new Set([...loaded.keys(), ...stored.keys()])) {
-    const value = stored.get(key)
-    if (value === loaded.get(key) || parts.get(key) !== loaded.get(key)) continue
-    if (value === undefined) delete data[key]
-    else data[key] = JSON.parse(value)
-  }
 }
 
 /** @param {any} why */
@@ -148,10 +122,10 @@ function sessionStore(session, options = {}) {
     }
   }
 
-  /** @param {any} entry */
-  async function markEnded(entry) {
+  /** @param {any} entry @param {string} [next] the session's new ID */
+  async function markEnded(entry, next) {
     if (!entry.exists || entry.value.ended) return
-    entry.value = markerOf(entry.value)
+    entry.value = { ...markerOf(entry.value), next }
     await table.save(entry, { ttl: secondsOf(entry.value.life) })
     await read(entry.key).catch(unlessOurs)
   }
@@ -184,8 +158,6 @@ function sessionStore(session, options = {}) {
    * @param {boolean} withKeys
    */
   async function save(id, data, withKeys) {
-    const predecessor = withKeys && predecessors.get(data)
-    if (predecessor && predecessors.delete(data)) inherit(data, predecessor)
     const was = loaded.get(data)
     const now = snapshot(data)
     const differs = withKeys ? [...now.parts].filter(([key, value]) => was?.parts.get(key) !== value) : []
@@ -213,17 +185,51 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Ends a session, and returns what a new session may inherit from it.
+   * Returns the keys of the session that has taken the place of an ended one. There are none if that has ended too, or was never saved,
+   * as after a logout by regenerate().
+   * @param {string} id
+   */
+  async function successorOf(id) {
+    for (let reads = 0; reads < SUCCESSOR_READS; ++reads) {
+      const entry = await table.get(id)
+      if (isLive(entry)) return snapshot(valuesOf(entry.value)).parts
+      if (!entry.exists) await new Promise(resolve => setTimeout(resolve, SUCCESSOR_PAUSE_MS))
+      else if (entry.value.next) id = entry.value.next
+      else break
+    }
+    return new Map()
+  }
+
+  /** @param {string} id @param {any} data */
+  async function set(id, data) {
+    const predecessor = predecessors.get(data)
+    if (!predecessor) return save(id, data, true)
+    await predecessor.passOn(data, successorOf)
+    predecessors.delete(data)
+    try {
+      await save(id, data, true)
+    } catch (why) {
+      // The old ID has ended and the browser gets the new one, so a login that stores too much would lose what it has copied.
+      const kept = why instanceof Rejected && predecessor.storedPartOf(data)
+      if (kept) await save(id, kept, true).catch(unlessOurs)
+      throw why
+    }
+  }
+
+  /**
+   * Ends a session, and returns what the one with the ID `next` may keep of it.
    * @param {string} id
    * @param {any} data
-   * @returns {Promise<Predecessor | undefined>}
+   * @param {string} next
    */
-  async function retire(id, data) {
+  async function retire(id, data, next) {
     const was = loaded.get(data)
+    const predecessor = was && new Predecessor(data, was.parts)
     const entry = await table.get(id)
-    const predecessor = was && isLive(entry) ? { loaded: was.parts, last: snapshot(data).parts, stored: snapshot(valuesOf(entry.value)).parts } : undefined
-    await markEnded(entry)
-    return predecessor
+    if (predecessor && isLive(entry)) predecessor.stored = snapshot(valuesOf(entry.value)).parts
+    else if (predecessor) predecessor.next = entry.value?.next
+    await markEnded(entry, next)
+    return predecessor ?? predecessors.get(data) // The request may regenerate twice before it saves.
   }
 
   /** The table may also hold sessions of other frameworks, which store no cookie. */
@@ -276,7 +282,7 @@ function sessionStore(session, options = {}) {
     /** @param {string} id @param {Done} done */
     get(id, done) { tell(get(id), done) }
     /** @param {string} id @param {any} data @param {Done} [done] */
-    set(id, data, done) { tell(save(id, data, true), done) }
+    set(id, data, done) { tell(set(id, data), done) }
     /** @param {string} id @param {any} data @param {Done} [done] */
     touch(id, data, done) { tell(save(id, data, false), done) }
     /** @param {string} id @param {Done} [done] */
@@ -294,8 +300,12 @@ function sessionStore(session, options = {}) {
      * @param {Done} done
      */
     regenerate(req, done) {
-      tell(retire(req.sessionID, req.session), (why, predecessor) => {
-        this.generate(req)
+      const old = { sessionID: req.sessionID, session: req.session }
+      this.generate(req) // The marker needs the new ID, but the request keeps its old session until the callback.
+      const fresh = { sessionID: req.sessionID, session: req.session }
+      Object.assign(req, old)
+      tell(retire(old.sessionID, old.session, fresh.sessionID), (why, predecessor) => {
+        Object.assign(req, fresh)
         if (predecessor) predecessors.set(req.session, predecessor)
         done(why)
       })

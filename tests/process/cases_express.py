@@ -10,8 +10,10 @@ from client import Operator, admin
 from harness import PATIENCE_S, ROOT, Workspace, closed_port, wait_until
 from session_apps import MODULES, ExpressApp
 
-# A request with `meanwhile` loads its session, and then has another request change it. The old session is copied as Passport does.
+# A request loads its session, and then has another request change it for each `meanwhile`. The old session is copied as Passport does,
+# which also modifies its own key in place.
 TWO_APPLICATIONS = """
+import { randomBytes } from 'node:crypto'
 import express from 'express'
 import session from 'express-session'
 import { connect } from 'ashlar'
@@ -21,16 +23,29 @@ const app = express()
 for (const name of ['shop', 'admin']) {
   const store = sessionStore(session, { store: connect(undefined, { timeout: 30_000 }) })
   app.use(`/${name}`, session({ store, secret: `of the ${name}`, resave: false, saveUninitialized: false }), async (req, res) => {
-    const { add, remove, meanwhile, login } = req.query
-    if (meanwhile) await fetch(`http://${req.headers.host}/${name}?${meanwhile}`, { headers: { cookie: req.headers.cookie } }).then(answer => answer.text())
+    const { add, remove, meanwhile = [], login, logout, passport, large } = req.query
+    let { cookie } = req.headers
+    for (const query of [meanwhile].flat()) {
+      const answer = await fetch(`http://${req.headers.host}/${name}?${query}`, { headers: { cookie } })
+      cookie = answer.headers.get('set-cookie')?.split(';')[0] ?? cookie
+      await answer.text()
+    }
+    if (logout) return req.session.destroy(() => res.send(''))
     if (remove) delete req.session[remove]
-    const old = req.session
-    if (login) await new Promise(resolve => req.session.regenerate(resolve))
-    if (login === 'copy') Object.assign(req.session, old)
-    if (add) req.session[add] = 'x'
-    res.send(Object.keys(req.session).filter(key => key !== 'cookie').sort().join())
+    if (passport === 'out') await new Promise(resolve => Object.assign(req.session, { passport: {} }).save(resolve))
+    for (const how of [login ?? []].flat()) {
+      const old = req.session
+      await new Promise(resolve => req.session.regenerate(resolve))
+      if (how !== 'fresh') Object.assign(req.session, old, how === 'keys' && { cookie: req.session.cookie })
+      if (how === 'part') delete req.session.cart
+    }
+    if (passport === 'in') (req.session.passport ??= {}).user = 'ann'
+    if (add) req.session[add] = large ? randomBytes(1 << 16).toString('base64') : 'x'
+    if (large) return req.session.save(why => res.send(why?.name))
+    res.send(Object.keys(req.session).filter(key => key !== 'cookie').map(key => req.session[key].user ?? key).sort().join())
   })
 }
+app.use((why, req, res, next) => res.headersSent || next(why))  // A session that is too large fails again when the response ends.
 const server = app.listen(0, '127.0.0.1', () => console.log(server.address().port))
 """
 
@@ -75,6 +90,35 @@ class Express(ExpressApp, unittest.TestCase):
     def test_a_login_that_starts_afresh_inherits_nothing(self):
         self.assertEqual(self.after("add=message", "meanwhile=add%3Dcart&login=fresh&add=user"), "user")
         self.assertEqual(self.after("add=user", "meanwhile=add%3Dcart&remove=user&login=fresh"), "")
+
+    def test_a_login_after_a_logout_keeps_concurrent_changes(self):
+        for how in ("copy", "keys"):
+            self.assertEqual(self.after("login=copy&passport=in", "login=copy&passport=out", "meanwhile=add%3Dwish&passport=in&login=" + how), "ann,wish")
+
+    def test_an_emptied_session_keeps_the_changes_of_all_writers(self):
+        self.assertEqual(self.after("add=message", "meanwhile=remove%3Dmessage&meanwhile=add%3Dtheme&add=cart"), "cart,theme")
+
+    def test_a_copy_does_not_bring_back_a_session_that_has_ended(self):
+        for logout in ("logout%3D1", "login%3Dfresh", "login%3Dfresh%26add%3Dother", "login%3Dcopy&meanwhile=logout%3D1"):
+            self.assertEqual(self.after("add=user", "meanwhile=%s&login=copy&add=note" % logout), "note", logout)
+        self.assertEqual(self.after("add=user", "meanwhile=logout%3D1&login=copy&login=copy&add=note"), "note")
+
+    def test_a_copy_does_not_bring_back_a_user_who_was_removed(self):
+        self.assertEqual(self.after("add=user", "add=cart", "meanwhile=remove%3Duser&login=part&add=note"), "note")
+        self.assertEqual(self.after("add=cart", "login=copy&passport=in", "meanwhile=login%3Dcopy%26passport%3Dout&login=copy"), "cart")
+
+    def test_a_login_that_is_sent_twice_keeps_the_session(self):
+        twice = "meanwhile=login%3Dcopy%26add%3Duser&login=copy&add=user"
+        self.assertEqual(self.after("add=cart", twice), "cart,user")
+        self.assertEqual(self.after("add=cart", "add=user", twice), "cart,user")
+        self.assertEqual(self.after("add=user", twice.replace("copy", "fresh")), "user")
+
+    def test_the_old_id_does_not_reach_the_session_of_a_login(self):
+        self.assertEqual(self.after("add=cart", "meanwhile=login%3Dcopy%26add%3Duser&login=copy"), "cart")
+
+    def test_a_login_that_stores_too_much_keeps_what_it_has_copied(self):
+        ann = {}
+        self.assertEqual([self.ask(ann, "/shop?" + one) for one in ("add=cart", "login=copy&add=user&large=1", "")], ["cart", "Rejected", "cart"])
 
     def test_the_rate_limiter_of_the_manual(self):
         """With a limit of three and a longer window, because the machine may be busy."""

@@ -11,6 +11,7 @@ const system = require('./system.js')
  * @property {number} life its lifetime in milliseconds
  * @property {{ [name: string]: Item }} [keys] absent if it is no session
  * @property {true} [ended] it marks a session that has ended
+ * @property {string} [next] the ID that `regenerate` gave the session in its place
  * @property {number} [floor]
  * @property {number} [until] when it expires, if its lifetime is too short for a TTL in whole seconds
  */
@@ -60,13 +61,14 @@ const valuesOf = record => Object.fromEntries(Object.entries(record?.keys ?? {})
 const later = (a, b) => a[0] > b[0] || (a[0] === b[0] && JSON.stringify(a) > JSON.stringify(b))
 
 /**
- * Merges siblings. An end marker wins over everything; otherwise the latest change of each key does.
+ * Merges siblings. An end marker wins over everything, and that of a logout over other markers; otherwise the latest change of each key does.
  * @param {SessionRecord[]} all
  * @returns {SessionRecord}
  */
 function joined(all) {
   const life = Math.max(...all.map(one => one.life ?? 0))
-  if (all.some(one => one.ended)) return { life, ended: true }
+  const markers = all.filter(one => one.ended)
+  if (markers.length) return { life, ended: true, ...markers.every(one => one.next) && { next: markers.map(one => one.next).sort()[0] } }
   const sessions = all.filter(one => one.keys)
   /** @type {Map<string, Item>} */
   const keys = new Map()

@@ -1,0 +1,94 @@
+// What a regenerated Express session keeps of the old one.
+//
+// The application does the copying, from a session that it may have loaded long ago. The store sees only the result, and so has to infer
+// which keys are copies.
+
+/** @typedef {Map<string, string>} Parts the keys of a session as JSON, without the cookie */
+
+/** Many applications log out by assigning one of these values, or by removing the key. */
+const EMPTY = new Set([undefined, 'null', 'false', '""', '{}', '[]'])
+
+/** @param {any} data */
+function snapshot(data) {
+  const { cookie, ...rest } = JSON.parse(JSON.stringify(data))
+  return { cookie, parts: new Map(Object.entries(rest).map(([name, value]) => [name, JSON.stringify(value)])) }
+}
+
+/** @param {any} data @param {string} key @param {string | undefined} json */
+function assign(data, key, json) {
+  if (json === undefined) delete data[key]
+  else data[key] = JSON.parse(json)
+}
+
+/** A session whose ID a request has regenerated. */
+class Predecessor {
+  #values
+  #loaded
+  /** With the request's own changes. */
+  #last
+  /** @type {Parts | undefined} with the changes of other requests; undefined if one of them had ended the session */
+  stored
+  /** @type {string | undefined} the ID that another request had already given the session */
+  next
+
+  /** @param {any} data the request's old session @param {Parts} loaded */
+  constructor(data, loaded) {
+    this.#values = { ...data }
+    this.#loaded = loaded
+    this.#last = snapshot(data).parts
+  }
+
+  /**
+   * An object counts even if it was modified since, as Passport modifies its own.
+   * @param {any} data @param {Parts} parts @param {string} key
+   */
+  #isCopy(data, parts, key) {
+    return parts.has(key) && (parts.get(key) === this.#last.get(key) || data[key] === this.#values[key])
+  }
+
+  /**
+   * Whether the application has copied the whole session. Otherwise it wants to start afresh, perhaps for another user.
+   * @param {any} data @param {Parts} parts
+   */
+  #isCopiedWhole(data, parts) {
+    const keys = [...this.#last.keys()]
+    if (!keys.every(key => parts.has(key))) return false
+    if (data.cookie && data.cookie === this.#values.cookie) return true
+    const replaced = keys.filter(key => !this.#isCopy(data, parts, key))
+    return replaced.length < keys.length && replaced.every(key => EMPTY.has(this.#last.get(key)))
+  }
+
+  /**
+   * Applies to the new session what other requests have done to the old one. Nothing is ever taken from the session that one of them put
+   * in its place, because whoever knew the old ID must not reach that session. It only shows which copies are still valid.
+   * @param {any} data
+   * @param {(id: string) => Promise<Parts>} successorOf
+   */
+  async passOn(data, successorOf) {
+    const { parts } = snapshot(data)
+    const [loaded, stored] = [this.#loaded, this.stored]
+    const copies = [...loaded.keys()].filter(key => !EMPTY.has(loaded.get(key)) && this.#isCopy(data, parts, key))
+    if (!stored) {
+      const valid = this.next && copies.length ? await successorOf(this.next) : new Map()
+      for (const key of copies) if (valid.get(key) !== parts.get(key)) delete data[key]
+      return
+    }
+    if (this.#isCopiedWhole(data, parts)) {
+      for (const key of new Set([...loaded.keys(), ...stored.keys()])) {
+        if (stored.get(key) !== loaded.get(key) && parts.get(key) === loaded.get(key)) assign(data, key, stored.get(key))
+      }
+    }
+    for (const key of copies) if (EMPTY.has(stored.get(key))) assign(data, key, stored.get(key))
+  }
+
+  /**
+   * Returns the part of the new session that was stored under the old ID, or undefined if there is none.
+   * @param {any} data
+   */
+  storedPartOf(data) {
+    const same = [...snapshot(data).parts].filter(([key, json]) => json === (this.stored ?? this.#loaded).get(key))
+    return same.length ? Object.fromEntries([['cookie', data.cookie], ...same.map(([key]) => [key, data[key]])]) : undefined
+  }
+}
+
+module.exports = { Predecessor, snapshot }
