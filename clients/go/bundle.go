@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"os"
+	"regexp"
 	"strings"
 )
 
@@ -28,21 +29,37 @@ func badBundle(why string) error {
 	return rejected("ASHLAR_TLS_BUNDLE %s. Set it to the output of `ashlar cert client NAME --bundle`", why)
 }
 
-// blocksOf returns the PEM blocks of the text, or of the text that it encodes in base64.
+// unwrapped undoes what platforms and editors do to a variable: they escape its line breaks once or twice, keep its quotes, or add a byte
+// order mark.
+func unwrapped(text string) string {
+	return regexp.MustCompile(`\\+[rn]|["'\x{FEFF}]`).ReplaceAllString(text, "\n")
+}
+
+// fromBase64 ignores white space and padding.
+func fromBase64(text string) ([]byte, error) {
+	return base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.Join(strings.Fields(text), ""), "="))
+}
+
+// blocksOf returns the PEM blocks of the text, or of the text that it encodes in base64. It cannot use pem.Decode, because the line breaks
+// may have become spaces or be missing.
 func blocksOf(text string) (blocks []*pem.Block, err error) {
-	const begin, end = "-----BEGIN ", "-----END "
-	// Some platforms store a line break as a backslash and a letter.
-	lineBreaks := strings.NewReplacer(`\r\n`, "\n", `\n`, "\n", `\r`, "\n", "\r\n", "\n")
-	text = lineBreaks.Replace(text)
-	if decoded, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.Join(strings.Fields(text), ""), "=")); err == nil {
-		text = lineBreaks.Replace(string(decoded))
+	text = unwrapped(text)
+	if decoded, err := fromBase64(text); err == nil {
+		text = unwrapped(string(decoded))
 	}
-	for _, part := range strings.Split(text, begin)[1:] {
-		block, _ := pem.Decode([]byte(begin + strings.ReplaceAll(strings.TrimSpace(part), end, "\n"+end)))
-		if block == nil {
+	for _, part := range strings.Split(text, "-----BEGIN ")[1:] {
+		label, rest, _ := strings.Cut(part, "-----")
+		body, _, isComplete := strings.Cut(rest, "-----END "+label+"-----")
+		if !isComplete {
 			return nil, badBundle("contains an incomplete PEM block")
+		} else if strings.Contains(label, "ENCRYPTED") || strings.Contains(body, ",ENCRYPTED") {
+			return nil, badBundle("contains a private key that is protected by a password")
 		}
-		blocks = append(blocks, block)
+		data, err := fromBase64(body)
+		if err != nil {
+			return nil, badBundle("contains a damaged PEM block")
+		}
+		blocks = append(blocks, &pem.Block{Type: label, Bytes: data})
 	}
 	if len(blocks) == 0 {
 		return nil, badBundle("is neither PEM text nor the base64 encoding of PEM text")
@@ -67,8 +84,6 @@ func partsOf(text string) (key []byte, certificates []*x509.Certificate, err err
 		case !strings.HasSuffix(block.Type, "PRIVATE KEY"):
 		case key != nil:
 			return nil, nil, badBundle("contains several private keys instead of one")
-		case strings.Contains(block.Type+block.Headers["Proc-Type"], "ENCRYPTED"):
-			return nil, nil, badBundle("contains a private key that is protected by a password")
 		default:
 			key = pem.EncodeToMemory(block)
 		}

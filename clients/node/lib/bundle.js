@@ -8,18 +8,18 @@ const { crypto } = require('./system.js')
 const unusable = why => new Rejected(`ASHLAR_TLS_BUNDLE ${why}. Set it to the output of \`ashlar cert client NAME --bundle\``)
 
 /**
- * Some platforms store a line break as a backslash and a letter.
+ * Undoes what platforms and editors do to a variable: they escape its line breaks once or twice, keep its quotes, or add a byte order mark.
  * @param {string} text
  */
-const withLineBreaks = text => text.replace(/\\[rn]|\r/g, '\n')
+const unwrapped = text => text.replace(/\\+[rn]|\r/g, '\n').replace(/["'\uFEFF]/g, '')
 
 /**
  * Returns the PEM blocks of the text, or of the text that it encodes in base64.
  * @param {string} given
  */
 function blocksOf(given) {
-  let text = withLineBreaks(given)
-  if (/^[A-Za-z0-9+/=\s]+$/.test(text)) text = withLineBreaks(Buffer.from(text, 'base64').toString('latin1'))
+  let text = unwrapped(given)
+  if (/^[A-Za-z0-9+/=\s]+$/.test(text)) text = unwrapped(Buffer.from(text, 'base64').toString())
   const found = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----)[^])*)-----END \1-----/g)]
   if (found.length !== text.split('-----BEGIN ').length - 1) throw unusable('contains an incomplete PEM block')
   if (!found.length) throw unusable('is neither PEM text nor the base64 encoding of PEM text')
