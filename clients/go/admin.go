@@ -46,7 +46,8 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	case how.TTL < 0:
 		return false, rejected("the TTL of a table must be a positive duration, or 0 for no expiry, not %v", time.Duration(how.TTL))
 	case time.Duration(how.TTL)%time.Second != 0:
-		return false, refuseFraction("a table", time.Duration(how.TTL))
+		return false, rejected("the TTL of a table must be a whole number of seconds, not %v: round it up to %ds",
+			time.Duration(how.TTL), time.Duration(how.TTL)/time.Second+1)
 	case how.Resolver == crdt && how.TTL > 0:
 		return false, s.refuseCrdtTTL(l, name)
 	case c.memory != nil:

@@ -70,6 +70,7 @@ const (
 	getRequestOptions       = 3
 	getRequestWithoutValues = 4
 	getRequestTouchS        = 5
+	getRequestTouchMs       = 6
 
 	getResponseValues     = 2
 	getResponseContext    = 3
@@ -91,6 +92,7 @@ const (
 	incrementRequestMax     = 5
 	incrementRequestTtlS    = 6
 	incrementRequestOptions = 8
+	incrementRequestTtlMs   = 9
 
 	incrementResponseOutcome     = 2
 	incrementResponseValue       = 3
@@ -133,6 +135,7 @@ const (
 	putIfRequestOptions    = 6
 	putIfRequestExpiresUs  = 7
 	putIfRequestOnlySerial = 8
+	putIfRequestTtlMs      = 9
 
 	putIfResponseStored    = 2
 	putIfResponseContext   = 3
@@ -144,7 +147,7 @@ const (
 	putItemContext   = 3
 	putItemOverwrite = 4
 	putItemTtlS      = 5
-	putItemExpiresUs = 6
+	putItemTtlMs     = 8
 
 	putRequestValue     = 3
 	putRequestContext   = 4
@@ -153,6 +156,7 @@ const (
 	putRequestOptions   = 7
 	putRequestOperation = 8
 	putRequestExpiresUs = 9
+	putRequestTtlMs     = 11
 
 	putResponseContext  = 2
 	putResponseAchieved = 3

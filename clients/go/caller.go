@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"math"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -88,6 +89,8 @@ type limit struct {
 	share time.Duration // of one try
 	// An urgent call never serves as the probe of whether a node that has failed is back, because that may take its whole share.
 	urgent bool
+	// If set, abort ends the call as soon as heartbeats show that its node hangs. None is sent if the node responds promptly.
+	abort context.CancelFunc
 }
 
 func (l *limit) left() time.Duration { return time.Until(l.end) }
@@ -138,7 +141,7 @@ func newCaller(addresses []string, options Options) *caller {
 	c.closing, c.close = context.WithCancel(context.Background())
 	c.budget.Store(budgetMax)
 	c.contention.queues, c.contention.windows = map[subject]*updateQueue{}, map[subject]lastUpdate{}
-	c.locks.all = map[subject]*lockQueue{}
+	c.locks.all, c.locks.prefix = map[subject]*lockQueue{}, uint64(random(math.MaxInt64))
 	for _, address := range addresses {
 		one := c.node(address)
 		one.named = net.ParseIP(one.host) == nil
@@ -250,6 +253,9 @@ var errAgain = &lost{}
 func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace string, out *found) (*failure, int, *lost) {
 	if q.dedicated != nil {
 		return q.dedicated.try(l, n, q, trace, out)
+	}
+	if l.abort != nil {
+		defer n.onHang(l.abort)()
 	}
 	if why := n.turn(l, stay); why != nil {
 		return nil, 0, why

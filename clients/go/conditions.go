@@ -58,7 +58,7 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life s
 	if life.isOver(err) {
 		// In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
 		left := int64(math.Ceil(time.Until(life.end.time()).Seconds()))
-		if life = life.rounded(); t.isSerial() && left > life.seconds {
+		if life = lastSecond; t.isSerial() && left > 1 {
 			life = span{seconds: left}
 		}
 		out, unsure, err = send()

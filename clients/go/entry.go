@@ -3,7 +3,6 @@ package ashlar
 import (
 	"bytes"
 	"math"
-	"strings"
 	"time"
 )
 
@@ -43,26 +42,38 @@ func (l lifetime) time() time.Time {
 
 // span is how long the next value lives.
 type span struct {
-	seconds int64         // that the program asks for, counted from the write; 0: until end
-	exact   time.Duration // what the program asks for, if seconds had to be rounded up
-	end     lifetime      // that of the value before it
+	seconds int64    // that the program asks for, counted from the write; 0: until end
+	exactMs int64    // what the program asks for, if seconds had to be rounded up
+	end     lifetime // that of the value before it
 }
 
-// rounded is for a value whose expiry time passed before it was written. It must still replace the old value, and a second is the least
-// that nodes take.
-func (s span) rounded() span {
-	if s.seconds > 0 {
-		return span{seconds: s.seconds}
+// lastSecond is for a value whose end came before it was written: the least that all nodes take.
+var lastSecond = span{seconds: 1}
+
+// spanOf rounds a TTL up to a millisecond. It refuses a shorter one, which is nearly always a number of seconds without its unit.
+func spanOf(name string, ttl time.Duration) (span, error) {
+	if ttl < time.Millisecond {
+		return span{}, rejected("%s must be at least a millisecond, not %v: write 60*time.Second for 60 seconds", name, ttl)
 	}
-	return span{seconds: 1}
+	ms := int64((ttl-1)/time.Millisecond) + 1
+	if ms%1000 == 0 {
+		return span{seconds: ms / 1000}, nil
+	}
+	return span{seconds: ms/1000 + 1, exactMs: ms}, nil
+}
+
+// ms returns the TTL that the program asks for, in milliseconds.
+func (s span) ms() int64 {
+	if s.exactMs > 0 {
+		return s.exactMs
+	}
+	return s.seconds * 1000
 }
 
 // until is when a value ends that was written now.
 func (s span) until() lifetime {
-	if s.exact > 0 {
-		return lifetime(time.Now().UnixMicro() + s.exact.Microseconds())
-	} else if s.seconds > 0 {
-		return lifetime(time.Now().UnixMicro() + s.seconds*1e6)
+	if s.seconds > 0 {
+		return lifetime(time.Now().UnixMicro() + s.ms()*1000)
 	}
 	return s.end
 }
@@ -70,14 +81,20 @@ func (s span) until() lifetime {
 // isOver tells that the node refuses the expiry time, which has passed by its clock.
 func (s span) isOver(err error) bool {
 	known, is := err.(*Error)
-	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest &&
-		(s.end > 0 || s.exact > 0 && strings.Contains(known.Error(), "expires_us"))
+	return is && s.end > 0 && known.kind == ErrRejected && known.Code == CodeInvalidRequest
 }
 
-// expires writes expires_us, where the TTL is not in whole seconds or the value shall end when the one before it would have.
+// expires writes expires_us, where the value shall end when the one before it would have.
 func (s span) expires(w *writer, id int) {
-	if s.end > 0 || s.exact > 0 {
-		w.i64(id, int64(s.until()))
+	if s.end > 0 {
+		w.i64(id, int64(s.end))
+	}
+}
+
+// exact writes ttl_ms or touch_ms, if there is a fraction of a second. Older nodes ignore these fields, and use the seconds.
+func (s span) exact(w *writer, id int) {
+	if s.exactMs > 0 {
+		w.i64(id, s.exactMs)
 	}
 }
 

@@ -19,17 +19,20 @@ func TestTTLInSeconds(t *testing.T) {
 	}
 }
 
-func TestTTLThatCannotBeExactIsRefused(t *testing.T) {
+func TestOnlyATableRefusesAFractionOfASecond(t *testing.T) {
 	ctx, store := context.Background(), storeOfTest(t, "memory://refused", Options{})
 	_, err := store.CreateTable(ctx, "jobs", NewTable{Resolver: serial})
 	succeeds(t, err)
 	jobs := store.Table("jobs")
 	for _, ttl := range []time.Duration{60, 200 * time.Millisecond, 1500 * time.Millisecond} {
 		_, ofCounter := jobs.Increment(ctx, "a", 1, TTL(ttl))
-		_, ofLock := jobs.Lock(ctx, "a", ttl, 0)
-		_, ofTable := store.CreateTable(ctx, "new", NewTable{TTL: TTL(ttl)})
-		for _, err := range []error{ofCounter, ofLock, ofTable, jobs.Put(ctx, "a", nil, 60)} {
-			if !errors.Is(err, ErrRejected) {
+		_, ofLock := jobs.Lock(ctx, ttl.String(), ttl, 0)
+		_, ofTouch := store.Table("default").Touch(ctx, "a", ttl)
+		if _, err := store.CreateTable(ctx, "new", NewTable{TTL: TTL(ttl)}); !errors.Is(err, ErrRejected) {
+			t.Error(ttl, err)
+		}
+		for _, err := range []error{ofCounter, ofLock, ofTouch, jobs.Put(ctx, "b", nil, TTL(ttl))} {
+			if errors.Is(err, ErrRejected) != (ttl < time.Millisecond) {
 				t.Error(ttl, err)
 			}
 		}

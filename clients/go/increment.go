@@ -50,9 +50,7 @@ func incrementOf(by int64, options []IncrementOption) (in incrementArgs, err err
 	if len(in.min) > 0 && len(in.max) > 0 && int64(in.min[0]) > int64(in.max[0]) {
 		return in, rejected("Min (%d) must not be greater than Max (%d)", in.min[0], in.max[0])
 	}
-	if in.life, err = lifeOf(ofTheTable, in.ttl); err == nil {
-		err = refuseFraction("a counter", in.life.exact)
-	}
+	in.life, err = lifeOf(ofTheTable, in.ttl)
 	return in, err
 }
 
@@ -65,6 +63,7 @@ func (in *incrementArgs) write(w *writer) {
 		w.i64(incrementRequestMax, int64(bound))
 	}
 	in.life.ttl(w, incrementRequestTtlS)
+	in.life.exact(w, incrementRequestTtlMs)
 }
 
 func (in *incrementArgs) result(out found) (Counted, error) {
@@ -100,8 +99,8 @@ func (in *incrementArgs) crossed(current int64) string {
 // Increment atomically adds by, which may be negative, to the integer under a key of a serial table, and returns the new value. A
 // missing key counts as 0. Concurrent increments never conflict, and a retry counts once.
 //
-// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL, which must be a whole number of
-// seconds, applies only if the key has no expiry time yet, and then even if the result is out of bounds. The value is stored as decimal
+// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL applies only if the key has no
+// expiry time yet, and then even if the result is out of bounds. The value is stored as decimal
 // text, so a Text or JSON[int64] table can read it.
 //
 //	used, err := limits.Increment(ctx, "ann", 1, ashlar.Max(100), ashlar.TTL(time.Minute))

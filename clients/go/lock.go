@@ -27,7 +27,9 @@ type Lock struct {
 	table       *Table[[]byte]
 	key, holder string
 	ttl         time.Duration
+	lease       span      // the TTL as it is sent
 	expiry      time.Time // of the other holder's lease, as the last attempt read it
+	other       string    // the other holder's value, if the last attempt has read it
 	lost, over  chan struct{}
 	losing      sync.Once
 
@@ -38,25 +40,22 @@ type Lock struct {
 	released bool
 }
 
-// Lock acquires a lock in a serial table. If its holder dies, the lock expires within ttl, which must be a whole number of seconds. The
-// error is ErrKeyTaken if another client still holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock.
+// Lock acquires a lock in a serial table. If its holder dies, the lock expires within ttl. The error is ErrKeyTaken if another client still
+// holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock.
 // The callers of one store get a lock in the order of their arrival.
 func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration) (lock *Lock, err error) {
 	defer t.caller.begin(&ctx, "Lock", t.name).end(&err)
-	seconds, err := wholeSeconds("the TTL of a lock", ttl)
-	if err == nil {
-		err = refuseFraction("a lock", ttl)
-	}
+	lease, err := spanOf("the TTL of a lock", ttl)
 	if err != nil {
 		return nil, err
 	}
-	var name [16]byte
+	var name [8]byte
 	if _, err := rand.Read(name[:]); err != nil {
 		return nil, err
 	}
-	// The holder is text and JSON, whatever values the table has.
-	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%x"`, name), ttl: time.Duration(seconds) * time.Second,
-		lost: make(chan struct{}), over: make(chan struct{})}
+	// The holder is text and JSON, whatever values the table has. Its first half names the store.
+	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%016x%x"`, t.caller.locks.prefix, name),
+		ttl: ttl, lease: lease, lost: make(chan struct{}), over: make(chan struct{})}
 	end := time.Now().Add(wait)
 	var unknown func(context.Context) (found, error) // settles the last attempt that may have been applied
 	defer func() {
@@ -76,7 +75,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	}
 	for {
 		began := time.Now()
-		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, looks) })
+		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, looks, waiting != nil && waiting.hasPaused) })
 		known, is := err.(*Error)
 		if waiting != nil && ctx.Err() == nil {
 			waiting.queue.isTaken.Store(err == nil || errors.Is(err, ErrKeyTaken))
@@ -95,7 +94,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 			wasSlow := time.Since(began) > lockSlow
 			stopped := waiting.queue.waiter.interruption(ctx)
 			if stopped == nil && known.kind == ErrKeyTaken {
-				stopped = waiting.awaitChange(ctx, k.expiry)
+				stopped = waiting.awaitChange(ctx, k.expiry, k.other, looks)
 			} else if stopped == nil {
 				stopped = waiting.backOff(ctx)
 			}
@@ -154,9 +153,12 @@ func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit)
 	return work(l)
 }
 
-// try looks first where the lock is likely held, which is cheaper.
-func (k *Lock) try(l *limit, looks bool) error {
-	l.urgent = true
+// try looks first where the lock is likely held, which is cheaper. No heartbeat has checked the nodes if the waiter has paused.
+func (k *Lock) try(l *limit, looks, hasPaused bool) error {
+	if l.urgent, k.other = true, ""; hasPaused {
+		l.ctx, l.abort = context.WithCancel(l.ctx)
+		defer l.abort()
+	}
 	err := k.table.onlySerial(l, "Lock", k.key)
 	var there found
 	if err == nil && looks {
@@ -176,6 +178,8 @@ func (k *Lock) try(l *limit, looks bool) error {
 			k.Token, k.context, k.until = e.Written.UnixMicro(), e.context, until
 			return nil
 		}
+	} else {
+		k.other = string(there.versions[0].value)
 	}
 	return &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "another client holds it: try again later, or use a longer wait"}
 }
@@ -187,7 +191,7 @@ func (k *Lock) isMine(there found) bool {
 // claim gives what it has written, and until when that is held; nil: the key has changed.
 func (k *Lock) claim(l *limit, context []byte, exists bool) (*Entry[[]byte], time.Time, error) {
 	e, until := &Entry[[]byte]{Key: k.key, Exists: exists, context: context}, time.Now().Add(k.ttl)
-	stored, err := k.table.replaceIfUnchanged(l, e, []byte(k.holder), span{seconds: int64(k.ttl / time.Second)}, true)
+	stored, err := k.table.replaceIfUnchanged(l, e, []byte(k.holder), k.lease, true)
 	if !stored {
 		e = nil
 	}

@@ -13,7 +13,8 @@ const lockPoll = 250 * time.Millisecond // between two attempts while no node ha
 // lockQueues has the queues of one store, by table and key.
 type lockQueues struct {
 	sync.Mutex
-	all map[subject]*lockQueue
+	all    map[subject]*lockQueue
+	prefix uint64 // the random half of a lock's value that all holders of this store share; it never changes
 }
 
 // lockQueue holds the callers of one store that wait for the same lock. Only the first of them sends requests, so a release wakes one
@@ -37,6 +38,7 @@ type lockWaiter struct {
 	place   *list.Element
 	end     time.Time
 	longest time.Duration // of the next pause after a failure
+	crowd
 }
 
 // queueUp also reports whether other callers are ahead of the new one.
@@ -70,8 +72,14 @@ func (w *lockWaiter) awaitTurn(ctx context.Context) {
 
 // awaitChange returns when another attempt may succeed, and when the holder's lease expires at the latest. The wait at the node belongs to
 // no caller, because a node may take half a second to return a mark while another node hangs, and the lock may become free meanwhile.
-func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time) error {
+func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time, holder string, hasRead bool) error {
 	q := w.queue
+	if w.caller.memory == nil { // In memory, requests cost nothing.
+		if pause := w.pauseAfter(holder, hasRead); pause > 0 {
+			_ = w.caller.pause(&limit{ctx: ctx}, shorter(pause, time.Until(earlier(expiry, w.end))))
+			return q.waiter.interruption(ctx)
+		}
+	}
 	if q.news == nil {
 		q.news = make(chan error, 1)
 		go func(news chan<- error) {

@@ -51,3 +51,18 @@ func TestWaitersGetALockInOrderAndThoseThatGiveUpHoldNobodyUp(t *testing.T) {
 	succeeds(t, err)
 	succeeds(t, last.Release(ctx))
 }
+
+func TestAWaiterPausesOnlyAfterItHasLostToAnotherStore(t *testing.T) {
+	var waiter crowd
+	var pauses []bool
+	for at, store := range "aa-b-bcdefghijkll--" { // A hyphen is a write that was refused.
+		holder := ""
+		if store != '-' {
+			holder = fmt.Sprintf(`"%016x%016x"`, store, at)
+		}
+		pauses = append(pauses, waiter.pauseAfter(holder, true) > 0)
+	}
+	if fmt.Sprint(pauses) != "[false false false true true false true true true true true true true false false true false false true]" {
+		t.Error(pauses)
+	}
+}

@@ -232,32 +232,23 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 	if err != nil {
 		return err
 	}
-	t.putAgain(ctx, items, failed, isCrowded, life)
-	if life.exact > 0 {
-		t.putAgain(ctx, items, failed, life.isOver, life.rounded())
+	var crowded []item
+	for _, one := range items {
+		if isCrowded(failed[one.key]) {
+			crowded = append(crowded, one)
+		}
+	}
+	if len(crowded) > 0 {
+		again, err := t.putAll(ctx, crowded, life)
+		for _, one := range crowded {
+			if delete(failed, one.key); err != nil {
+				failed[one.key] = err
+			} else if again[one.key] != nil {
+				failed[one.key] = again[one.key]
+			}
+		}
 	}
 	return summary(failed, len(items))
-}
-
-// putAgain repeats the items whose error is curable, and updates failed.
-func (t *Table[T]) putAgain(ctx context.Context, items []item, failed map[string]error, isCurable func(error) bool, life span) {
-	var curable []item
-	for _, one := range items {
-		if isCurable(failed[one.key]) {
-			curable = append(curable, one)
-		}
-	}
-	if len(curable) == 0 {
-		return
-	}
-	again, err := t.putAll(ctx, curable, life)
-	for _, one := range curable {
-		if delete(failed, one.key); err != nil {
-			failed[one.key] = err
-		} else if again[one.key] != nil {
-			failed[one.key] = again[one.key]
-		}
-	}
 }
 
 // putAll reads the keys and replaces what it found. It returns the keys that failed.
@@ -277,7 +268,7 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, life span) (map[str
 				w.bytes(putItemContext, one.context)
 			}
 			life.ttl(w, putItemTtlS)
-			life.expires(w, putItemExpiresUs)
+			life.exact(w, putItemTtlMs)
 			w.stop()
 		}
 	})

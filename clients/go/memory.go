@@ -208,7 +208,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 			item := map[int]any{keyField: one}
 			if fields, is := one.(map[int]any); is {
 				item = map[int]any{keyField: fields[putItemKey], putRequestValue: fields[putItemValue],
-					putRequestContext: fields[putItemContext], putRequestTtlS: fields[putItemTtlS], putRequestExpiresUs: fields[putItemExpiresUs]}
+					putRequestContext: fields[putItemContext], putRequestTtlS: fields[putItemTtlS], putRequestTtlMs: fields[putItemTtlMs]}
 			}
 			answer, err := m.one(t, strings.TrimPrefix(call, "multi_"), item)
 			if err != nil {
@@ -246,7 +246,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		return t.mark(string(key), wanted)
 	case "get":
 		if seconds, is := wanted[getRequestTouchS].(int64); is {
-			err = t.touch(string(key), cell, seconds*1e6)
+			err = t.touch(string(key), cell, microseconds(seconds, wanted[getRequestTouchMs]))
 		}
 		out.versions = cell.found(wanted[getRequestWithoutValues] == true)
 		out.context, out.wins, out.serial = cell.context(), t.resolver == latestWins, t.resolver == serial
@@ -258,13 +258,13 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		}
 		context, _ := wanted[putRequestContext].([]byte)
 		var end int64
-		if end, err = t.end(wanted[putRequestTtlS], wanted[putRequestExpiresUs]); err == nil {
+		if end, err = t.end(wanted[putRequestTtlS], wanted[putRequestTtlMs], wanted[putRequestExpiresUs]); err == nil {
 			out.context, err = m.write(t, cell, context, memoryVersion{version: version{value: value, expires: end}})
 		}
 	case "put_if":
 		expected, _ := wanted[putIfRequestExpected].([]byte)
 		var end int64
-		if end, err = t.end(wanted[putIfRequestTtlS], wanted[putIfRequestExpiresUs]); err != nil {
+		if end, err = t.end(wanted[putIfRequestTtlS], wanted[putIfRequestTtlMs], wanted[putIfRequestExpiresUs]); err != nil {
 			return out, err
 		}
 		if out.context, out.yes = cell.context(), t.isUnchanged(cell, expected); out.yes {
@@ -294,7 +294,7 @@ func (m *memory) now() int64 {
 }
 
 // end returns when a value expires that is written now, or 0 for never.
-func (t *memoryTable) end(ttl, expires any) (int64, error) {
+func (t *memoryTable) end(ttl, ttlMs, expires any) (int64, error) {
 	now := time.Now().UnixMicro()
 	if end, isSet := expires.(int64); isSet && end <= now {
 		return 0, rejected("expires_us is in the past")
@@ -310,7 +310,15 @@ func (t *memoryTable) end(ttl, expires any) (int64, error) {
 	} else if seconds == 0 {
 		return 0, nil
 	}
-	return now + seconds*1e6, nil
+	return now + microseconds(seconds, ttlMs), nil
+}
+
+// microseconds returns the length of a TTL or a touch, whose field in milliseconds takes precedence if it is set.
+func microseconds(seconds int64, ms any) int64 {
+	if exact, isSet := ms.(int64); isSet {
+		return exact * 1000
+	}
+	return seconds * 1e6
 }
 
 func (m *memory) write(t *memoryTable, cell *memoryCell, context []byte, made memoryVersion) ([]byte, error) {

@@ -7,7 +7,7 @@ import (
 
 // increment applies an IncrementRequest to a key of the in-memory store.
 func (m *memory) increment(t *memoryTable, cell *memoryCell, wanted map[int]any) (out found, err error) {
-	end, err := t.end(wanted[incrementRequestTtlS], nil)
+	end, err := t.end(wanted[incrementRequestTtlS], wanted[incrementRequestTtlMs], nil)
 	if err != nil {
 		return out, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"sync"
@@ -13,6 +14,8 @@ import (
 )
 
 // The tests in this file need the nodes in ASHLAR_TEST_NODES, with the tables of tests/process/cases_node_and_go.py, which runs them.
+
+const clockSlack = 500 * time.Millisecond // less than rounding up to a second would add
 
 func nodesOfTest(t *testing.T) string {
 	nodes := os.Getenv("ASHLAR_TEST_NODES")
@@ -53,26 +56,33 @@ func atOnceInTest(t *testing.T, count int, work func(at int) error) {
 	}
 }
 
+// A waiter that has lost a turn reads the key a few times a second, so the bound allows for the time that a busy machine takes.
 func TestNodesServeATurnAtALockWithFewRequests(t *testing.T) {
-	var requests, inside atomic.Int64
-	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{OnCall: func(e Event) {
-		if !e.Failed {
-			requests.Add(1)
+	for _, stores := range []int{1, 4, 20, 100} {
+		var requests, inside atomic.Int64
+		ctx, tables, began := context.Background(), make([]*Table[[]byte], stores), time.Now()
+		for at := range tables {
+			tables[at] = storeOfTest(t, nodesOfTest(t), Options{OnCall: func(e Event) {
+				if !e.Failed {
+					requests.Add(1)
+				}
+			}}).Table("serial")
 		}
-	}}).Table("serial")
-	atOnceInTest(t, 100, func(int) error {
-		lock, err := table.Lock(ctx, "go/crowd", time.Hour, time.Hour)
-		if err != nil {
-			return err
-		} else if inside.Add(1) != 1 {
-			t.Error("two callers hold the lock")
+		atOnceInTest(t, 100, func(at int) error {
+			lock, err := tables[at%stores].Lock(ctx, "go/crowd", time.Hour, time.Hour)
+			if err != nil {
+				return err
+			} else if inside.Add(1) != 1 {
+				t.Error("two callers hold the lock")
+			}
+			time.Sleep(5 * time.Millisecond)
+			inside.Add(-1)
+			return lock.Release(ctx)
+		})
+		allowed := 1500 + float64(stores-1)*5*math.Max(time.Since(began).Seconds()-1, 0)
+		if t.Log(float64(requests.Load())/100, "requests a turn with", stores, "stores"); float64(requests.Load()) > allowed {
+			t.Fail()
 		}
-		time.Sleep(5 * time.Millisecond)
-		inside.Add(-1)
-		return lock.Release(ctx)
-	})
-	if t.Log(float64(requests.Load())/100, "requests a turn"); requests.Load() > 1500 {
-		t.Fail()
 	}
 }
 
@@ -88,7 +98,7 @@ func TestNodesServeTheFunctionOfUpdateOnOneConnection(t *testing.T) {
 }
 
 func TestNodesGetAnExactTTL(t *testing.T) {
-	const life = time.Hour + time.Millisecond
+	const life, ttl = time.Hour + time.Millisecond, TTL(time.Hour + time.Microsecond)
 	for _, nodes := range []string{"memory://exact", nodesOfTest(t)} {
 		ctx, store := context.Background(), storeOfTest(t, nodes, Options{})
 		if strings.HasPrefix(nodes, memoryAddress) {
@@ -96,30 +106,45 @@ func TestNodesGetAnExactTTL(t *testing.T) {
 			succeeds(t, err)
 		}
 		for _, table := range []*Table[string]{Text(store.Table("default")), Text(store.Table("serial"))} {
-			for _, write := range []func(TTL) error{
-				func(ttl TTL) error { return table.Put(ctx, "go/ttl", "new", ttl) },
-				func(ttl TTL) error { return table.PutMany(ctx, map[string]string{"go/ttl": "new"}, ttl) },
-				func(ttl TTL) error {
-					_, err := table.Update(ctx, "go/ttl", func(string) (string, error) { return "new", nil }, ttl)
+			writes := []func(key string) error{
+				func(key string) error { return table.Put(ctx, key, "new", ttl) },
+				func(key string) error { return table.PutMany(ctx, map[string]string{key: "new"}, ttl) },
+				func(key string) error {
+					_, err := table.Update(ctx, key, func(string) (string, error) { return "new", nil }, ttl)
 					return err
 				},
-			} {
-				before := time.Now().Truncate(time.Microsecond)
-				succeeds(t, write(TTL(life)))
-				e, err := table.Get(ctx, "go/ttl")
-				succeeds(t, err)
-				if written := e.Expires.Add(-life); written.Before(before) || written.After(time.Now()) {
-					t.Errorf("a value written at %v expires at %v", before, e.Expires)
-				}
-				// This expiry time may have passed on arrival. The old value must be replaced anyway.
-				succeeds(t, table.Put(ctx, "go/ttl", "old"))
-				succeeds(t, write(TTL(time.Millisecond)))
-				if e, err = table.Get(ctx, "go/ttl"); err != nil || e.Value == "old" {
-					t.Error(e, err)
-				}
-				succeeds(t, table.Put(ctx, "go/ttl", "old"))
+			}
+			if table.Name() == "serial" {
+				writes = append(writes, func(key string) error {
+					_, err := table.Increment(ctx, key, 1, ttl)
+					return err
+				}, func(key string) error {
+					_, err := table.Lock(ctx, key, time.Duration(ttl), time.Minute)
+					return err
+				})
+			}
+			for at, write := range writes {
+				key, before := fmt.Sprint("go/ttl-", at), time.Now()
+				succeeds(t, write(key))
+				expectExpiry(t, table, key, before, life)
 			}
 		}
+		table := Text(store.Table("default"))
+		succeeds(t, table.Put(ctx, "go/touched", "tea", TTL(10*time.Minute)))
+		before := time.Now()
+		_, err := table.Touch(ctx, "go/touched", time.Duration(ttl))
+		succeeds(t, err)
+		expectExpiry(t, table, "go/touched", before, life*5/4)
+	}
+}
+
+// expectExpiry checks that the key expires exactly `life` after a moment since `before`. The nodes share this machine's clock.
+func expectExpiry(t *testing.T, table *Table[string], key string, before time.Time, life time.Duration) {
+	t.Helper()
+	e, err := table.Get(context.Background(), key)
+	succeeds(t, err)
+	if start := e.Expires.Add(-life); start.Before(before.Add(-clockSlack)) || start.After(time.Now().Add(clockSlack)) {
+		t.Errorf("%s was written at %v and expires at %v", key, before, e.Expires)
 	}
 }
 

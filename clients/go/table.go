@@ -64,8 +64,8 @@ func (t *Table[T]) Name() string { return t.name }
 // TTL is the time to live of a write, such as ashlar.TTL(time.Hour); 0 means no expiry. Without one, Put uses the table's TTL, while Save
 // and Update keep the value's expiry.
 //
-// Nodes count TTLs in whole seconds. Any other TTL of a value is sent as an expiry time by this machine's clock, and is rounded up only if
-// that time has passed when the write arrives. Counters, locks and tables refuse such a TTL.
+// A TTL is rounded up to a millisecond, or to whole seconds by nodes before 0.13.0. One below a millisecond is refused, and so is a table's
+// default TTL with a fraction of a second.
 type TTL time.Duration
 
 // lifeOf is how long the next value lives: as asked, or else as the last one.
@@ -77,22 +77,8 @@ func lifeOf(kept lifetime, ttl []TTL) (span, error) {
 		return span{}, rejected("a call takes at most one TTL, which must be positive, or 0 for no expiry")
 	case ttl[0] == 0:
 		return span{end: never}, nil
-	case ttl[0] < TTL(time.Millisecond):
-		return span{}, rejected("a TTL must be at least a millisecond, not %v: write ashlar.TTL(60*time.Second) for 60 seconds", time.Duration(ttl[0]))
 	}
-	life := time.Duration(ttl[0])
-	if life%time.Second == 0 {
-		return span{seconds: int64(life / time.Second)}, nil
-	}
-	return span{seconds: int64(life/time.Second) + 1, exact: life}, nil
-}
-
-// refuseFraction checks the TTL of a call that cannot send an exact expiry time.
-func refuseFraction(what string, ttl time.Duration) error {
-	if ttl%time.Second == 0 {
-		return nil
-	}
-	return rejected("the TTL of %s must be a whole number of seconds, not %v: round it up to %ds", what, ttl, int64(ttl/time.Second)+1)
+	return spanOf("a TTL", time.Duration(ttl[0]))
 }
 
 func (t *Table[T]) request(call, key string, options int, fields func(w *writer)) *request {
@@ -176,13 +162,13 @@ func (t *Table[T]) write(l *limit, key string, value, context []byte, life span)
 
 // replacement is a call that puts a value in the place of another, and the numbers of its fields.
 type replacement struct {
-	call                                  string
-	value, context, ttl, options, expires int
+	call                                         string
+	value, context, ttl, options, expires, ttlMs int
 }
 
 var (
-	putCall   = replacement{"put", putRequestValue, putRequestContext, putRequestTtlS, putRequestOptions, putRequestExpiresUs}
-	putIfCall = replacement{"put_if", putIfRequestValue, putIfRequestExpected, putIfRequestTtlS, putIfRequestOptions, putIfRequestExpiresUs}
+	putCall   = replacement{"put", putRequestValue, putRequestContext, putRequestTtlS, putRequestOptions, putRequestExpiresUs, putRequestTtlMs}
+	putIfCall = replacement{"put_if", putIfRequestValue, putIfRequestExpected, putIfRequestTtlS, putIfRequestOptions, putIfRequestExpiresUs, putIfRequestTtlMs}
 )
 
 // replacing makes a request that puts a value in the place of what the context covers.
@@ -192,7 +178,10 @@ func (t *Table[T]) replacing(at *replacement, key string, value, context []byte,
 		w.bytes(at.context, context)
 		life.ttl(w, at.ttl)
 	})
-	q.after = func(w *writer) { life.expires(w, at.expires) }
+	q.after = func(w *writer) {
+		life.expires(w, at.expires)
+		life.exact(w, at.ttlMs)
+	}
 	q.write = true
 	return q
 }
@@ -223,9 +212,6 @@ func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (er
 	if err = t.putOnce(l, key, data, life); isCrowded(err) {
 		err = t.putOnce(l, key, data, life)
 	}
-	if life.isOver(err) {
-		err = t.putOnce(l, key, data, life.rounded())
-	}
 	return err
 }
 
@@ -237,7 +223,7 @@ func (t *Table[T]) putOnce(l *limit, key string, data []byte, life span) error {
 			w.flag(putRequestOverwrite)
 			life.ttl(w, putRequestTtlS)
 		})
-		q.after = func(w *writer) { life.expires(w, putRequestExpiresUs) }
+		q.after = func(w *writer) { life.exact(w, putRequestTtlMs) }
 		_, err = t.overwrite(l, q)
 	} else if err == nil {
 		_, err = t.write(l, key, data, before.context, life)
@@ -296,7 +282,7 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	}
 	context, err := t.write(l, e.Key, data, e.context, life)
 	if life.isOver(err) {
-		life = life.rounded()
+		life = lastSecond
 		context, err = t.write(l, e.Key, data, e.context, life)
 	}
 	if err == nil {

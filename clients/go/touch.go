@@ -13,14 +13,6 @@ const (
 	touchSince = 7    // the first API version with touches
 )
 
-// wholeSeconds of a time that cannot be for ever.
-func wholeSeconds(name string, given time.Duration) (int64, error) {
-	if given <= 0 {
-		return 0, rejected("%s must be a positive duration, not %v", name, given)
-	}
-	return int64(math.Ceil(given.Seconds())), nil
-}
-
 // mayIgnoreTouches tells that a member is too old for touches. No node of the cluster applies them then.
 func (c *caller) mayIgnoreTouches() bool {
 	for _, one := range c.ring.Load().nodes {
@@ -31,11 +23,10 @@ func (c *caller) mayIgnoreTouches() bool {
 	return false
 }
 
-// Touch is a Get that also extends the value's TTL to at least life from now, rounded up to whole seconds. The entry's Expires shows the
-// resulting expiry.
+// Touch is a Get that also extends the value's TTL to at least life from now. The entry's Expires shows the resulting expiry.
 func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Touch", t.name).end(&err)
-	seconds, err := wholeSeconds("the TTL of a touch", life)
+	asked, err := spanOf("the TTL of a touch", life)
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +35,12 @@ func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e
 		return nil, err
 	}
 	for try := 1; ; try++ {
-		wanted := time.Now().UnixMicro() + seconds*1e6 - int64(math.Min(float64(seconds)*1e5, 1e6)) // clocks differ a little
+		wanted := time.Now().UnixMicro() + asked.ms()*1000 - int64(math.Min(float64(asked.ms())*100, 1e6)) // clocks differ a little
 		q := t.request("get", key, getRequestOptions, nil)
-		q.after = func(w *writer) { w.i64(getRequestTouchS, seconds) }
+		q.after = func(w *writer) {
+			w.i64(getRequestTouchS, asked.seconds)
+			asked.exact(w, getRequestTouchMs)
+		}
 		out, err := t.find(l, q)
 		if err != nil {
 			return nil, err
@@ -62,7 +56,7 @@ func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e
 				return nil, err
 			}
 		}
-		stored, err := t.replaceIfUnchanged(l, e, data, span{seconds: int64(math.Ceil(spare * float64(seconds)))}, false)
+		stored, err := t.replaceIfUnchanged(l, e, data, span{seconds: int64(math.Ceil(spare * float64(asked.seconds)))}, false)
 		if errors.Is(err, ErrRejected) || errors.Is(err, context.Canceled) {
 			return nil, err
 		} else if stored || err != nil || try == touches {

@@ -26,8 +26,7 @@ export interface CallOptions {
 export interface WriteOptions extends CallOptions {
   /**
    * The TTL in milliseconds; 0 means no expiry. By default `put` uses the table's TTL, while `save` and `update` keep the value's expiry.
-   * A TTL that is not a whole number of seconds is sent as an expiry time by this machine's clock, and is rounded up only if that time has
-   * passed when the write arrives.
+   * It is exact to the millisecond, but nodes before 0.13.0 round it up to whole seconds.
    */
   ttlMs?: number | undefined
   /** The same in seconds. */
@@ -40,7 +39,7 @@ export interface IncrementOptions extends CallOptions {
   /** An inclusive upper bound on the result. */
   max?: number | bigint | undefined
   /**
-   * The TTL in milliseconds, which must be a whole number of seconds; 0 means no expiry. It applies only if the key has no expiry time yet,
+   * The TTL in milliseconds; 0 means no expiry. It applies only if the key has no expiry time yet,
    * and then even if the result is out of bounds. Without it, a new key gets the table's TTL.
    */
   ttlMs?: number | undefined
@@ -56,7 +55,7 @@ export interface Counted<N extends number | bigint = number> {
 }
 
 export interface GetOptions extends CallOptions {
-  /** Extends the value's TTL to at least this many milliseconds from now, rounded up to whole seconds. */
+  /** Extends the value's TTL to at least this many milliseconds from now. */
   touchMs?: number | undefined
 }
 
@@ -224,9 +223,9 @@ export type FeedEvent<T> = {
   readonly kind: 'snapshot_begin' | 'snapshot_end' | 'progress'
 })
 
-/** If its holder dies, the lock expires within `ttlMs` (a multiple of 1,000) or `ttl` (in seconds). */
+/** If its holder dies, the lock expires within `ttlMs` or `ttl` (in seconds). */
 export type LockOptions = ({ ttlMs: number } | { ttl: number }) & {
-  /** How long to wait for the lock. Defaults to twice the TTL; 0 makes a single attempt. */
+  /** How long to wait for the lock. Defaults to twice the TTL in whole seconds, rounded up; 0 makes a single attempt. */
   waitMs?: number | undefined
   /** Milliseconds for each call to the nodes. */
   timeout?: number | undefined

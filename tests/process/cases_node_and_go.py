@@ -1,6 +1,7 @@
 """The Node.js and Go libraries with real nodes: their own tests, a node that hangs, a name for several nodes, and ASHLAR_TLS_BUNDLE."""
 
 import base64
+import itertools
 import os
 import pathlib
 import re
@@ -54,6 +55,29 @@ class OnThreeNodes(EachLibrary):
                 program.ask("put", table="serial", key=key, value="another holder")
                 program.ask("start", calls=[{"do": "lock", "table": "serial", "key": key, "ttl_s": 3600, "wait_ms": 600_000}])
                 wait_until("the waiter", lambda: [one for one in program.ask("events") if one["call"] == "wait_for_write"])
+                self.cluster.pause(leader)
+                other = Cli(self.cluster.daemons[(leader + 1) % 3])
+                wait_until("the release", lambda: other("remove", "-t", "serial", key).returncode == 0)
+                self.assertEqual([list(one) for one in program.ask("finish")], [["ok"]])
+
+    def test_a_lock_waiter_in_a_crowd_leaves_a_node_that_hangs(self):
+        """It reads the key after each pause, and the node hangs before a read."""
+        names = [daemon.name for daemon in self.cluster.daemons]
+        for name, command in both():
+            with self.subTest(name):
+                self.cluster.heal()
+                key, program, holders = "crowd-" + name, Program(command), itertools.count()
+                self.addCleanup(program.stop)
+                leader = names.index(self.cli.json("key", "explain", "-t", "serial", key)[1]["replicas"][0]["name"])
+                program.ask("connect", nodes=[daemon.endpoint for daemon in self.cluster.daemons], timeout_ms=60_000)
+                program.ask("put", table="serial", key=key, value="another holder")
+                program.ask("start", calls=[{"do": "lock", "table": "serial", "key": key, "ttl_s": 3600, "wait_ms": 600_000}])
+
+                def pauses():
+                    program.ask("put", table="serial", key=key, value="holder %d" % next(holders))
+                    calls = [one["call"] for one in program.ask("events") if one["call"] in ("get", "wait_for_write")]
+                    return "wait_for_write" in calls and calls[-3:] == ["get"] * 3
+                wait_until("reads without a wait between them", pauses)
                 self.cluster.pause(leader)
                 other = Cli(self.cluster.daemons[(leader + 1) % 3])
                 wait_until("the release", lambda: other("remove", "-t", "serial", key).returncode == 0)
@@ -113,6 +137,10 @@ class Bundle(unittest.TestCase):
         text = key + self.parts(self.others)[0] + certificate + ca
         forms = (ca + certificate + key, " \n" + text.replace("\n", "\r\n") + " ", text.replace("\n", "\\n"), text.replace("\n", "\\r\\n"),
                  base64.b64encode(text.encode()).decode(), " " + base64.encodebytes(text.replace("\n", "\r\n").encode()).decode())
+        encoded = base64.encodebytes(("\ufeff" + text).encode()).decode()
+        for whole in (text, encoded):
+            forms += (*(whole.replace("\n", mark) for mark in (" ", "", "\\\\n", "\\\\r\\\\n")), '"%s"' % whole.strip(),
+                      "'%s'" % whole.replace("\n", "\\n"), "\ufeff" + whole)
         for name, command in both():
             for at, form in enumerate(forms):
                 self.assertIn("ok", self.outcome(command, form, self.others), (name, at))

@@ -4,7 +4,6 @@ const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
 const { AshlarError, CODES, isCrowded, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
-const { exactExpiry, hasPassed } = require('./expiry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
 
@@ -15,7 +14,7 @@ const FIRST_PAUSE_MS = 20
 /** @typedef {import('./wire.js').Writer} Writer */
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
-/** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer, rounded?: boolean }} Item `rounded` sends its TTL in whole seconds */
+/** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer }} Item */
 /** @typedef {{ item: Item, code: number, why: string, unsure: boolean }} Failed */
 
 /**
@@ -232,13 +231,13 @@ class Batches {
   /** @param {Item[]} items @param {() => Promise<void>} first what else is read before them */
   async put(items, first) {
     let failed = await this.#putAll(items, first)
-    const curable = failed.filter(one => !one.unsure && (isCrowded(one.code, one.why) || hasPassed(one.code, one.why)))
-    if (curable.length) {
-      const again = await this.#putAll(curable.map(one => ({ ...one.item, rounded: hasPassed(one.code, one.why) })), first).catch(why => {
+    const crowded = failed.filter(one => !one.unsure && isCrowded(one.code, one.why))
+    if (crowded.length) {
+      const again = await this.#putAll(crowded.map(one => one.item), first).catch(why => {
         if (!(why instanceof AshlarError)) throw why
-        return curable.map(one => failure(one.item, why))
+        return crowded.map(one => failure(one.item, why))
       })
-      const retried = new Set(curable)
+      const retried = new Set(crowded)
       failed = failed.filter(one => !retried.has(one)).concat(again)
     }
     if (failed.length) throw summary(failed, items.length)
@@ -250,7 +249,7 @@ class Batches {
    * @param {() => Promise<void>} first
    */
   async #putAll(items, first) {
-    const { ttl } = this.options
+    const { ttl, ttlMs } = this.options
     const { tables } = this.caller
     const read = await tables.before(this.kind.name, () => first().then(() => tables.serial.has(this.kind.name) ? undefined : this.#withContexts(items)))
     const how = { ...PUT, id: newId(), overwrites: !read }
@@ -260,7 +259,7 @@ class Batches {
       writer.bytes(api.PutItem.context, item.context)
       writer.flag(api.PutItem.overwrite, how.overwrites || undefined)
       writer.i64(api.PutItem.ttl_s, ttl)
-      writer.i64(api.PutItem.expires_us, item.rounded ? undefined : exactExpiry(this.options))
+      writer.i64(api.PutItem.ttl_ms, ttlMs)
     }))
     return failed.concat(read?.failed ?? [])
   }

@@ -76,6 +76,7 @@ class Refused extends Error {
 }
 
 class Caller {
+  isInMemory = false
   /** @type {Map<string, Node>} */
   #nodes = new Map()
   #budget = BUDGET
@@ -173,6 +174,7 @@ class Caller {
       /** @type {Node} */
       const node = only ?? again ?? dedicated?.node ?? this.#choose(request, asked, knownFirst, limit.urgent)
       again = undefined
+      if (limit.endsAtHang) limit.listen(this.onHang(node, () => limit.end('the node does not respond to heartbeats')))
       const tryMs = this.#tryMs(limit.timeout - waitMs)
       const answerMs = dedicated ? limit.timeout - waitMs : tryMs // A page that is always too slow for a part of the timeout would stall its feed.
       const openingMs = dedicated ? Math.max(tryMs, DEDICATED_OPENING_MS)

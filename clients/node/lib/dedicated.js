@@ -19,8 +19,6 @@ class Dedicated {
   #pool
   #longest = FIRST_PAUSE_MS
   #afterMs = 0
-  /** @type {(() => void) | undefined} */
-  #stopListening
   /**
    * The addresses that moveOn() has left.
    * @type {Set<string>}
@@ -61,6 +59,7 @@ class Dedicated {
     const timeout = (this.options.timeout ?? options.timeout ?? caller.options.timeout) + waitMs
     const { good } = await caller.within({ timeout, signal: this.options.signal }, limit => {
       limit.urgent = this.options.urgent ?? false
+      limit.endsAtHang = limit.urgent
       return caller.call({ ...request, dedicated: this, waitMs }, limit)
     })
     return good
@@ -74,7 +73,6 @@ class Dedicated {
     if (this.#pool?.address === node.address) return this.#pool
     this.close()
     this.#requests.caller.dedicated.add(this)
-    if (this.options.urgent) this.#stopListening = this.#requests.caller.onHang(node, () => this.close())
     return this.#pool = new Node(node.address, { ...node.options, connections: 1 })
   }
 
@@ -140,8 +138,7 @@ class Dedicated {
 
   close() {
     this.#pool?.close('the connection is no longer needed')
-    this.#stopListening?.()
-    this.#pool = this.node = this.#stopListening = undefined
+    this.#pool = this.node = undefined
     this.#requests.caller.dedicated.delete(this)
   }
 }

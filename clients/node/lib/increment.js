@@ -55,6 +55,7 @@ class Increment {
           writer.i64(api.IncrementRequest.max, this.max ?? (this.wide ? undefined : SAFE))
           writer.i64(api.IncrementRequest.ttl_s, this.options?.ttl)
           request(api.IncrementRequest.options)
+          writer.i64(api.IncrementRequest.ttl_ms, this.options?.ttlMs)
         }
       })
       const left = good[api.IncrementResponse.expires_in_ms]

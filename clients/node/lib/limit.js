@@ -31,11 +31,15 @@ class Limit {
   /** @type {Over | undefined} */
   #over
   #abort = () => this.end('cancelled')
+  /** @type {(() => void) | undefined} */
+  #stopListening
   /** @type {NodeJS.Timeout | undefined} */
   timer
   until = 0
   /** The call never serves as the probe of whether a node that has failed is back, because that may take a quarter of its time. */
   urgent = false
+  /** The call ends as soon as heartbeats show that its node hangs. None is sent if the node responds promptly. */
+  endsAtHang = false
   /** A pause that nothing can end early only yields. The in-memory store needs no back-off, and a test's timers may never run. */
   skipsPauses = false
 
@@ -82,7 +86,14 @@ class Limit {
     this.#interrupt?.(this.#over)
   }
 
+  /** @param {(() => void) | undefined} stop ends the heartbeats of the present attempt */
+  listen(stop) {
+    this.#stopListening?.()
+    this.#stopListening = stop
+  }
+
   done() {
+    this.#stopListening?.()
     clearTimeout(this.timer)
     this.signal?.removeEventListener('abort', this.#abort)
   }

@@ -5,6 +5,7 @@
 
 const { Dedicated } = require('./dedicated.js')
 const { cancelled } = require('./failure.js')
+const { Crowd } = require('./lock-crowd.js')
 const { Waiter } = require('./waiter.js')
 
 const POLL_MS = 250 // between two attempts while no node has promised to report the release
@@ -70,6 +71,7 @@ class LockWaiter {
   #signal
   #end
   #deadline
+  #crowd = new Crowd()
   wake = () => {}
 
   /** @param {Requests} requests @param {Buffer} key @param {number} waitMs @param {AbortSignal | undefined} signal */
@@ -98,6 +100,11 @@ class LockWaiter {
     return this.#queue.waiter.isSubscribed
   }
 
+  /** Whether it has paused instead of waiting at a node, so that no heartbeat has checked the nodes. */
+  get hasPaused() {
+    return this.#crowd.hasPaused
+  }
+
   /** Returns once this caller is the first or its time is over, and tells whether it had to wait. */
   async awaitTurn() {
     const waits = this.#queue.first !== this
@@ -108,8 +115,12 @@ class LockWaiter {
   /**
    * Returns when another attempt may succeed.
    * @param {number} expiry of the holder's lease
+   * @param {Buffer | undefined} holder the lock's value, if the last attempt has read it
+   * @param {boolean} hasRead whether that attempt began with a read
    */
-  async awaitChange(expiry) {
+  async awaitChange(expiry, holder, hasRead) {
+    const pause = this.#caller.isInMemory ? 0 : this.#crowd.pauseAfter(holder, hasRead) // A test's timers may never run.
+    if (pause) return this.#sleep(Math.min(pause, expiry - performance.now()))
     if (this.#queue.takeNews()) return
     this.#queue.watch(expiry)
     await this.#sleep(Math.min(expiry - performance.now(), this.isSubscribed ? Infinity : POLL_MS))

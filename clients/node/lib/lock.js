@@ -7,6 +7,7 @@ const { Entry, inside } = require('./entry.js')
 const { AshlarError, CODES, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { LockWaiter } = require('./lock-queue.js')
 const { log } = require('./log.js')
+const { inSeconds } = require('./options.js')
 const { crypto } = require('./system.js')
 const { expiryOf } = require('./waiter.js')
 
@@ -23,10 +24,10 @@ const GONE = 'it was removed or has expired'
 class Lock {
   #requests
   #key
-  #ttl
+  #ttlMs
   #timeout
-  /** Text and JSON, whatever values the table has. */
-  #holder = Buffer.from(`"${crypto.randomBytes(16).toString('hex')}"`)
+  /** Text and JSON, whatever values the table has. Its first half names the store. */
+  #holder
   /** @type {Buffer} */
   #context = Buffer.alloc(0)
   /** Counted from before the write was sent, so never later than at the nodes. */
@@ -37,24 +38,28 @@ class Lock {
   #unknown
   /** When the other holder's lease expires, as the last attempt read it. */
   #expiry = 0
+  /** @type {Buffer | undefined} the other holder's value, if the last attempt has read it */
+  #other
   #released = false
   #lost = new AbortController()
   /** @type {NodeJS.Timeout | undefined} */
   #timer
   token = 0
 
-  /** @param {Requests} requests @param {Buffer} key @param {number} ttl seconds @param {number | undefined} timeout */
-  constructor(requests, key, ttl, timeout) {
+  /** @param {Requests} requests @param {Buffer} key @param {number} ttlMs @param {number | undefined} timeout */
+  constructor(requests, key, ttlMs, timeout) {
+    const half = () => crypto.randomBytes(8).toString('hex')
+    this.#holder = Buffer.from(`"${requests.caller.tables.lockPrefix ??= half()}${half()}"`)
     this.#requests = requests
     this.#key = key
-    this.#ttl = ttl
+    this.#ttlMs = ttlMs
     this.#timeout = timeout ?? requests.options.timeout ?? requests.caller.options.timeout
   }
 
   /** @param {Requests} requests @param {Buffer} key @param {LockOptions} options */
   static async take(requests, key, options) {
     if (!options.ttl) throw new Rejected('lock requires a positive ttlMs option: the time after which the lock expires if its holder dies')
-    const lock = new Lock(requests, key, options.ttl, options.timeout)
+    const lock = new Lock(requests, key, options.ttlMs ?? 1000 * options.ttl, options.timeout)
     const waitMs = options.waitMs ?? 2000 * options.ttl
     const waiter = waitMs ? new LockWaiter(requests, key, waitMs, options.signal) : undefined
     try {
@@ -94,7 +99,7 @@ class Lock {
       /** @type {AshlarError | undefined} */
       let failure
       try {
-        if (await requests.limited({ timeout, signal }, limit => this.#try(looks, limit))) return
+        if (await requests.limited({ timeout, signal }, limit => this.#try(looks, Boolean(waiter?.hasPaused), limit))) return
       } catch (why) {
         if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
         failure = why
@@ -105,26 +110,29 @@ class Lock {
           : new KeyTaken(`another client still holds the lock after ${waitMs} ms: try again later, or use a longer waitMs`, CODES.CONFLICT)
       }
       const wasSlow = performance.now() - began > SLOW_MS
-      await (failure ? waiter.backOff() : waiter.awaitChange(this.#expiry))
+      await (failure ? waiter.backOff() : waiter.awaitChange(this.#expiry, this.#other, looks))
       // Each request is slow until the cluster has noticed that the key's leader hangs, so a read before the write would double the delay.
       looks = this.#unknown !== undefined || !((wasSlow || !waiter.isSubscribed) && requests.caller.hasFailingNode)
     }
   }
 
-  /** @param {boolean} looks first, which is cheaper where it is likely held @param {Limit} limit */
-  async #try(looks, limit) {
+  /** @param {boolean} looks first, which is cheaper where it is likely held @param {boolean} hasPaused @param {Limit} limit */
+  async #try(looks, hasPaused, limit) {
     limit.urgent = true
+    limit.endsAtHang = hasPaused
+    this.#other = undefined
     await this.#requests.onlySerial('lock', this.#key, undefined, limit)
     const entry = looks ? await this.#read(limit) : this.#requests.nothing(this.#key)
     if (entry.exists && !this.#isMine(entry)) {
-      const { written, expires } = inside(entry)
+      const { written, expires, found } = inside(entry)
+      this.#other = found[0]
       this.#expiry = expiryOf([{ [api.VersionValue.written_us]: written, [api.VersionValue.expires_us]: expires }])
       return false
     }
     this.#expiry = performance.now() + PAUSE_MOST_MS
     this.#until = await this.#claim(entry, limit)
     if (!this.#until) return false
-    if (!this.held) throw new Unavailable(`the response took longer than the lock's TTL of ${this.#ttl} s`, CODES.TIMED_OUT)
+    if (!this.held) throw new Unavailable(`the response took longer than the lock's TTL of ${this.#ttlMs / 1000} s`, CODES.TIMED_OUT)
     this.token = Number(inside(entry).written)
     this.#keep()
     return true
@@ -160,9 +168,9 @@ class Lock {
    */
   async #claim(entry, limit) {
     const began = performance.now()
-    if (!await this.#requests.replaceIfUnchanged(entry, this.#holder, { ttl: this.#ttl }, limit, true)) return 0
+    if (!await this.#requests.replaceIfUnchanged(entry, this.#holder, inSeconds({ ttlMs: this.#ttlMs }), limit, true)) return 0
     this.#context = inside(entry).context
-    return began + this.#ttl * 1000
+    return began + this.#ttlMs
   }
 
   /** Renews it after a third of the ttl, or soon if that has failed. The timer keeps no program running. */
@@ -170,7 +178,7 @@ class Lock {
     if (this.#released) return
     if (!this.held) return this.#lose()
     const left = this.#until - performance.now()
-    const due = Math.max(left - 2000 * this.#ttl / 3, this.#why ? Math.min(this.#ttl * 50, left, PAUSE_MOST_MS) : 0)
+    const due = Math.max(left - 2 * this.#ttlMs / 3, this.#why ? Math.min(this.#ttlMs / 20, left, PAUSE_MOST_MS) : 0)
     this.#timer = setTimeout(async () => {
       if (this.held) {
         const timeout = Math.min(this.#timeout, this.#until - performance.now())
@@ -194,7 +202,7 @@ class Lock {
   }
 
   #lose() {
-    this.#lost.abort(new LockLost(`the lock with a TTL of ${this.#ttl} s was lost before it was released, so another client may have held it: ` +
+    this.#lost.abort(new LockLost(`the lock with a TTL of ${this.#ttlMs / 1000} s was lost before it was released, so another client may have held it: ` +
       (this.#why || 'the process was paused or too busy to renew it in time'), 0))
   }
 
@@ -214,7 +222,7 @@ class Lock {
     const removed = await this.#requests.told('release', () => this.#requests.limited({ timeout: this.#timeout }, limit => this.#remove(limit)))
       .catch(why => { // the program's work is done, and it could do nothing about this
         if (!(why instanceof AshlarError)) throw why
-        log(`table ${this.#requests.name}`, `has a lock that could not be released, and will expire within ${this.#ttl} s: ${why.message}`)
+        log(`table ${this.#requests.name}`, `has a lock that could not be released, and will expire within ${this.#ttlMs / 1000} s: ${why.message}`)
         return true
       })
     if (held && removed) return

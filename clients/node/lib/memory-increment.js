@@ -19,13 +19,13 @@ function response(outcome, value, expires) {
 }
 
 /**
- * @param {{ cell(key: Buffer): import('./memory-cell.js').Cell, end(ttl: bigint | undefined, expires: undefined): bigint }} table
+ * @param {{ cell(key: Buffer): import('./memory-cell.js').Cell, end(ttl: bigint | undefined, ttlMs: bigint | undefined): bigint }} table
  * @param {Fields} wanted an IncrementRequest
  * @param {(value: Buffer, expires: bigint) => void} write
  */
 function incremented(table, wanted, write) {
   const ttl = wanted[api.IncrementRequest.ttl_s]
-  const fresh = table.end(ttl, undefined)
+  const fresh = table.end(ttl, wanted[api.IncrementRequest.ttl_ms])
   const [held] = table.cell(wanted[api.IncrementRequest.key]).alive()
   const digits = held?.value?.toString('latin1') ?? '0'
   if (!/^(0|-?[1-9]\d{0,18})$/.test(digits) || !fits(BigInt(digits))) return response(api.INCREMENT_NOT_A_NUMBER, 0n, undefined)

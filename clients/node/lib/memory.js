@@ -103,24 +103,24 @@ class Kept {
     return cell.isSeenBy(context) && (this.resolver !== 'serial' || cell.alive().length > 0)
   }
 
-  /** @param {Buffer} key @param {Cell} cell @param {bigint} seconds */
-  touch(key, cell, seconds) {
-    if (seconds > TTL_MAX) throw refused('the time of a touch must not exceed 1,000 years')
+  /** @param {Buffer} key @param {Cell} cell @param {bigint} ms */
+  touch(key, cell, ms) {
+    if (ms > TTL_MAX * 1000n) throw refused('the time of a touch must not exceed 1,000 years')
     if (this.resolver === 'crdt') throw refused('a CRDT table does not support touch, because CRDTs never expire')
     if (this.resolver === 'serial') throw refused('a serial table does not support touch', CODES.UNSUPPORTED)
     const expiring = cell.alive().filter(one => one.expires)
-    if (!expiring.some(one => one.expires < now() + seconds * 1_000_000n)) return
-    const until = now() + seconds * BigInt(SPARE * 1_000_000)
+    if (!expiring.some(one => one.expires < now() + ms * 1000n)) return
+    const until = now() + ms * BigInt(SPARE * 1000)
     for (const one of expiring) if (one.expires < until) one.expires = until
     this.feed.record(key)
   }
 
-  /** @param {bigint | undefined} ttl @param {bigint | undefined} expires */
-  end(ttl, expires) {
+  /** @param {bigint | undefined} ttl @param {bigint | undefined} ttlMs @param {bigint} [expires] */
+  end(ttl, ttlMs, expires) {
     if (expires && expires <= now()) throw refused('expires_us is in the past')
     const seconds = ttl ?? this.ttl
     if (!expires && seconds > TTL_MAX) throw refused('the TTL must be between 0 (never expires) and 1,000 years')
-    return expires || (seconds ? now() + seconds * 1_000_000n : 0n)
+    return expires || (seconds ? now() + (ttlMs ?? seconds * 1000n) * 1000n : 0n)
   }
 }
 
@@ -198,7 +198,8 @@ class Place {
   get(wanted) {
     const table = this.entry(wanted)
     const cell = table.cells.get(wanted[KEY].toString('latin1')) ?? new Cell()
-    if (wanted[api.GetRequest.touch_s]) table.touch(wanted[KEY], cell, wanted[api.GetRequest.touch_s])
+    const touch = wanted[api.GetRequest.touch_s]
+    if (touch) table.touch(wanted[KEY], cell, wanted[api.GetRequest.touch_ms] ?? touch * 1000n)
     return {
       [api.GetResponse.values]: cell.alive().map(one => fieldsOf(one, wanted[api.GetRequest.without_values])),
       [api.GetResponse.context]: cell.context(),
@@ -227,7 +228,7 @@ class Place {
     if (wanted[api.PutRequest.operation]) {
       throw refused("this is not a CRDT table: create one with createTable(name, { resolver: 'crdt' })")
     }
-    const expires = table.end(wanted[api.PutRequest.ttl_s], wanted[api.PutRequest.expires_us])
+    const expires = table.end(wanted[api.PutRequest.ttl_s], wanted[api.PutRequest.ttl_ms], wanted[api.PutRequest.expires_us])
     return { [api.PutResponse.context]: this.write(table, wanted[KEY], value, wanted[api.PutRequest.context], expires) }
   }
 
@@ -251,7 +252,7 @@ class Place {
     const [value, expected] = [wanted[api.PutIfRequest.value], wanted[api.PutIfRequest.expected]]
     const table = this.entry(wanted, value)
     const cell = table.cell(wanted[KEY])
-    const expires = table.end(wanted[api.PutIfRequest.ttl_s], wanted[api.PutIfRequest.expires_us])
+    const expires = table.end(wanted[api.PutIfRequest.ttl_s], wanted[api.PutIfRequest.ttl_ms], wanted[api.PutIfRequest.expires_us])
     const same = table.isUnchanged(cell, expected)
     const context = same ? this.write(table, wanted[KEY], value, cell.context(), expires) : cell.context()
     const written = same && table.resolver === 'serial' ? this.written : undefined
@@ -299,7 +300,7 @@ class Place {
           [api.PutRequest.value]: one[api.PutItem.value],
           [api.PutRequest.context]: one[api.PutItem.context],
           [api.PutRequest.ttl_s]: one[api.PutItem.ttl_s],
-          [api.PutRequest.expires_us]: one[api.PutItem.expires_us]
+          [api.PutRequest.ttl_ms]: one[api.PutItem.ttl_ms]
         })
         return { [api.MultiPutItem.context]: made[api.PutResponse.context] }
       }, PUT))
@@ -366,6 +367,7 @@ const places = new Map()
 
 /** Every store of an address in this process has the same tables. */
 class MemoryCaller extends Caller {
+  isInMemory = true
   #place
 
   /** @param {string} address @param {ConstructorParameters<typeof Caller>[0]} options */

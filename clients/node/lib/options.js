@@ -52,7 +52,7 @@ const WRONG = {
 }
 
 /**
- * Sets `ttl`, in whole seconds as nodes count. `ttlMs` remains only if `ttl` had to be rounded up.
+ * Sets `ttl` in whole seconds, which older nodes use. `ttlMs` remains only if `ttl` had to be rounded up, and is then sent as well.
  * @template {{ ttl?: number, ttlMs?: number }} T
  * @param {T | undefined} options
  * @returns {T | undefined}
@@ -60,19 +60,8 @@ const WRONG = {
 function inSeconds(options) {
   if (options?.ttlMs === undefined) return options
   if (options.ttl !== undefined) throw new Rejected('specify either ttl (in seconds) or ttlMs (in milliseconds), not both')
-  return { ...options, ttl: Math.ceil(options.ttlMs / 1000), ttlMs: options.ttlMs % 1000 ? Number(options.ttlMs) : undefined }
-}
-
-/**
- * Like inSeconds, for the calls that cannot send an exact expiry time.
- * @template {{ ttl?: number, ttlMs?: number }} T
- * @param {T | undefined} given
- * @param {string} what has the TTL
- */
-function inWholeSeconds(given, what) {
-  const options = inSeconds(given)
-  if (options?.ttlMs === undefined) return options
-  throw new Rejected(`the TTL of ${what} must be a whole number of seconds, not ${options.ttlMs} ms: round it up to ${1000 * Number(options.ttl)} ms`)
+  const ms = Math.ceil(options.ttlMs)
+  return { ...options, ttl: Math.ceil(ms / 1000), ttlMs: ms % 1000 ? ms : undefined }
 }
 
 /**
@@ -89,4 +78,4 @@ function check(options, where) {
   }
 }
 
-module.exports = { LEVELS, OPTIONS, check, inSeconds, inWholeSeconds }
+module.exports = { LEVELS, OPTIONS, check, inSeconds }

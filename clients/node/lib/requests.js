@@ -3,7 +3,7 @@
 const api = require('./api.js')
 const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { encoded, Entry, inside, removed, written } = require('./entry.js')
-const { exactExpiry, expiry, hasPassed, lifetime, SPARE } = require('./expiry.js')
+const { expiry, lifetime, SPARE } = require('./expiry.js')
 const { hookFailed } = require('./log.js')
 const { check } = require('./options.js')
 const { observe } = require('./timing.js')
@@ -23,6 +23,7 @@ const PUT = {
   value: api.PutRequest.value,
   context: api.PutRequest.context,
   ttl: api.PutRequest.ttl_s,
+  ttlMs: api.PutRequest.ttl_ms,
   options: api.PutRequest.options,
   expires: api.PutRequest.expires_us,
   achieved: api.PutResponse.achieved
@@ -32,6 +33,7 @@ const PUT_IF = {
   value: api.PutIfRequest.value,
   context: api.PutIfRequest.expected,
   ttl: api.PutIfRequest.ttl_s,
+  ttlMs: api.PutIfRequest.ttl_ms,
   options: api.PutIfRequest.options,
   expires: api.PutIfRequest.expires_us,
   achieved: api.PutIfResponse.achieved
@@ -148,15 +150,17 @@ class Requests {
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
    * @param {true} [withoutValues] they come empty: what a write has to know of the key
-   * @param {number} [touch] seconds
+   * @param {number} [touchMs]
    */
-  async find(key, options, limit, withoutValues, touch) {
+  async find(key, options, limit, withoutValues, touchMs) {
     const { good } = await this.call('get', key, options, limit, {
       achieved: api.GetResponse.achieved,
       fields: (writer, request) => {
         request(api.GetRequest.options)
         writer.flag(api.GetRequest.without_values, withoutValues)
-        writer.i64(api.GetRequest.touch_s, touch)
+        if (!touchMs) return
+        writer.i64(api.GetRequest.touch_s, Math.ceil(touchMs / 1000))
+        if (touchMs % 1000) writer.i64(api.GetRequest.touch_ms, touchMs)
       }
     })
     const { latestWins, serial } = this.caller.tables
@@ -182,10 +186,10 @@ class Requests {
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
    * @param {true} [withoutValues]
-   * @param {number} [touch]
+   * @param {number} [touchMs]
    */
-  async read(key, options, limit, withoutValues, touch) {
-    const good = await this.find(key, options, limit, withoutValues, touch)
+  async read(key, options, limit, withoutValues, touchMs) {
+    const good = await this.find(key, options, limit, withoutValues, touchMs)
     return new Entry(this.kind, key, good[api.GetResponse.values], good[api.GetResponse.context])
   }
 
@@ -193,19 +197,19 @@ class Requests {
    * A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
    * cluster has missed is never turned into a write, because that write would survive a concurrent remove.
    * @param {Buffer} key
-   * @param {number} seconds
+   * @param {number} ms
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
    */
-  async touch(key, seconds, options, limit) {
+  async touch(key, ms, options, limit) {
     for (let tries = 1; ; ++tries) {
-      const wanted = Date.now() + seconds * 1000 - Math.min(seconds * 100, 1000) // clocks differ a little
-      const entry = await this.read(key, options, limit, undefined, seconds)
+      const wanted = Date.now() + ms - Math.min(ms / 10, 1000) // clocks differ a little
+      const entry = await this.read(key, options, limit, undefined, ms)
       const { expires, found } = inside(entry)
       if (!expires || Number(expires / 1000n) >= wanted || !this.caller.mayIgnoreTouches) return entry
       const data = found.length === 1 ? found[0] : encoded(entry)
       try {
-        if (await this.replaceIfUnchanged(entry, data, { ...options, ttl: Math.ceil(SPARE * seconds) }, limit) || tries === TOUCHES) return entry
+        if (await this.replaceIfUnchanged(entry, data, { ...options, ttl: Math.ceil(SPARE * ms / 1000) }, limit) || tries === TOUCHES) return entry
       } catch (why) {
         if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
         return entry // the read stands, as when too few replicas take a touch: `expires` tells
@@ -225,7 +229,7 @@ class Requests {
 
   /** @param {Buffer} key @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async overwrite(key, data, options, limit) {
-    await this.#exactly(options, chosen => this.call('put', key, chosen, limit, {
+    await this.call('put', key, options, limit, {
       write: true,
       overwrites: true,
       achieved: PUT.achieved,
@@ -235,22 +239,8 @@ class Requests {
         writer.flag(api.PutRequest.overwrite, true)
         writer.i64(PUT.ttl, options?.ttl)
         request(PUT.options)
-        writer.i64(PUT.expires, exactExpiry(chosen))
+        writer.i64(PUT.ttlMs, options?.ttlMs)
       }
-    }))
-  }
-
-  /**
-   * Repeats a write with its TTL in whole seconds if the exact expiry time had passed on arrival. It must still replace the old value.
-   * @template T
-   * @param {WriteOptions | undefined} options
-   * @param {(options: WriteOptions | undefined) => Promise<T>} write
-   */
-  #exactly(options, write) {
-    if (options?.ttlMs === undefined) return write(options)
-    return write(options).catch(why => {
-      if (!(why instanceof Rejected && hasPassed(why.code, why.message))) throw why
-      return write({ ...options, ttlMs: undefined })
     })
   }
 
@@ -280,7 +270,7 @@ class Requests {
 
   /**
    * Sends a value in the place of what the entry has read.
-   * @param {{ call: string, value: number, context: number, ttl: number, options: number, expires: number, achieved: number }} at
+   * @param {{ call: string, value: number, context: number, ttl: number, ttlMs: number, options: number, expires: number, achieved: number }} at
    * @param {Entry} entry
    * @param {Uint8Array} data
    * @param {WriteOptions | undefined} options
@@ -290,7 +280,7 @@ class Requests {
   async #send(at, entry, data, options, limit, onlySerial) {
     const { key, expires: kept } = inside(entry)
     const context = this.serial && !entry.exists ? NOTHING : inside(entry).context
-    let expires = expiry(options?.ttl, kept)
+    const expires = expiry(options, kept)
     await this.ready(key, options, limit)
     const { good, unsure } = await this.call(at.call, key, options, limit, {
       write: true,
@@ -302,10 +292,9 @@ class Requests {
         writer.bytes(at.context, context)
         writer.i64(at.ttl, options?.ttl ?? life.ttl)
         request(at.options)
-        const exact = exactExpiry(options)
-        writer.i64(at.expires, options?.ttl === undefined ? life.expires : exact)
-        expires = exact ?? expires
+        writer.i64(at.expires, options?.ttl === undefined ? life.expires : undefined)
         writer.flag(api.PutIfRequest.only_serial, onlySerial)
+        writer.i64(at.ttlMs, options?.ttlMs)
       }
     })
     return { good, unsure, expires }
@@ -318,7 +307,7 @@ class Requests {
       if (await this.replaceIfUnchanged(entry, data, options, limit)) return
       throw new Rejected('nothing was written, because the key has changed since the entry was read: read it again, or use update()', CODES.CONFLICT)
     }
-    const { good, expires } = await this.#exactly(options, chosen => this.#send(PUT, entry, data, chosen, limit))
+    const { good, expires } = await this.#send(PUT, entry, data, options, limit)
     written(entry, data, good[api.PutResponse.context], expires)
   }
 
@@ -331,7 +320,7 @@ class Requests {
    * @returns {Promise<boolean>}
    */
   async replaceIfUnchanged(entry, data, options, limit, onlySerial) {
-    const { good, unsure, expires } = await this.#exactly(options, chosen => this.#send(PUT_IF, entry, data, chosen, limit, onlySerial))
+    const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit, onlySerial)
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
     else if (unsure && !this.serial) { // there a repeat is answered as the first try was

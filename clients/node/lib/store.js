@@ -8,7 +8,7 @@ const { whole } = require('./connection.js')
 const { Rejected } = require('./errors.js')
 const { keysOf } = require('./keys.js')
 const { ADDRESS, MemoryCaller } = require('./memory.js')
-const { check, inWholeSeconds } = require('./options.js')
+const { check, inSeconds } = require('./options.js')
 const { Requests } = require('./requests.js')
 const { Table } = require('./table.js')
 const { VERSION } = require('./version.js')
@@ -65,7 +65,10 @@ class Store {
   /** @param {string} name @param {import('./admin.js').TableFacts & import('./table.js').WriteOptions} [options] */
   async createTable(name, options) {
     check(options, 'createTable')
-    const facts = inWholeSeconds(options, 'a table') ?? {}
+    const facts = inSeconds(options) ?? {}
+    if (facts.ttlMs) {
+      throw new Rejected(`the TTL of a table must be a whole number of seconds, not ${facts.ttlMs} ms: round it up to ${1000 * Number(facts.ttl)} ms`)
+    }
     if (facts.resolver === 'crdt' && facts.ttl) return this.#refuseCrdtTtl(name, facts)
     return this.#caller instanceof MemoryCaller ? this.#caller.createTable(name, facts) : createTable(this.#caller, name, facts)
   }

@@ -11,7 +11,7 @@ const { Increment } = require('./increment.js')
 const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
-const { check, inSeconds, inWholeSeconds } = require('./options.js')
+const { check, inSeconds } = require('./options.js')
 const { Removal } = require('./removal.js')
 const { PUT, Requests } = require('./requests.js')
 const { stream } = require('./stream.js')
@@ -41,7 +41,7 @@ class Table {
     const bytes = keyBytes(key)
     return this.#requests.within('get', 'get', options, async limit => {
       const entry = await (options?.touchMs === undefined ? this.#requests.read(bytes, options, limit)
-        : this.#requests.touch(bytes, Math.ceil(options.touchMs / 1000), options, limit))
+        : this.#requests.touch(bytes, Math.ceil(options.touchMs), options, limit))
       if (inside(entry).found.length > 1) entry.value // merges, or throws the SiblingsError
       return entry
     })
@@ -133,14 +133,14 @@ class Table {
   async incrementWithExpiry(key, by = 1, given) {
     check(given, 'increment')
     const bytes = keyBytes(key)
-    const increment = new Increment(by, inWholeSeconds(given, 'a counter'))
+    const increment = new Increment(by, inSeconds(given))
     return this.#requests.within('increment', 'increment', increment.options, limit => increment.apply(this.#requests, bytes, limit))
   }
 
   /** @param {string | Uint8Array} key @param {import('./lock.js').LockOptions} options */
   async lock(key, options) {
     check(options, 'lock')
-    return this.#requests.told('lock', () => Lock.take(this.#requests, keyBytes(key), inWholeSeconds(options, 'a lock') ?? {}))
+    return this.#requests.told('lock', () => Lock.take(this.#requests, keyBytes(key), inSeconds(options) ?? {}))
   }
 
   /** @param {Entry} entry @param {WriteOptions} [given] @returns {Promise<boolean>} */

@@ -12,6 +12,8 @@ class Tables {
    * @type {Map<string, import('./lock-queue.js').LockQueue>}
    */
   lockQueues = new Map()
+  /** @type {string | undefined} the random half of a lock's value that all holders of this store share */
+  lockPrefix
   /**
    * Of each table, as its gets tell: whether the latest write wins.
    * @type {Map<string, boolean>}

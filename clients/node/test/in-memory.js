@@ -47,13 +47,21 @@ withMockedTimers('a TTL is exact in every write', async tick => {
   }
 })
 
-test('a TTL that cannot be exact is refused', async () => {
+withMockedTimers('the TTL of a counter or a lock is exact, and so is a touch', async tick => {
+  const [{ table }, { table: plain }] = [await open('serial'), await open()]
+  assert.equal((await table.incrementWithExpiry('a', 1, { ttlMs: 199.2 })).expiresInMs, 200)
+  const lock = await table.lock('b', { ttlMs: 2500 })
+  assert.equal((await table.get('b')).expires - Date.now(), 2500)
+  await lock.release()
+  await plain.put('a', 1, { ttlMs: 10 })
+  assert.equal((await plain.get('a', { touchMs: 200 })).expires - Date.now(), 250) // A touch adds a quarter.
+  tick(250)
+  assert.deepEqual([await table.count(), await plain.count()], [0, 0])
+})
+
+test('a negative TTL is refused, and so is a fraction of a second for a table', async () => {
   const { store, table } = await open('serial')
-  for (const ttlMs of [200, 1500]) {
-    await assert.rejects(table.increment('a', 1, { ttlMs }), /a counter must be a whole number of seconds/)
-    await assert.rejects(table.lock('a', { ttlMs }), /a lock must be a whole number of seconds/)
-    await assert.rejects(store.createTable('new', { ttlMs }), /a table must be a whole number of seconds/)
-  }
+  for (const ttlMs of [200, 1500]) await assert.rejects(store.createTable('new', { ttlMs }), /a table must be a whole number of seconds/)
   await assert.rejects(table.put('a', 1, { ttlMs: -200 }), Rejected)
   assert.equal(await table.count(), 0)
 })

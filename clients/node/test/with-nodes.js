@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, OutcomeUnknown, OutOfBounds } from '../index.js'
+import { Crowd } from '../lib/lock-crowd.js'
 
 function open(name, { address, ...options } = {}) {
   const calls = []
@@ -10,18 +11,30 @@ function open(name, { address, ...options } = {}) {
   return { calls, store, table: store.table(name, { values: 'json' }) }
 }
 
-test('a turn at a lock costs few requests, however many wait', async () => {
-  const { calls, table } = open('serial')
-  let inside = 0
-  await Promise.all(Array.from({ length: 100 }, async () => {
-    const lock = await table.lock('node/crowd', { ttlMs: 600_000 })
-    assert.equal(++inside, 1)
-    await sleep(5)
-    --inside
-    await lock.release()
-  }))
-  console.log(`${calls.length / 100} requests a turn`)
-  assert.ok(calls.length <= 1500)
+// A waiter that has lost a turn reads the key a few times a second, so the bound allows for the time that a busy machine takes.
+test('a turn at a lock costs few requests, however many wait in however many stores', async () => {
+  for (const count of [1, 4, 20, 100]) {
+    const [stores, began] = [Array.from({ length: count }, () => open('serial')), performance.now()]
+    let inside = 0
+    await Promise.all(Array.from({ length: 100 }, async (_, at) => {
+      const lock = await stores[at % count].table.lock('node/crowd', { ttlMs: 600_000 })
+      assert.equal(++inside, 1)
+      await sleep(5)
+      --inside
+      await lock.release()
+    }))
+    const requests = stores.flatMap(one => one.calls).length
+    console.log(`${requests / 100} requests a turn with ${count} stores`)
+    assert.ok(requests <= 1500 + (count - 1) * 5 * Math.max((performance.now() - began) / 1000 - 1, 0))
+    for (const { store } of stores) await store.close()
+  }
+})
+
+test('a waiter pauses only after it has lost to another store', () => {
+  const crowd = new Crowd()
+  // A letter is a store, and a hyphen a write that was refused.
+  const holders = [...'aa-b-bcdefghijkll--'].map((store, at) => store === '-' ? undefined : Buffer.from(`"${store.repeat(16)}${at}"`))
+  assert.equal(holders.map(one => crowd.pauseAfter(one, true) ? 'p' : 'w').join(''), 'wwwppwpppppppwwpwwp')
 })
 
 test('the function of update can use a store with one connection', async () => {
@@ -29,22 +42,19 @@ test('the function of update can use a store with one connection', async () => {
   await Promise.all(Array.from({ length: 200 }, (_, at) => table.update(`node/update-${at}`, async () => (await table.get('node/none')).exists)))
 })
 
-test('a TTL with a fraction of a second is sent exactly', async () => {
-  for (const name of ['default', 'serial']) {
-    const { table } = open(name)
-    const writes = [(key, ttl) => table.put(key, 'new', ttl), (key, ttl) => table.putMany([[key, 'new']], ttl), (key, ttl) => table.update(key, () => 'new', ttl)]
-    for (const [at, write] of writes.entries()) {
-      const [key, before] = [`node/ttl-${at}`, Date.now()]
-      await write(key, { ttlMs: 3_600_001 })
-      const written = (await table.get(key)).expires - 3_600_001
-      assert.ok(before <= written && written <= Date.now())
-      // If this machine's clock is behind, the node refuses the expiry time. The old value must be replaced anyway.
-      await table.put(key, 'old')
-      const { now } = Date
-      Date.now = () => now() - 200_000
-      await write(key, { ttlMs: 199_001 }).finally(() => { Date.now = now })
-      assert.equal((await table.get(key)).value, 'new')
-    }
+test("a TTL with a fraction of a second is exact, whatever this machine's clock says", async () => {
+  const [plain, serial, ttl] = [open('default').table, open('serial').table, { ttlMs: 3_600_000.5 }]
+  const writes = [plain, serial].flatMap(table => [[table, key => table.put(key, 1, ttl)], [table, key => table.putMany([[key, 1]], ttl)],
+    [table, key => table.update(key, () => 1, ttl)]])
+  writes.push([serial, key => serial.increment(key, 1, ttl)], [serial, key => serial.lock(key, ttl)],
+    [plain, key => plain.put(key, 1, { ttl: 600 }).then(() => plain.get(key, { touchMs: ttl.ttlMs })), 1.25])
+  const { now } = Date
+  for (const [at, [table, write, spare = 1]] of writes.entries()) {
+    const [key, before] = [`node/ttl-${at}`, now()]
+    Date.now = () => now() - 200_000
+    await write(key).finally(() => { Date.now = now })
+    const start = (await table.get(key)).expires - 3_600_001 * spare
+    assert.ok(before - 500 <= start && start <= now() + 500, `${key}: ${start - before} ms`) // Rounding up would add a second.
   }
 })
 
