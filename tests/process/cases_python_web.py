@@ -2,6 +2,7 @@
 
 import asyncio
 import importlib.util
+import json
 import os
 import re
 import sys
@@ -61,6 +62,23 @@ class Sessions:
         apps = [self.app(None), self.app("shop"), self.app("shop", adopt_unbound=True), self.app("admin", adopt_unbound=True), self.app("shop")]
         self.assertEqual([self.ask(app, "/", cookie)[0] for app in apps], ["ann", "nobody", "ann", "nobody", "ann"])
 
+    def test_a_write_by_an_older_library_does_not_unbind_a_session(self):
+        """It keeps only the fields of a record that it knows."""
+        created, adopted = (self.ask(self.app(key), "/login")[1] for key in ("shop", None))
+        self.ask(self.app("shop", adopt_unbound=True), "/", adopted)
+        with ashlar.connect(node.endpoint, timeout=30) as store:
+            for cookie in created, adopted:
+                store.table("sessions", values=json).update(cookie.partition("=")[2], lambda old: {"life": old["life"], "keys": old["keys"]})
+                self.assertEqual([self.ask(app, "/", cookie)[0] for app in (self.app("admin", adopt_unbound=True), self.app("shop"))], ["nobody", "ann"])
+
+    def test_cookies_with_the_same_name_and_different_paths(self):
+        for keys in ("shop", "shop"), ("shop", "admin"):
+            shop, admin = self.app(keys[0]), self.app(keys[1], path="/admin")
+            outer, inner = self.ask(shop, "/login")[1], self.ask(admin, "/login")[1]
+            self.assertEqual([self.ask(admin, "/", outer)[0], self.ask(shop, "/", inner)[0]], ["nobody"] * 2)
+            for cookies in inner + "; " + outer, outer + "; " + inner:
+                self.assertEqual([self.ask(app, "/", cookies)[0] for app in (shop, admin)], ["ann"] * 2)
+
     def test_a_route_that_needs_no_session_works_during_an_outage(self):
         cookie, app = self.ask(self.app("shop"), "/login")[1], self.app("shop", down=True)
         self.assertEqual(self.ask(app, "/public", cookie), ("public", "", False))
@@ -107,6 +125,35 @@ class Asgi(Sessions, unittest.TestCase):
         self.assertRegex(admins, r"^admin=[\w-]+$")
         self.assertEqual([self.ask(shop, path, cookie + "; " + admins)[0] for path in ("/", "/admin")], ["ann", "ann"])
 
+    def test_a_mounted_application_with_the_same_cookie_name_has_its_own_session(self):
+        for keys in ("shop", "shop"), ("shop", "admin"), (None, None):
+            outer, both = self.ask(self.app(keys[0]), "/login")[1], self.app(keys[0], inner=self.app(keys[1], path="/admin"))
+            self.assertEqual(self.ask(both, "/admin", outer)[:2], ("nobody", ""))
+            inner = self.ask(both, "/admin/login", outer)[1]
+            self.assertNotIn(inner, ("", outer))
+            self.assertEqual([self.ask(both, "/admin", cookies)[0] for cookies in (inner + "; " + outer, inner)], ["ann"] * 2)
+
+    @needs("fastapi", "httpx")
+    def test_static_files_at_the_root_or_in_a_mounted_application_cost_no_read(self):
+        from fastapi import FastAPI, Request
+        from fastapi.staticfiles import StaticFiles
+        from fastapi.testclient import TestClient
+        app, inner, files = FastAPI(), FastAPI(), StaticFiles(directory=os.path.join(ROOT, "docs"))
+        app.add_middleware(ashlar.starlette.SessionMiddleware, secret_key="shop", store=ashlar.aio.connect(**self.options(False)))
+
+        @app.get("/login")
+        async def login(request: Request):
+            request.session["user"] = "ann"
+        app.get("/health")(lambda: "well")
+        inner.mount("/static", files)
+        app.mount("/inner", inner)
+        app.mount("/", files)
+        client = TestClient(app)
+        client.get("/login")
+        for path, reads in ("/clients.md", False), ("/inner/static/clients.md", False), ("/health", True):
+            self.events.clear()
+            self.assertEqual((client.get(path).status_code, bool(self.events)), (200, reads), path)
+
     @needs("fastapi", "httpx", "itsdangerous")
     def test_static_files_and_a_mounted_application_with_starlettes_own_middleware(self):
         from fastapi import FastAPI
@@ -127,11 +174,11 @@ class Asgi(Sessions, unittest.TestCase):
 
 @needs("flask")
 class Flask(Sessions, unittest.TestCase):
-    def app(self, key, down=False, **options):
+    def app(self, key, down=False, path="/", **options):
         import ashlar.flask
         import flask
         app = flask.Flask("shop")
-        app.config.update(SECRET_KEY=key, PROPAGATE_EXCEPTIONS=True)
+        app.config.update(SECRET_KEY=key, SESSION_COOKIE_PATH=path, PROPAGATE_EXCEPTIONS=True)
         app.session_interface = ashlar.flask.Sessions(ashlar.connect(**self.options(down)), **options)
         for path in "/", "/login", "/public":
             app.add_url_rule(path, path, lambda path=path: work_on(lambda: flask.session, path))
@@ -140,6 +187,12 @@ class Flask(Sessions, unittest.TestCase):
     def ask(self, app, path, cookie=""):
         answer = app.test_client(use_cookies=False).get(path, headers={"Cookie": cookie})
         return answer.text, answer.headers.get("Set-Cookie", "").split(";")[0], "Cookie" in answer.vary
+
+    def test_json_dumps_may_be_the_first_use_of_a_session(self):
+        import flask
+        app = self.app("shop")
+        app.add_url_rule("/dump", "dump", lambda: json.dumps(flask.session._get_current_object()))
+        self.assertEqual([self.ask(app, "/dump", cookie)[0] for cookie in (self.ask(app, "/login")[1], "session=unknown")], ['{"user": "ann"}', "{}"])
 
     def test_a_session_moves_from_a_fallback_key_to_the_current_one(self):
         cookie, app = self.ask(self.app("old"), "/login")[1], self.app("new")
@@ -159,6 +212,7 @@ class Django(unittest.TestCase):
             session.save()
             with override_settings(SECRET_KEY="of the administration"), self.assertLogs("django.security"):
                 self.assertIsNone(SessionStore(session.session_key).get("user"))
+                SessionStore(session.session_key).flush()
             self.assertEqual(SessionStore(session.session_key)["user"], "ann")
 
 

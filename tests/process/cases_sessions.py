@@ -15,7 +15,8 @@ from client import admin
 from cluster import QUICK, Cluster
 from harness import Workspace, closed_port, wait_until
 from session_apps import MODULES, NODE, AsgiApp, DjangoApp, ExpressApp, FlaskApp
-from session_rules import Framework, KeptAtLogin, OwnCookie, OwnLifetime
+from session_moves import KeptAtLogin, OwnCookie
+from session_rules import Framework, OwnLifetime
 
 
 def setUpModule():
@@ -83,7 +84,7 @@ class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
     def test_the_arguments_of_starlettes_own_middleware(self):
         self.app = self.made(secret_key="tea", session_cookie="sid", max_age=1200, path="/shop", same_site="strict", https_only=True, domain="shop.example")
         ann = self.visitor(add="name")
-        self.assertRegex(ann["set"], r"^sid=[\w-]{43}; Max-Age=1200; Path=/shop; HttpOnly; SameSite=strict; Domain=shop.example; Secure$")
+        self.assertRegex(ann["set"], r"^sid=[\w-]{75}; Max-Age=1200; Path=/shop; HttpOnly; SameSite=strict; Domain=shop.example; Secure$")
         self.assertEqual(self.life_of(ann), 1200)
         self.table.save(self.stored(ann), ttl=600)
         self.assertEqual((self.request(ann), ann["set"], self.life_of(ann)), ({"name": "x"}, "", 600))

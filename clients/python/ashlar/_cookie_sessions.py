@@ -1,13 +1,17 @@
 """The session handling that Flask and Starlette share: when a request's session is loaded, when it gets a new ID, and what is stored."""
 from __future__ import annotations
 
-import secrets
-from typing import Any, Callable, Dict, Mapping, NamedTuple, Optional
+import contextlib
+from typing import Any, Callable, Dict, NamedTuple, Optional, Sequence, Tuple
 
 from ._rules import Steps
+from ._session_moves import Request, log_out
 from ._sessions import Found, Life, Sessions, Values
+from .errors import AshlarError
 
-Load = Callable[[], Optional[Found]]
+Loaded = Optional[Tuple[str, Found]]  # a session and its ID
+Load = Callable[[], Loaded]
+PLACEHOLDER = "(not loaded yet)"  # Without a key, json.dumps() would take the session for empty and call none of its methods.
 USES = ("__contains__ __delitem__ __eq__ __getitem__ __ior__ __iter__ __len__ __ne__ __or__ __repr__ __reversed__ __ror__ __setitem__ "
         "copy get items keys pop popitem setdefault update values").split()
 
@@ -16,39 +20,48 @@ class Tracked(Dict[str, Any]):
     """The dictionary that the application sees as its session. It is filled when it is first used, so a request that never uses it
     neither depends on the cookie nor fails while the cluster is unavailable."""
 
-    accessed = False
     found: Optional[Found] = None
-    before = ""     # the ID under which the session was found
-    name = ""       # the ID under which it will be stored; empty if it needs a new one
-    cleared = False
+    before = ""  # the ID under which the session was found
+    renewed = cleared = _accessed = False
     _load: Optional[Load] = None
 
-    def track(self, name: str, load: Optional[Load]) -> None:
-        self._cookie, self._load = name, load
+    def track(self, load: Optional[Load]) -> None:
+        self._load = load
+        if load:
+            dict.__setitem__(self, PLACEHOLDER, None)
 
     def fill(self) -> None:
         if self._load:
-            self.found, self._load = self._load(), None
-            if self.found:  # An ID that the browser has made up is never adopted.
+            loaded, self._load = self._load(), None
+            dict.pop(self, PLACEHOLDER, None)
+            if loaded:  # An ID that the browser has made up is never adopted.
+                self.before, self.found = loaded
                 for key, value in self.found.values.items():
                     dict.__setitem__(self, key, value)
-                self.before = self._cookie
-                # Removing the last key may have been a logout, so the next login must not reuse the ID.
-                self.name = self._cookie if self.found.values else ""
+
+    @property
+    def accessed(self) -> bool:
+        return self._accessed
+
+    @accessed.setter
+    def accessed(self, accessed: bool) -> None:
+        """Newer releases of Flask set this whenever the application evaluates `flask.session`."""
+        self._accessed = accessed
+        if accessed:
+            self.fill()
 
     def mark_accessed(self) -> None:
         """Starlette calls this whenever the application evaluates `request.session`."""
         self.accessed = True
-        self.fill()
 
     def renew(self) -> None:
         """Gives the session a new ID and ends the old one. Call it at login, so that anyone who knew the old ID is not logged in too."""
         self.mark_accessed()
-        self.name = ""
+        self.renewed = True
 
     def clear(self) -> None:
         """Ends the session. What the request stores afterwards, such as a flashed message, gets a new ID."""
-        self.renew()
+        self.mark_accessed()
         self.cleared = True
         super().clear()
 
@@ -75,28 +88,50 @@ class Outcome(NamedTuple):
     ended: bool = False    # the browser's cookie must be deleted
 
 
-def save(sessions: Sessions, session: Tracked, values: Mapping[str, Any], life: Life, modified: bool) -> Steps[Outcome]:
-    """`modified` restarts the lifetime of a session that does not slide, even if its values are the same."""
-    found, kept = session.found, dict(values)
-    if not (kept or session.cleared or found and found.values):
+def load(sessions: Sessions, names: Sequence[str], life: Life) -> Steps[Loaded]:
+    """A request has several cookies with the same name if applications use different paths."""
+    for name in sessions.owner.candidates(names):
+        found = yield from sessions.load(name, lambda _: life)
+        if found:
+            return name, found
+    return None
+
+
+def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modified: bool) -> Steps[Outcome]:
+    """The request that may have been a login or a logout changes the ID: one that calls renew() or clear(), or removes the last key.
+    `modified` restarts the lifetime of a session that does not slide, even if its values are the same."""
+    found, name = session.found, session.before
+    if not found or session.cleared:
+        if found:
+            yield from log_out(sessions, name)
+        if not values:
+            return Outcome("", {}, ended=bool(found))
+        name = sessions.owner.new_name()
+        stored = yield from sessions.save(name, None, values, lambda _: life, new=True)
+    elif session.renewed or found.values and not values:
+        name = sessions.owner.new_name()
+        stored = yield from Request(sessions, session.before, found.parts, values, lambda _: life).move(name, emptied=not session.renewed)
+    elif not values:
         return Outcome("", {})
-    if found and not session.name:
-        last = yield from sessions.end(session.before)
-        if not session.cleared:
-            # If another request has logged out, a new ID must not carry on with what this one had loaded.
-            kept = sessions.carried(found.parts, kept, last or {})
-    if not found or not session.name:
-        if not kept:
-            return Outcome("", {}, ended=bool(found) and not values)
-        session.name = secrets.token_urlsafe(32)
-        stored = yield from sessions.save(session.name, None, kept, lambda _: life, new=True)
-    elif sessions.parts(kept) != found.parts or modified and not life.slides:
-        # A session without keys is stored like any other, because a request in progress may still add one.
-        stored = yield from sessions.save(session.name, found.parts, kept, lambda _: life)
+    elif sessions.parts(values) != found.parts or modified and not life.slides:
+        stored = yield from save_changes(Request(sessions, name, found.parts, values, lambda _: life))
     elif life.slides:
-        stored = yield from sessions.lengthen(session.name, found, lambda _: life)
+        stored = yield from sessions.lengthen(name, found, lambda _: life)
     else:
         stored = found
-    if not stored:  # The user has logged out meanwhile, and may have a new cookie by now.
+    if not stored:  # Another request has ended the ID, and the browser may have a new cookie by now.
         return Outcome("", {})
-    return Outcome(session.name, stored.values, written=stored is not found)
+    return Outcome(name, stored.values, written=stored is not found)
+
+
+def save_changes(request: Request) -> Steps[Optional[Found]]:
+    sessions = request.sessions
+    entry = yield from sessions.read(request.name)
+    stored = yield from sessions.save(request.name, request.was, request.now, request.lifetime, entry=entry)
+    if stored:
+        with contextlib.suppress(AshlarError):  # The write stands, unless the session was moving at that moment.
+            entry = yield from sessions.calls.get(request.name, None, None, None)
+    if entry.value and entry.value.get("ended"):
+        yield from request.forward(entry.value)
+        return None
+    return stored

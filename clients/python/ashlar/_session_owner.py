@@ -1,28 +1,49 @@
-"""Binds sessions to the secret key of the application that created them, so that applications can share a table."""
+"""Binds sessions to the secret key and the cookie path of the application that created them, so that applications can share a table.
+
+A new ID ends with its owner's mark, where no older library can remove it. The record's "owner" overrides that after a change of the key.
+"""
 from __future__ import annotations
 
 import hmac
-from typing import Iterable
+from secrets import token_urlsafe
+from typing import Iterable, List, Sequence
 
-from ._session_records import Record
+RANDOM, MARK = 43, 32  # characters in the two parts of an ID
+CANDIDATES_MAX = 3     # cookies with the same name that are looked up
+
+
+def mark_in(name: str) -> str:
+    return name[RANDOM:] if len(name) == RANDOM + MARK else ""
+
+
+def mark_by(secret: bytes, name: str) -> str:
+    return hmac.digest(secret, b"ashlar session " + name[:RANDOM].encode("utf-8", "surrogatepass"), "sha256").hex()[:MARK]
 
 
 class Owner:
-    """The first of `secrets` marks what is written, and the others are still accepted. An application without a secret key writes and
-    accepts only sessions without a mark. One that `adopts` accepts such sessions too."""
+    """The first of `secrets` marks what is written, and the others are still accepted. Sessions without a mark are accepted by an
+    application that `adopts` them, and by one without a secret key."""
 
-    def __init__(self, secrets: Iterable[object] = (), adopts: bool = False) -> None:
+    def __init__(self, secrets: Iterable[object] = (), adopts: bool = False, path: str = "/") -> None:
         # Starlette's Secret reveals its value to str().
-        self.secrets = [one if isinstance(one, bytes) else str(one).encode() for one in secrets if one]
-        self.adopts = adopts or not self.secrets
+        keys = [one if isinstance(one, bytes) else str(one).encode() for one in secrets if one]
+        self.has_key, self.adopts, self.path = bool(keys), adopts or not keys, path.rstrip("/").encode()
+        if self.path:  # Without a key, the path alone makes the mark.
+            keys = [one + b"\0" + self.path for one in keys + [b""] * self.adopts]
+        self.secrets = keys
 
-    @staticmethod
-    def mark_by(secret: bytes, name: str) -> str:
-        return hmac.digest(secret, b"ashlar session " + name.encode("utf-8", "surrogatepass"), "sha256")[:16].hex()
+    def new_name(self) -> str:
+        name = token_urlsafe(32)
+        return name + mark_by(self.secrets[0], name) if self.secrets else name
 
     def mark(self, name: str) -> str:
-        return self.mark_by(self.secrets[0], name) if self.secrets else ""
+        """The "owner" of the records that this application writes."""
+        return mark_by(self.secrets[0], name) if self.has_key else ""
 
-    def accepts(self, name: str, record: Record) -> bool:
-        mark = record.get("owner")
-        return any(mark == self.mark_by(secret, name) for secret in self.secrets) if mark else self.adopts
+    def accepts(self, name: str, mark: str) -> bool:
+        return any(mark == mark_by(secret, name) for secret in self.secrets) if mark else self.adopts
+
+    def candidates(self, names: Sequence[str]) -> List[str]:
+        """Orders the values of a request's cookies with the session's name, the most likely first. Browsers begin with the longest path."""
+        ordered = [name for name in dict.fromkeys(names if self.path else reversed(names)) if name]
+        return sorted(ordered, key=lambda name: not (mark_in(name) and self.accepts(name, mark_in(name))))[:CANDIDATES_MAX]

@@ -3,6 +3,8 @@
     {"life": seconds, "keys": {name: [microseconds, value]}}    a session; a removed key leaves the tombstone [microseconds]
     {"life": seconds, "ended": true}                            the marker of a session that has ended
 
+If the session has moved to new IDs, its marker lists them in "next", and has "emptied" if that was because its last key was removed.
+
 Each key has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones are limited in size. When some must be
 dropped early, "floor" records the newest timestamp among them, and a missing key then counts as removed at that time. The session of a Flask
 or Starlette application with a secret key also has an "owner", which _session_owner.py computes.
@@ -55,12 +57,21 @@ def record_of(life: float, keys: Keys, floor: int, owner: str) -> Record:
     return {"life": life, "keys": keys, **({"floor": floor} if floor else {}), **({"owner": owner} if owner else {})}
 
 
+def joined_moves(markers: List[Record]) -> Record:
+    """A logout wins over a move."""
+    if not all(one.get("next") for one in markers):
+        return {}
+    return {"next": sorted({name for one in markers for name in one["next"]}), "emptied": all(one.get("emptied") for one in markers)}
+
+
 def joined(records: List[Record]) -> Record:
     """Merges siblings. An end marker wins over everything; otherwise the latest change of each key does."""
     life = max(one.get("life", 0) for one in records)
     if any(one.get("ended") for one in records):
-        return {"life": life, "ended": True}
+        return {"life": life, "ended": True, **joined_moves([one for one in records if one.get("ended")])}
     sessions = list(filter(is_session, records))
+    if not sessions:
+        return {}
     keys: Keys = {}
     for one in sessions:
         for name, item in one["keys"].items():

@@ -7,18 +7,19 @@ from __future__ import annotations
 
 import contextlib
 import time
-from typing import Any, Callable, Collection, Dict, Mapping, NamedTuple, Optional
+from typing import Any, Callable, Collection, Dict, List, Mapping, NamedTuple, Optional
 
 from ._calls import SPARE, Calls
 from ._entry import Entry
 from ._rules import Steps
-from ._session_owner import Owner
-from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, joined, values_of
+from ._session_owner import Owner, mark_in
+from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
 from .errors import INVALID_REQUEST, AshlarError, Rejected
 
 Values = Dict[str, Any]
 MARGIN = 120    # seconds that an end marker outlives the session, for a write that is in progress
 NAME_MAX = 250  # characters; a longer cookie is not looked up
+ADOPTED = "owner of "  # precedes the ID in the key that records who has adopted a session
 
 
 class Life(NamedTuple):
@@ -61,10 +62,6 @@ class Sessions:
         removed, because that may have been a logout."""
         return {key: value for key, value in now.items() if key not in was or key in current and was[key] != self.snapshot(value)}
 
-    def carried(self, was: Values, now: Mapping[str, Any], last: Values) -> Values:
-        """What a session takes to a new ID: the `last` values under the old one, with the changes of this request."""
-        return {**{key: value for key, value in last.items() if key in now or key not in was}, **self.changes(was, now, last)}
-
     def found(self, entry: Entry[Record]) -> Optional[Found]:
         record = entry.value
         if not record or not is_session(record):
@@ -90,15 +87,31 @@ class Sessions:
             return None
         entry = yield from self.read(name)
         record = entry.value
-        if not record or not is_session(record) or not self.owner.accepts(name, record):
+        if not record or not is_session(record):
+            return None
+        mark = record.get("owner") or mark_in(name) or (yield from self.adopter(name, record))
+        if not self.owner.accepts(name, mark):
             return None
         # Of siblings with different TTLs, the longer-lived one would outlast the other's changes.
         is_uneven = len(entry._versions) > 1 and len({one.get("life") for one in entry.siblings}) > 1
-        if is_uneven or record.get("owner", "") != self.owner.mark(name):
+        if is_uneven or self.owner.has_key and mark != self.owner.mark(name):
             with contextlib.suppress(AshlarError):  # The next request tries again.
                 yield from self.write(entry, {}, (), lifetime)
         found = self.found(entry)
         return found if found and lifetime(found.values).seconds > 0 else None
+
+    def adopter(self, name: str, record: Record) -> Steps[str]:
+        """The mark of a session whose ID has none. It is kept under a key of its own, because a library before 0.13.0 removes the record's
+        "owner" when it writes."""
+        if not self.owner.has_key:
+            return ""
+        entry = yield from self.calls.get(ADOPTED + name, None, None, None)
+        if not entry.exists and self.owner.adopts:
+            with contextlib.suppress(AshlarError):  # The next request tries again.
+                entry.value = {"owner": self.owner.mark(name)}
+                yield from self.calls.save(entry, 2 * record.get("life", 0) + MARGIN, None, None)
+            return ""
+        return max((str(one.get("owner", "")) for one in entry.siblings), default="")
 
     def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime) -> Steps[None]:
         """Stores the changes in the first form that the nodes accept: with or without tombstones, and plain or compressed."""
@@ -150,23 +163,22 @@ class Sessions:
                 return touched
         return (yield from self.save(name, {}, {}, lifetime, entry=entry))
 
-    def mark_ended(self, entry: Entry[Record]) -> Steps[Optional[Values]]:
-        record = entry.value or {}
-        if not entry.exists or record.get("ended"):
-            return None
-        life = record.get("life", 0) + MARGIN
-        entry.value = {"life": life, "ended": True}
+    def mark_ended(self, entry: Entry[Record], move: Optional[Record] = None) -> Steps[List[Record]]:
+        """`move` has the marker's fields for a session that continues under a new ID. Returns the record that was read, and those that other
+        requests wrote at the same moment. A record that this application cannot read is left alone."""
+        records = [entry.value or {}]
+        if not is_session(records[0]):
+            return records
+        life = records[0].get("life", 0) + MARGIN
+        entry.value = {"life": life, "ended": True, **(move or {})}
         yield from self.calls.save(entry, life, None, None)
-        records = [record]
         with contextlib.suppress(AshlarError):
             entry = yield from self.calls.get(entry.key, None, None, None)
             records += entry.siblings  # A write that came between the read and the marker stands beside it.
             yield from self.settle_marker(entry)
-        records = list(filter(is_session, records))
-        return values_of(joined(records)) if records else {}
+        return records
 
-    def end(self, name: str) -> Steps[Optional[Values]]:
-        """Returns the last values of the session, or None if it had ended already."""
+    def end(self, name: str) -> Steps[List[Record]]:
         if len(name) > NAME_MAX:
-            return None
+            return []
         return (yield from self.mark_ended((yield from self.calls.get(name, None, None, None))))

@@ -16,6 +16,7 @@ from django.contrib.sessions.backends.base import CreateError, SessionBase, Upda
 
 from ._around import Run
 from ._entry import Entry
+from ._session_moves import Request, log_out
 from ._session_records import Record, is_session, joined, values_of, with_compression
 from ._sessions import Found, Life, Sessions, Values
 from ._shared import Shared
@@ -114,16 +115,24 @@ class SessionStore(SessionBase):  # type: ignore
         self._found = stored._replace(parts=parts)
 
     def cycle_key(self) -> None:
-        """Also takes along what other requests have changed since this one loaded the session."""
+        """Also takes along what other requests have changed since this one loaded the session. If one of them has logged out, only the
+        keys that this request has added remain."""
         values = self._get_session()
         old, found, (run, sessions) = self.session_key, self._found, self._opened()
-        self.create()
-        last = run(sessions.end(old)) if old else None
-        if found and last is not None and sessions.parts(last) != found.parts:
-            carried = sessions.carried(found.parts, values, last)
+        if not (old and found):
+            super().cycle_key()
+            return
+        name = self._get_new_session_key()
+        stored = run(Request(sessions, old, found.parts, values, self._lifetime).move(name))
+        if not stored:
             values.clear()
-            values.update(carried)
-            self.save()
+            self.create()
+            return
+        parts = sessions.parts(values)  # The application may still refer to the objects of the values that are unchanged.
+        moved = {key: values[key] if parts.get(key) == stored.parts[key] else value for key, value in stored.values.items()}
+        values.clear()
+        values.update(moved)
+        self._session_key, self._found, self.modified = name, stored, True
 
     async def acycle_key(self) -> None:
         await sync_to_async(self.cycle_key)()
@@ -132,7 +141,7 @@ class SessionStore(SessionBase):  # type: ignore
         name, self._recent = session_key or self.session_key, None
         if name:
             run, sessions = self._opened()
-            run(sessions.end(name))
+            run(log_out(sessions, name) if self._found and name == self.session_key else sessions.end(name))
 
     @classmethod
     def clear_expired(cls) -> None:

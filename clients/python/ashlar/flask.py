@@ -19,9 +19,9 @@ from .blocking import Store, connect
 class Session(_cookie_sessions.Tracked, SecureCookieSession):  # type: ignore
     """What a request sees as `flask.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, name: str = "", load: Optional[_cookie_sessions.Load] = None) -> None:
+    def __init__(self, load: Optional[_cookie_sessions.Load] = None) -> None:
         SecureCookieSession.__init__(self)
-        self.track(name, load)
+        self.track(load)
 
     @property
     def new(self) -> bool:  # type: ignore
@@ -42,7 +42,7 @@ class Sessions(SessionInterface):  # type: ignore
         self._run, self._calls, self._adopts = opened._run, opened._calls, adopt_unbound
 
     def _sessions_of(self, app: Any) -> _sessions.Sessions:
-        owner = Owner([app.secret_key, *(app.config.get("SECRET_KEY_FALLBACKS") or ())], self._adopts)
+        owner = Owner([app.secret_key, *(app.config.get("SECRET_KEY_FALLBACKS") or ())], self._adopts, self.get_cookie_path(app) or "/")
         return _sessions.Sessions(self._calls, serializer.dumps, owner)
 
     @staticmethod
@@ -56,8 +56,8 @@ class Sessions(SessionInterface):  # type: ignore
         return {**cookie, "partitioned": partitioned(app)} if partitioned else cookie
 
     def open_session(self, app: Any, request: Any) -> Session:
-        name = request.cookies.get(self.get_cookie_name(app), "")
-        return Session(name, (lambda: self._run(self._sessions_of(app).load(name, lambda _: self._life(app)))) if name else None)
+        names = request.cookies.getlist(self.get_cookie_name(app))
+        return Session((lambda: self._run(_cookie_sessions.load(self._sessions_of(app), names, self._life(app)))) if names else None)
 
     def save_session(self, app: Any, session: Any, response: Any) -> None:
         if not (session.accessed or session.modified):

@@ -13,7 +13,7 @@ import sys
 from typing import Any, Awaitable, Callable, List, MutableMapping, Optional, Sequence
 
 from . import _cookie_sessions, _sessions, aio
-from ._session_owner import Owner
+from ._session_owner import Owner, mark_in
 from ._session_records import joined, with_compression
 from ._sockets import Pool
 from .errors import AshlarError, Rejected
@@ -28,9 +28,9 @@ TWO_WEEKS = 14 * 86400
 class Session(_cookie_sessions.Tracked):
     """What a request sees as `request.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, name: str = "", load: Optional[_cookie_sessions.Load] = None) -> None:
+    def __init__(self, load: Optional[_cookie_sessions.Load] = None) -> None:
         super().__init__()
-        self.track(name, load)
+        self.track(load)
         self.modified = False
 
     def mark_modified(self) -> None:
@@ -39,10 +39,26 @@ class Session(_cookie_sessions.Tracked):
         self.modified = True
 
 
-def static_mounts(app: object) -> List[str]:
-    """The paths at which an application has mounted StaticFiles, except for the root, which it shares with its other routes."""
-    kind = getattr(sys.modules.get("starlette.staticfiles"), "StaticFiles", ())
-    return [route.path for route in getattr(app, "routes", ()) if hasattr(route, "path") and isinstance(getattr(route, "app", None), kind) and route.path]
+def is_static(app: object) -> bool:
+    return isinstance(app, getattr(sys.modules.get("starlette.staticfiles"), "StaticFiles", ()))
+
+
+def mounted(route: object) -> object:
+    """The application of a mount, without the middleware of the mount."""
+    return getattr(route, "_base_app", None) or getattr(route, "app", None)
+
+
+def has_static(app: object) -> bool:
+    return is_static(app) or any(has_static(mounted(route)) for route in getattr(app, "routes", ()))
+
+
+def leads_to_static(app: object, scope: Message) -> bool:
+    """Chooses a route as Starlette's router does, because StaticFiles at the root get only what no other route takes."""
+    for route in getattr(app, "routes", ()):
+        match, changes = route.matches(dict(scope))
+        if match.name == "FULL":
+            return leads_to_static(mounted(route), {**scope, **changes})
+    return is_static(app)
 
 
 class SessionMiddleware:
@@ -67,40 +83,45 @@ class SessionMiddleware:
             raise Rejected(f"a session would last {self._life.seconds} s: max_age and ttl must be positive numbers of seconds")
         codec = with_compression((lambda record: json.dumps(record, separators=(",", ":")).encode(), lambda data: dict(json.loads(data))))
         opened = (store or aio.connect()).table(table, codec, joined)
-        self.app, self._run, self._sessions = app, opened._run, _sessions.Sessions(opened._calls, json.dumps, Owner([secret_key], adopt_unbound))
+        self.app, self._run, self._sessions = app, opened._run, _sessions.Sessions(opened._calls, json.dumps, Owner([secret_key], adopt_unbound, path))
         self._blocking = Pool(opened._calls.core, opened._streams.tls, 2, is_main=False)
         self._exclude = [exclude] if isinstance(exclude, str) else list(exclude)
-        self._static: Optional[List[str]] = None
+        self._has_static: Optional[bool] = None
         self._cookie = session_cookie
         self._age = f"; Max-Age={self._life.ttl}" if max_age else ""
         self._attributes = (f"; Path={path}; HttpOnly; SameSite={same_site}" + (f"; Domain={domain}" if domain else "")
                             + ("; Secure" if https_only or partitioned else "") + ("; Partitioned" if partitioned else ""))
 
-    def _name_in(self, scope: Message) -> str:
-        """Of several cookies with the same name the last one counts, as in Starlette."""
+    def _names_in(self, scope: Message) -> List[str]:
+        """The values of the session's cookies, except for an ID without an owner's mark that an enclosing application has taken."""
         pairs = (pair.partition("=") for header, value in scope["headers"] if header == b"cookie" for pair in value.decode("latin-1").split(";"))
-        return str({name.strip(): value.strip() for name, _, value in pairs}.get(self._cookie, ""))
+        outer = scope.get("session")
+        taken = outer.before if isinstance(outer, Session) and self._sessions.owner.path and not mark_in(outer.before) else ""
+        return [value.strip() for name, _, value in pairs if name.strip() == self._cookie and value.strip() not in ("", taken)]
 
     def _is_excluded(self, scope: Message) -> bool:
-        if self._static is None:
-            self._static = static_mounts(scope.get("app", self.app))
         path = scope.get("path", "").removeprefix(scope.get("root_path", "")) + "/"
-        return any(path.startswith(one.rstrip("/") + "/") for one in (*self._exclude, *self._static))
+        if any(path.startswith(one.rstrip("/") + "/") for one in self._exclude):
+            return True
+        app = self.app if hasattr(self.app, "routes") or is_static(self.app) else scope.get("app")
+        if self._has_static is None:
+            self._has_static = has_static(app)
+        return self._has_static and leads_to_static(app, scope)
 
     async def _open(self, scope: Message) -> Session:
         """`request.session` cannot be awaited, so the session is read in advance. An error is raised only if the request uses it."""
-        name = self._name_in(scope)
-        if not name:
+        names = self._names_in(scope)
+        if not names:
             return Session()
         if self._is_excluded(scope):  # An error page may still use the session, and must not find it empty.
-            return Session(name, lambda: self._blocking.run(self._sessions.load(name, lambda _: self._life)))
+            return Session(lambda: self._blocking.run(_cookie_sessions.load(self._sessions, names, self._life)))
         try:
-            found = await self._run(self._sessions.load(name, lambda _: self._life))
+            loaded = await self._run(_cookie_sessions.load(self._sessions, names, self._life))
         except AshlarError as why:
             def fail(failure: AshlarError = why) -> None:
                 raise failure
-            return Session(name, fail)
-        session = Session(name, lambda: found)
+            return Session(fail)
+        session = Session(lambda: loaded)
         session.fill()
         return session
 
