@@ -40,6 +40,8 @@ UNUSED = {
     "PutItem.overwrite": "as in PutRequest",
     "PutItem.written_us": "as in PutRequest",
     "PutItem.expires_us": "put_many has one time to live for all",
+    **{name: "sent only for a fraction of a second: tests/process/cases_python_library.py"
+       for name in ("GetRequest.touch_ms", "PutRequest.ttl_ms", "PutItem.ttl_ms", "PutIfRequest.ttl_ms", "IncrementRequest.ttl_ms")},
     "RequestOptions.repeated": "sent with a repeat: the case repeat-is-answered-as-the-first-try",
     **{"RequestOptions." + name: "sent only by `ashlar table mirror`" for name in ("follower", "mirror_term", "mirror_until_us", "mirror_protects")},
     "PutIfRequest.only_serial": "sent to serial tables alone: the case create-has-one-winner",

@@ -129,13 +129,14 @@ class Framework:
             remove(cache)
             self.assertEqual((calls.count("remove"), cache.get("7"), cache._cache.table.count(self.prefix)), (0, None, 0))
 
-    def test_an_entry_that_is_being_removed_is_a_miss(self):
-        from ashlar._cache_removal import GONE
-        table.put(self.prefix + "cup", GONE)
-        inner, key = self.cache._cache, self.prefix.removeprefix(self.cache._cache.prefix) + "cup"
-        self.assertEqual([inner.get(key, "miss"), inner.get_many([key]), inner.has(key), inner.touch(key, 60), inner.increase(key, 1)],
-                         ["miss", {}, False, False, None])
-        self.assertEqual([self.cache.add("cup", "tea"), self.cache.get("cup")], [True, "tea"])
+    def test_a_large_removal_stores_nothing_that_older_libraries_would_take_for_a_value(self):
+        import ashlar._cache_removal as removal
+        self.cache.set_many({str(at): at for at in range(150)})
+        before = {one.key: one.value for one in table.scan(self.prefix)}
+        with mock.patch.object(removal, "SHORTEST_TTL", removal.ttl_fields(3600, removal.api.PUT_ITEM_TTL_S, 0)), mock.patch.object(removal, "EXPIRED", 0):
+            self.cache.clear()
+        self.assertEqual({one.key: one.value for one in table.scan(self.prefix)}, before)
+        self.cache.clear()
 
     def test_in_a_serial_table_an_increment_gives_no_expiry_to_a_number_without_one(self):
         self.exact()

@@ -14,11 +14,14 @@ import unittest
 from unittest import mock
 
 from certificates import SLOW_HANDSHAKES, openssl, read
-from harness import ASHLAR, ROOT, Workspace
+from harness import ASHLAR, ROOT, Workspace, wait_until
 
 sys.path.append(os.path.join(ROOT, "clients", "python"))
 import ashlar  # noqa: E402
 import ashlar.aio  # noqa: E402
+from ashlar._bundle import blocks_of  # noqa: E402
+from ashlar._codec import i64  # noqa: E402
+from ashlar._values import ttl_fields  # noqa: E402
 
 
 class Expiry(unittest.TestCase):
@@ -46,18 +49,33 @@ class Expiry(unittest.TestCase):
             short.put("bob", b"1", ttl=0)
             self.assertEqual([hours(short.increment(key)) for key in ("ann", "bob")], [2, None])
 
-    def test_a_ttl_is_exact_or_refused(self):
+    def test_a_ttl_is_exact_whatever_the_clock_of_the_client_says(self):
         for store in self.stores:
             table = store.table("limits")
             writes = {"put": lambda key, ttl: table.put(key, b"1", ttl=ttl), "create": lambda key, ttl: table.create(key, b"1", ttl=ttl),
-                      "update": lambda key, ttl: table.update(key, lambda _: b"1", ttl=ttl), "many": lambda key, ttl: table.put_many({key: b"1"}, ttl=ttl)}
+                      "update": lambda key, ttl: table.update(key, lambda _: b"1", ttl=ttl), "many": lambda key, ttl: table.put_many({key: b"1"}, ttl=ttl),
+                      "increment": lambda key, ttl: table.increment(key, ttl=ttl), "lock": lambda key, ttl: self.enterContext(table.lock(key, ttl))}
             for key, write in writes.items():
-                with mock.patch("ashlar._values.time", time=lambda now=int(time.time()): now) as clock:
+                before = time.time()
+                with mock.patch("time.time", lambda now=time.time: now() - (0 if store is self.stores[1] else 7200)):
                     write(key, 3600.25)
-                self.assertEqual(table.get(key).expires.timestamp(), clock.time() + 3600.25, key)
-            self.assertRaisesRegex(ashlar.Rejected, "whole number", table.increment, "eve", ttl=0.2)
-            self.assertRaisesRegex(ashlar.Rejected, "whole number", table.lock, "eve", ttl=1.5)
+                self.assertTrue(before - 0.1 < table.get(key).expires.timestamp() - 3600.25 < time.time() + 0.1, key)
+            table.put("short", b"1", ttl=0.00001)
+            wait_until("the expiry", lambda: "short" not in table)
             self.assertRaisesRegex(ashlar.Rejected, "whole number", store.create_table, "new", ttl=1.5, admin=self.node.admin_endpoint)
+
+    def test_a_touch_is_exact(self):
+        """A touch gives a quarter more than it asks for."""
+        for store in self.stores:
+            table = store.table("default")
+            table.put("touched", b"1", ttl=1800)
+            before = time.time()
+            table.get("touched", touch=3600.2)
+            self.assertTrue(before - 0.1 < table.get("touched").expires.timestamp() - 4500.25 < time.time() + 0.1)
+
+    def test_older_nodes_get_the_seconds_rounded_up(self):
+        for ttl, seconds, milliseconds in (60, 60, 0), (60.0, 60, 0), (0, 0, 0), (1.1, 2, 1100), (0.00001, 1, 1), (0.9999, 1, 0), (2.0004, 3, 2001):
+            self.assertEqual(ttl_fields(ttl, 1, 2), i64(1, seconds) + (i64(2, milliseconds) if milliseconds else b""), ttl)
 
     def test_create_table_tries_each_address_of_a_name(self):
         """The first address takes the connection and closes it without a response."""
@@ -92,8 +110,14 @@ class Bundle(unittest.TestCase):
         forms = ["".join(order) for order in itertools.permutations((self.ca, self.own, self.key))]
         forms += [self.other_ca + text + self.ca, "\n " + text.replace("\n", "\r\n"), text.replace("\n", "\\n"), text.replace("\n", "\\r\\n"),
                   base64.b64encode(text.encode()).decode(), base64.encodebytes(text.encode()).decode()]
+        for plain in text, base64.encodebytes(text.encode()).decode(), base64.encodebytes(("\ufeff" + text).encode()).decode():
+            changed = [plain.replace("\n", line_break) for line_break in ("\n", " ", "", "\\n", "\\\\n", "\\\\r\\\\n")]
+            forms += [around % one for one in changed for around in ("%s", "'%s'", '"%s"\n', "\ufeff%s", '\ufeff"%s"')]
         for number, form in enumerate(forms):
-            with self.subTest(number), self.connect(form) as store:
+            with self.subTest(number):
+                self.assertEqual({block for _, block in blocks_of(form)} - {self.other_ca}, {self.ca, self.own, self.key})
+        for form in forms[:12] + forms[-1:]:
+            with self.connect(form) as store:
                 self.assertTrue(store.ping())
         self.assertTrue(asyncio.run(self.connect(text, library=ashlar.aio).ping()))
 

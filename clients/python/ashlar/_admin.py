@@ -12,7 +12,7 @@ from ._calls import Calls, checked
 from ._connect import addresses_of
 from ._connection import OPENING, Answer, addresses_of as look_up, host_and_port, sentence, written
 from ._rules import ELSEWHERE, LATER, Core, Steps
-from ._values import Ttl, ttl_seconds, whole_ttl
+from ._values import Ttl, table_ttl, ttl_seconds
 from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavailable, rejection
 
 PORT = 7312
@@ -61,7 +61,7 @@ def ask(node: str, host: str, tls: Optional[ssl.SSLContext], frame: bytes, until
 def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_by: str) -> Tuple[bytes, List[bytes], int]:
     """The call, its fields, and the number of that for its time. Only set_table knows groups, and only create_table is known to all nodes."""
     if group_by:
-        settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{whole_ttl('a table', ttl)}s" if ttl else ""}
+        settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{table_ttl(ttl)}s" if ttl else ""}
         facts = [codec.text(api.FACT_NAME, one.encode()) + codec.text(api.FACT_TEXT, said.encode()) + b"\0" for one, said in settings.items() if said]
         return b"set_table", [codec.text(api.SET_TABLE_REQUEST_NAME, name.encode()), codec.listed(api.SET_TABLE_REQUEST_SETTINGS, codec.STRUCT, facts),
                               codec.flag(api.SET_TABLE_REQUEST_CREATE, True)], api.SET_TABLE_REQUEST_TIMEOUT_MS
@@ -69,7 +69,7 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
     if resolver:
         fields.append(codec.text(api.CREATE_TABLE_REQUEST_RESOLVER, resolver.encode()))
     if ttl is not None:
-        fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, whole_ttl("a table", ttl)))
+        fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, table_ttl(ttl)))
     return b"create_table", fields, api.CREATE_TABLE_REQUEST_TIMEOUT_MS
 
 

@@ -119,7 +119,7 @@ def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limit
 def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
     pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
-    limits, life = calls.limits(timeout, consistency), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_EXPIRES_US)
+    limits, life = calls.limits(timeout, consistency), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
     failed = yield from put_all(calls, data, life, limits, timeout, consistency)
     crowded = {key: data[key] for key, why in failed.items() if is_crowded(why)}
     if crowded:

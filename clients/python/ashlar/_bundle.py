@@ -25,14 +25,14 @@ def invalid(why: str) -> Rejected:
 
 
 def without_spaces(text: str) -> str:
-    return re.sub(r"\s|\\[nr]", "", text)
+    return re.sub(r"\s|\\+[nr]", "", text)
 
 
 def blocks_of(value: str) -> List[Tuple[str, str]]:
-    """The label and the well-formed PEM text of each block."""
+    """The label and the well-formed PEM text of each block. Quotes, a byte order mark and the form of the line breaks do not matter."""
     if "-----BEGIN " not in value:
         try:
-            value = base64.b64decode(without_spaces(value).rstrip("=") + "==").decode("ascii")
+            value = base64.b64decode(without_spaces(value).strip("\ufeff'\"\\=") + "==").decode("utf-8")
         except ValueError:
             value = ""
     count = value.count("-----BEGIN ")

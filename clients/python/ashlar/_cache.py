@@ -12,7 +12,7 @@ import time
 import zlib
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, TypeVar, cast
 
-from ._cache_removal import GONE, remove_keys, remove_prefix
+from ._cache_removal import remove_keys, remove_prefix
 from ._entry import EXPIRES, Entry
 from ._increment import Missing, increment, is_int64
 from ._nodes import log
@@ -41,10 +41,6 @@ def is_over(life: Life) -> bool:
 
 def ttl_of(life: Life) -> int:
     return math.ceil(life or 0)
-
-
-def is_cached(entry: Entry[bytes]) -> bool:
-    return entry.exists and entry.value != GONE
 
 
 def is_too_large(why: AshlarError) -> bool:
@@ -115,18 +111,18 @@ class Cache:
     @in_outage(lambda key, default: default)
     def get(self, key: str, default: Any) -> Any:
         entry = self.table.get(self.prefix + key)
-        return self.value_of(entry) if is_cached(entry) else default
+        return self.value_of(entry) if entry.exists else default
 
     @in_outage(lambda keys: {})
     def get_many(self, keys: Iterable[str]) -> Dict[str, Any]:
         """Those that are there."""
         wanted = list(keys)
         entries = self.table.get_many(self.prefix + key for key in wanted)
-        return {key: self.value_of(entry) for key, entry in zip(wanted, entries) if is_cached(entry)}
+        return {key: self.value_of(entry) for key, entry in zip(wanted, entries) if entry.exists}
 
     @in_outage(lambda key: False)
     def has(self, key: str) -> bool:
-        return is_cached(self.table.get(self.prefix + key))
+        return self.table.get(self.prefix + key).exists
 
     @in_outage(lambda *_: False)
     def set(self, key: str, value: Any, life: Life) -> bool:
@@ -161,8 +157,8 @@ class Cache:
     def add(self, key: str, value: Any, life: Life) -> bool:
         """Stores it where nothing is. Of two at the same moment both may hear True, except in a serial table."""
         data, entry = self.packed(value), self.table.get(self.prefix + key)
-        if is_cached(entry) or is_over(life):
-            return not is_cached(entry)
+        if entry.exists or is_over(life):
+            return not entry.exists
         entry.value = data
         try:
             return self.table.save_if_unchanged(entry, ttl=ttl_of(life))
@@ -179,7 +175,7 @@ class Cache:
             return self.delete(key)
         for _ in range(TOUCHES):
             entry = self.table.get(self.prefix + key)
-            if not is_cached(entry):
+            if not entry.exists:
                 return False
             with contextlib.suppress(OutcomeUnknown):
                 if self.table.save_if_unchanged(entry, ttl=ttl_of(life)):
@@ -236,7 +232,7 @@ class Cache:
 
     def increase_by_update(self, key: str, amount: int) -> Optional[int]:
         def change(data: Optional[bytes]) -> bytes:
-            if data is None or data == GONE:
+            if data is None:
                 raise NoNumber
             return self.packed(self.unpacked(data) + amount)
         try:

@@ -1,7 +1,7 @@
 """Removes many entries of a cache with few requests.
 
-The API has no batch of removals. So a batch of writes replaces the values with a marker that expires after a second, and that the cache
-treats as a miss. The call returns when the markers have expired, so that other readers of the table find nothing either.
+The API has no batch of removals. So a batch of writes stores each value again with the shortest TTL. A marker would be smaller, but older
+libraries would take it for a value. The call returns when the values have expired, which takes a second at a node before 0.13.0.
 """
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from typing import List, Sequence
 from . import _api as api
 from ._batches import MULTI_PUT, parts
 from ._calls import Calls
-from ._codec import i64, text
+from ._codec import text
 from ._entry import Entry
 from ._lists import Cursor, range_of
 from ._rules import Steps
+from ._values import ttl_fields
 from .blocking import Table
 from .errors import NO_SPACE, AshlarError, Rejected
 
-GONE = b"\x80\x02N."  # None in a pickle protocol that the cache never writes, so that libraries before 0.13.0 can read it too
-GONE_TTL = 1          # seconds
-FEW = 100             # up to so many entries are removed one by one, which is faster than waiting for markers to expire
-MARKER = text(api.PUT_ITEM_VALUE, GONE) + i64(api.PUT_ITEM_TTL_S, GONE_TTL) + b"\0"
+EXPIRED = 1  # seconds until every node has let the values expire
+FEW = 100    # up to so many entries are removed one by one, which is faster than waiting for them to expire
+SHORTEST_TTL = ttl_fields(0.001, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
 
 
 class Removal:
@@ -29,9 +29,10 @@ class Removal:
     def __init__(self, calls: Calls[bytes]) -> None:
         self.calls, self.gone_at = calls, 0.0
 
-    def mark(self, entries: Sequence[Entry[bytes]]) -> Steps[Sequence[Entry[bytes]]]:
+    def expire(self, entries: Sequence[Entry[bytes]]) -> Steps[Sequence[Entry[bytes]]]:
         """Returns the entries that were not replaced. A table that has reached its quota refuses writes, but still accepts removals."""
-        items = [(one.key_bytes, text(api.PUT_ITEM_KEY, one.key_bytes) + text(api.PUT_ITEM_CONTEXT, one._context) + MARKER) for one in entries]
+        items = [(one.key_bytes, text(api.PUT_ITEM_KEY, one.key_bytes) + text(api.PUT_ITEM_VALUE, one.value_or(b""))
+                  + text(api.PUT_ITEM_CONTEXT, one._context) + SHORTEST_TTL + b"\0") for one in entries]
         yield from self.calls.ready(entries[0].key_bytes, self.calls.limits(None, None))
         try:
             _, failed = yield from parts(self.calls, MULTI_PUT, items, self.calls.limits(None, None))
@@ -39,12 +40,12 @@ class Removal:
             if why.code != NO_SPACE:
                 raise
             return entries
-        self.gone_at = self.calls.core.clock() + GONE_TTL
+        self.gone_at = self.calls.core.clock() + EXPIRED
         return [entries[place] for place in failed]
 
     def remove(self, entries: Sequence[Entry[bytes]]) -> Steps[None]:
         if len(entries) > FEW or entries and self.gone_at:
-            entries = yield from self.mark(entries)
+            entries = yield from self.expire(entries)
         for entry in entries:
             yield from self.calls.remove_read(entry, self.calls.limits(None, None))
 
@@ -64,7 +65,7 @@ class Removal:
 
 
 def remove_prefix(table: Table[bytes], prefix: str) -> None:
-    table._run(Removal(table._calls).remove_all(Cursor(table._calls, range_of(prefix, None, None), None, None, None, keys_only=True)))
+    table._run(Removal(table._calls).remove_all(Cursor(table._calls, range_of(prefix, None, None), None, None, None, keys_only=False)))
 
 
 def remove_keys(table: Table[bytes], keys: Sequence[str]) -> None:

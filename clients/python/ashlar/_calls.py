@@ -11,8 +11,8 @@ from ._contention import Contender
 from ._entry import NOT_YET, VALUE, Entry
 from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
-from ._values import (ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, key_bytes, level, lifetime, merged, nothing, seconds_left,
-                      step, ttl_fields, ttl_seconds, varint, whole_seconds)
+from ._values import (ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, duration, key_bytes, level, merged, nothing, seconds_left,
+                      step, ttl_fields, ttl_seconds, varint)
 from .errors import CONFLICT, INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
 V = TypeVar("V")
@@ -37,12 +37,13 @@ class Replacing(NamedTuple):
     ttl: int
     options: int
     expires: int
+    ttl_ms: int
 
 
 PUT = Replacing(b"put", api.PUT_REQUEST_KEY, api.PUT_REQUEST_VALUE, api.PUT_REQUEST_CONTEXT, api.PUT_REQUEST_TTL_S, api.PUT_REQUEST_OPTIONS,
-                api.PUT_REQUEST_EXPIRES_US)
+                api.PUT_REQUEST_EXPIRES_US, api.PUT_REQUEST_TTL_MS)
 PUT_IF = Replacing(b"put_if", api.PUT_IF_REQUEST_KEY, api.PUT_IF_REQUEST_VALUE, api.PUT_IF_REQUEST_EXPECTED, api.PUT_IF_REQUEST_TTL_S,
-                   api.PUT_IF_REQUEST_OPTIONS, api.PUT_IF_REQUEST_EXPIRES_US)
+                   api.PUT_IF_REQUEST_OPTIONS, api.PUT_IF_REQUEST_EXPIRES_US, api.PUT_IF_REQUEST_TTL_MS)
 
 
 class Calls(Generic[V]):
@@ -154,17 +155,17 @@ class Calls(Generic[V]):
 
     def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         raw, limits = key_bytes(key), self.limits(timeout, consistency)
-        entry = yield from (self.read(raw, limits) if touch is None else self.touch(raw, whole_seconds("touch", touch), limits))
+        entry = yield from (self.read(raw, limits) if touch is None else self.touch(raw, duration("touch", touch), limits))
         if len(entry._versions) > 1:
             entry.value  # merges, or raises SiblingsError
         return entry
 
-    def touch(self, key: bytes, seconds: int, limits: Limits) -> Steps[Entry[V]]:
+    def touch(self, key: bytes, seconds: float, limits: Limits) -> Steps[Entry[V]]:
         """A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
         cluster has missed is never turned into a write, because that write would survive a concurrent remove."""
         for _ in range(TOUCHES):
             wanted = time.time() + seconds - min(seconds / 10, 1)  # clocks differ a little
-            entry = yield from self.read(key, limits, i64(api.GET_REQUEST_TOUCH_S, seconds))
+            entry = yield from self.read(key, limits, ttl_fields(seconds, api.GET_REQUEST_TOUCH_S, api.GET_REQUEST_TOUCH_MS))
             end = entry._end()
             if not end or end / 1e6 >= wanted:
                 break
@@ -192,8 +193,8 @@ class Calls(Generic[V]):
 
     def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[float]) -> Try:
         """Puts a value in the place of what the entry has read."""
-        seconds, end = entry._life() if ttl is None else lifetime(ttl)
-        left = b"" if seconds is None else i64(at.ttl, seconds)
+        seconds, end = entry._life() if ttl is None else (ttl, 0)
+        left = ttl_fields(seconds, at.ttl, at.ttl_ms)
         context = b"" if self.serial and not entry._versions else entry._context
         before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, context), left))
         return Try(at.call, self.table, before, at.options, WRITE, new_id(), i64(at.expires, end) if end else b"")
@@ -210,7 +211,7 @@ class Calls(Generic[V]):
 
     def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         data, limits = self.dump(value), self.limits(timeout, consistency)
-        life = ttl_fields(ttl, PUT.ttl, PUT.expires)
+        life = ttl_fields(ttl, PUT.ttl, PUT.ttl_ms)
         raw = key_bytes(key)
         try:
             yield from self.put_once(raw, data, life, limits)

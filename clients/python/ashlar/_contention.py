@@ -10,9 +10,9 @@ import collections
 import random
 import threading
 from concurrent.futures import Future
-from typing import Callable, Deque, Dict, Generator, NamedTuple, Tuple, Union
+from typing import Callable, Deque, Dict, Generator, Hashable, NamedTuple, Tuple, Union
 
-Subject = Tuple[str, bytes]  # a table and a key
+Subject = Tuple[Hashable, ...]  # a table and a key, and for a lock also an event loop
 WINDOW_MIN, WINDOW_MAX = 0.005, 0.25  # seconds
 AGEING, SHRINK_MAX = 0.25, 5  # a pause is divided by 1 + age / AGEING, and by SHRINK_MAX at most
 STALL = 0.25  # seconds after which the caller at the head of a queue no longer holds up the others

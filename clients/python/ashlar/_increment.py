@@ -7,7 +7,7 @@ from . import _api as api
 from ._calls import Calls
 from ._codec import Fields, flag, i64, text
 from ._rules import WRITE, Limits, Steps, Try, new_id
-from ._values import Key, Ttl, key_bytes, seconds_left, whole_ttl
+from ._values import Key, Ttl, key_bytes, seconds_left, ttl_fields
 from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, NotANumber, OutcomeUnknown, OutOfBounds, Overflow, Rejected
 
 INT64 = range(-2**63, 2**63)
@@ -47,7 +47,7 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
         calls._name, text(api.INCREMENT_REQUEST_KEY, raw), integer(api.INCREMENT_REQUEST_AMOUNT, "by", by),
         b"" if low is None else integer(api.INCREMENT_REQUEST_MIN, "min", low),
         b"" if high is None else integer(api.INCREMENT_REQUEST_MAX, "max", high),
-        b"" if ttl is None else i64(api.INCREMENT_REQUEST_TTL_S, whole_ttl("a counter", ttl)),
+        ttl_fields(ttl, api.INCREMENT_REQUEST_TTL_S, api.INCREMENT_REQUEST_TTL_MS),
         flag(api.INCREMENT_REQUEST_ONLY_EXISTING, True) if only_existing else b""))
     if low is not None and high is not None and low > high:
         raise Rejected(f"min ({low}) must not be greater than max ({high})", INVALID_REQUEST)

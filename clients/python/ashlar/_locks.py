@@ -17,23 +17,33 @@ from ._calls import Calls
 from ._contention import Queue, Wait
 from ._entry import VALUE, WRITTEN, Entry
 from ._nodes import log
-from ._rules import Limits, Steps
-from ._values import Key, Ttl, key_bytes, seconds_of, whole_seconds, whole_ttl
+from ._rules import TAIL, Limits, Steps
+from ._values import Key, Ttl, duration, key_bytes, seconds_of
 from ._waits import PAUSE_MAX, WAIT, Backoff, LockWaiter, until_expiry
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
 BACKGROUND: Set["asyncio.Task[None]"] = set()  # an event loop keeps only weak references to its tasks
 RELEASES = 3  # tries while renewals that were under way arrive
+SALT = os.urandom(8)
+RIVAL = 17  # the first bytes of a lock's value, which are the same for all waiters of one queue
+
+
+def running_loop() -> int:
+    try:
+        return id(asyncio.get_running_loop())
+    except RuntimeError:
+        return 0
 
 
 class Lease:
     """The rules of a lock, as steps."""
 
     def __init__(self, calls: Calls[Any], key: Key, ttl: Ttl, timeout: Optional[float]) -> None:
-        self.calls, self.key, self.ttl, self.clock = calls, key_bytes(key), whole_seconds("ttl", ttl), calls.core.clock
-        whole_ttl("a lock", ttl)
+        self.calls, self.key, self.ttl, self.clock = calls, key_bytes(key), duration("ttl", ttl), calls.core.clock
         self.timeout = calls._timeout if timeout is None else timeout
-        self.holder = b'"%s"' % os.urandom(16).hex().encode()  # text and JSON, whatever values the table has
+        self.loop = running_loop()
+        queue = hash((SALT, os.getpid(), id(calls.core), self.loop)) % 2**64
+        self.holder = b'"%016x%s"' % (queue, os.urandom(8).hex().encode())  # text and JSON, whatever values the table has
         self.context, self.token, self.released = b"", 0, False
         self.until = 0.0  # counted from before the write was sent, so never later than at the nodes
         self.why = ""  # the last renewal failed
@@ -71,13 +81,14 @@ class Lease:
         seconds = 2 * self.ttl if wait is None else seconds_of(wait)
         if not seconds >= 0:
             raise Rejected(f"wait must be a positive number of seconds, or 0 for a single attempt, not {wait}")
-        core, subject, end = self.calls.core, (self.calls.table, self.key), self.clock() + seconds
+        # Each event loop has its own queue, because a loop that has stopped would hold up the others.
+        core, subject, end = self.calls.core, (self.calls.table, self.key, self.loop), self.clock() + seconds
         waiter, waiters = LockWaiter(self.calls, self.key, self.timeout), core.lock_waiters
         turn: "Future[None]" = Future()
         turn.set_running_or_notify_cancel()  # Cancelling an asyncio wait must not cancel the turn.
         try:
             queue = waiters.join(subject, turn)
-            # The first waiter is passed over if it makes no progress, as when its event loop has been stopped.
+            # The first waiter is passed over if it makes no progress, as when a hook blocks its thread.
             stall = WAIT + 3 * self.timeout
             while not turn.done() and self.clock() < end and not core.closed:
                 yield Wait(turn, max(min(queue.moved + stall, end) - self.clock(), 0.001))
@@ -95,14 +106,15 @@ class Lease:
             try:
                 limits = self.calls.limits(self.timeout, None)._replace(first=waiter.responsive_node())
                 yield from self.calls.only_serial("lock", self.key, limits)
-                entry = (yield from self.calls.read(self.key, limits)) if looks else Entry(self.calls, self.key, [], b"")
+                entry = (yield from self.look(waiter, limits)) if looks else Entry(self.calls, self.key, [], b"")
+                waiter.observe(entry._versions[0][VALUE][:RIVAL] if entry.exists else None)
                 if not entry.exists or self.is_mine(entry):
-                    self.until = yield from self.claim(entry, limits)
+                    self.until = yield from self.claim(entry, self.limits()._replace(first=waiter.responsive_node()))
                     if self.held:
                         self.token = entry._versions[0][WRITTEN]
                         return
                     if self.until:
-                        failure = Unavailable(f"the response took longer than the lock's TTL of {self.ttl} s")
+                        failure = Unavailable(f"the response took longer than the lock's TTL of {self.ttl:g} s")
             except (Unavailable, OutcomeUnknown) as why:
                 failure = why
                 if isinstance(why, OutcomeUnknown):
@@ -117,6 +129,15 @@ class Lease:
             else:
                 yield from waiter.released(min(left, until_expiry([entry])))
             looks = True
+
+    def look(self, waiter: LockWaiter, limits: Limits) -> Steps[Entry[Any]]:
+        """While the waiter polls, only this read can reveal a node that hangs, so it soon tries another."""
+        if waiter.is_polling:
+            grace = min(waiter.polls.grace, self.timeout)
+            with contextlib.suppress(Unavailable):  # The nodes may only be slow or far away.
+                return (yield from self.calls.read(self.key, limits._replace(end=min(limits.end, self.clock() + 3 * grace), share=max(grace - TAIL, TAIL))))
+            limits = self.limits()._replace(first=waiter.responsive_node())
+        return (yield from self.calls.read(self.key, limits))
 
     def left_behind(self, failure: BaseException) -> Optional[OutcomeUnknown]:
         """The write that may still hold the lock after lock() has failed or was cancelled."""
@@ -159,11 +180,11 @@ class Lease:
                 if removed or not self.is_mine(entry := (yield from self.calls.read(self.key, limits))):
                     break
         except AshlarError as why:  # the program's work is done, and it could do nothing about this
-            log.warning("a lock in table %s could not be released, and will expire within %d s: %s", self.calls.table, self.ttl, why)
+            log.warning("a lock in table %s could not be released, and will expire within %g s: %s", self.calls.table, self.ttl, why)
             removed = True
         if not (held and removed):
             why_not = "it was removed or has expired" if held else self.why or "the process was paused or too busy to renew it in time"
-            raise LockLost(f"the lock with a TTL of {self.ttl} s was lost before it was released, so another client may have held it: {why_not}")
+            raise LockLost(f"the lock with a TTL of {self.ttl:g} s was lost before it was released, so another client may have held it: {why_not}")
 
 
 class Lock:

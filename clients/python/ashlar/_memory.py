@@ -152,7 +152,7 @@ class Place:
         table, key = self.entry(wanted, api.GET_REQUEST_KEY)
         cell = table.cells.get(key) or Cell()
         if api.GET_REQUEST_TOUCH_S in wanted:
-            self.touch(table, key, cell, wanted[api.GET_REQUEST_TOUCH_S] * 1_000_000)
+            self.touch(table, key, cell, wanted.get(api.GET_REQUEST_TOUCH_MS, wanted[api.GET_REQUEST_TOUCH_S] * 1000) * 1000)
         return {api.GET_RESPONSE_VALUES: [one.fields(not wanted.get(api.GET_REQUEST_WITHOUT_VALUES)) for one in cell.alive()],
                 api.GET_RESPONSE_CONTEXT: cell.context(), api.GET_RESPONSE_LATEST_WINS: table.resolver == "last_write_wins",
                 api.GET_RESPONSE_SERIAL: table.resolver == "serial"}
@@ -169,7 +169,7 @@ class Place:
                 one.expires = max(one.expires, now + int(SPARE * life))
             table.log.record(key)
 
-    def end(self, table: Table, ttl: Optional[int], expires: Optional[int]) -> int:
+    def end(self, table: Table, ttl: Optional[int], ttl_ms: Optional[int], expires: Optional[int]) -> int:
         now = int(time.time() * 1e6)
         if expires:
             if expires <= now:
@@ -178,7 +178,7 @@ class Place:
         seconds = table.ttl if ttl is None else ttl
         if seconds > TTL_MAX:
             raise Refused(INVALID_REQUEST, "the TTL must be between 0 (never expires) and 1,000 years")
-        return now + seconds * 1_000_000 if seconds else 0
+        return now + (ttl_ms or seconds * 1000) * 1000 if seconds else 0
 
     def write(self, table: Table, key: bytes, value: Optional[bytes], context: bytes, end: int) -> bytes:
         cell = table.cell(key)
@@ -197,7 +197,7 @@ class Place:
             return self.operate(table, key, value)
         if wanted.get(api.PUT_REQUEST_OPERATION):
             raise Refused(INVALID_REQUEST, "this is not a CRDT table: create one with create_table(..., resolver=\"crdt\")")
-        end = self.end(table, wanted.get(api.PUT_REQUEST_TTL_S), wanted.get(api.PUT_REQUEST_EXPIRES_US))
+        end = self.end(table, wanted.get(api.PUT_REQUEST_TTL_S), wanted.get(api.PUT_REQUEST_TTL_MS), wanted.get(api.PUT_REQUEST_EXPIRES_US))
         return {api.PUT_RESPONSE_CONTEXT: self.write(table, key, value, wanted.get(api.PUT_REQUEST_CONTEXT, b""), end)}
 
     def operate(self, table: Table, key: bytes, value: bytes) -> Fields:
@@ -218,7 +218,7 @@ class Place:
         value, expected = wanted[api.PUT_IF_REQUEST_VALUE], wanted.get(api.PUT_IF_REQUEST_EXPECTED, b"")
         table, key = self.entry(wanted, api.PUT_IF_REQUEST_KEY, value)
         cell = table.cell(key)
-        end = self.end(table, wanted.get(api.PUT_IF_REQUEST_TTL_S), wanted.get(api.PUT_IF_REQUEST_EXPIRES_US))
+        end = self.end(table, wanted.get(api.PUT_IF_REQUEST_TTL_S), wanted.get(api.PUT_IF_REQUEST_TTL_MS), wanted.get(api.PUT_IF_REQUEST_EXPIRES_US))
         if not table.is_unchanged(cell, expected):
             return {api.PUT_IF_RESPONSE_STORED: False, api.PUT_IF_RESPONSE_CONTEXT: cell.context()}
         return {api.PUT_IF_RESPONSE_STORED: True, api.PUT_IF_RESPONSE_CONTEXT: self.write(table, key, value, cell.context(), end),
@@ -231,7 +231,7 @@ class Place:
             return {api.INCREMENT_RESPONSE_OUTCOME: outcome, api.INCREMENT_RESPONSE_VALUE: value,
                     api.INCREMENT_RESPONSE_EXPIRES_IN_MS: left[0] if left else None}
         table, key = self.entry(wanted, api.INCREMENT_REQUEST_KEY)
-        end = self.end(table, wanted.get(api.INCREMENT_REQUEST_TTL_S), None)
+        end = self.end(table, wanted.get(api.INCREMENT_REQUEST_TTL_S), wanted.get(api.INCREMENT_REQUEST_TTL_MS), None)
         held = table.cell(key).alive()
         if not held and wanted.get(api.INCREMENT_REQUEST_ONLY_EXISTING):
             return response(api.INCREMENT_MISSING)
@@ -268,7 +268,7 @@ class Place:
         def one(item: Fields) -> Fields:
             made = self.put({TABLE: wanted[TABLE], api.PUT_REQUEST_KEY: item[api.PUT_ITEM_KEY], api.PUT_REQUEST_VALUE: item[api.PUT_ITEM_VALUE],
                              api.PUT_REQUEST_CONTEXT: item.get(api.PUT_ITEM_CONTEXT, b""), api.PUT_REQUEST_TTL_S: item.get(api.PUT_ITEM_TTL_S),
-                             api.PUT_REQUEST_EXPIRES_US: item.get(api.PUT_ITEM_EXPIRES_US)})
+                             api.PUT_REQUEST_TTL_MS: item.get(api.PUT_ITEM_TTL_MS)})
             return {api.MULTI_PUT_ITEM_CONTEXT: made[api.PUT_RESPONSE_CONTEXT]}
         self.table(wanted)
         return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}

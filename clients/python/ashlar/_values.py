@@ -4,7 +4,6 @@ from __future__ import annotations
 import base64
 import json
 import math
-import time
 from datetime import timedelta
 from typing import Any, Callable, Dict, List, Optional, Protocol, Tuple, Union
 
@@ -49,33 +48,32 @@ def ttl_seconds(ttl: Ttl) -> float:
     return seconds
 
 
-def lifetime(ttl: Ttl) -> Tuple[int, int]:
-    """Nodes count a TTL in whole seconds. For any other, this also returns the exact expiry time in microseconds; otherwise that is 0."""
-    seconds = ttl_seconds(ttl)
-    return math.ceil(seconds), int((time.time() + seconds) * 1e6) if seconds % 1 else 0
+def in_milliseconds(seconds: float) -> float:
+    """Rounds up to a millisecond, but ignores the error of a binary fraction such as 1.1."""
+    return max(math.ceil(round(seconds * 1000, 3)), 1) / 1000 if seconds % 1 else seconds
 
 
-def ttl_fields(ttl: Optional[Ttl], ttl_field: int, expires_field: int) -> bytes:
+def ttl_fields(ttl: Optional[Ttl], seconds_field: int, ms_field: int) -> bytes:
+    """Nodes before 0.13.0 read only the seconds, which are rounded up."""
     if ttl is None:
         return b""
-    seconds, end = lifetime(ttl)
-    return codec.i64(ttl_field, seconds) + (codec.i64(expires_field, end) if end else b"")
+    seconds = in_milliseconds(ttl_seconds(ttl))
+    return codec.i64(seconds_field, math.ceil(seconds)) + (codec.i64(ms_field, round(seconds * 1000)) if seconds % 1 else b"")
 
 
-def whole_ttl(what: str, ttl: Ttl) -> int:
-    """For the calls that cannot send an exact expiry time."""
+def table_ttl(ttl: Ttl) -> int:
     seconds = ttl_seconds(ttl)
     if seconds % 1:
-        raise Rejected(f"the TTL of {what} must be a whole number of seconds, not {seconds:g}: round it up to {math.ceil(seconds)}")
+        raise Rejected(f"the TTL of a table must be a whole number of seconds, not {seconds:g}: round it up to {math.ceil(seconds)}")
     return int(seconds)
 
 
-def whole_seconds(name: str, given: Ttl) -> int:
-    """Rounds up a duration that, unlike a TTL, cannot be 0."""
+def duration(name: str, given: Ttl) -> float:
+    """The seconds of a duration that, unlike a TTL, cannot be 0."""
     seconds = seconds_of(given)
     if not 0 < seconds < 1 << 40:
         raise Rejected(f"{name} must be a positive number of seconds, not {given}")
-    return math.ceil(seconds)
+    return in_milliseconds(seconds)
 
 
 def level(consistency: Optional[Consistency]) -> bytes:

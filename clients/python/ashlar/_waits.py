@@ -23,6 +23,8 @@ PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds; the limits of the random pause betw
 POLLING = 30.0  # seconds for which a store polls after a node did not know wait_for_write
 RING_AGE = 60.0  # seconds until the ring is checked, since the response to a long poll has no epoch
 OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that has expired by this machine's clock but not by the node's
+CROWD_PAUSES = (0.05, 0.3, 0.65)  # seconds; the longest pause of a lock waiter after its first, second and later lost turns
+WATCH_EVERY = 12  # lost turns, so that waiters that only watch cannot starve one that polls
 NEXT_WRITE = -1  # The in-memory store cannot hold a call, so it responds with a future in this field, which no node can send.
 
 
@@ -176,11 +178,22 @@ class Waiter:
 
 
 class LockWaiter(Waiter):
-    """Waits in short calls, each of which shows that the node still responds."""
+    """Waits in short calls, each of which shows that the node still responds.
+
+    A release wakes every store that watches, and only one of them can win. So a waiter that sees the lock pass from one store to another
+    polls instead, at growing intervals. It watches again when the same store holds the lock twice in a row.
+    """
 
     def __init__(self, calls: Calls[Any], key: bytes, timeout: Optional[float]) -> None:
         super().__init__(calls, key, timeout)
         self.polls.grace = self.polls.least_grace = PATIENCE
+        self.rival, self.losses, self.is_polling = b"", 0, False
+
+    def observe(self, rival: Optional[bytes]) -> None:
+        """`rival` identifies the store that holds the lock. It is None if the lock was free, but another client was faster."""
+        has_lost = self.is_polling if rival is None else self.rival not in (b"", rival)
+        self.rival, self.losses = rival or self.rival, self.losses + has_lost
+        self.is_polling = has_lost and self.losses % WATCH_EVERY != 0
 
     def responsive_node(self) -> str:
         """The node that the next read and write should try first. The key's leader may be the one that the waiter has just left."""
@@ -188,6 +201,9 @@ class LockWaiter(Waiter):
 
     def released(self, seconds: float) -> Steps[None]:
         """Returns when the key may have been written, or after `seconds`."""
+        if self.is_polling:
+            yield min(random.uniform(0.75, 1) * CROWD_PAUSES[min(self.losses, len(CROWD_PAUSES)) - 1], seconds)
+            return
         clock = self.polls.core.clock
         end = clock() + min(seconds, WAIT)
         while not (yield from self.wait(min(max(end - clock(), 0.0), LOCK_WAIT))) and clock() < end:
