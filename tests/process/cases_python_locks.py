@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 from cluster import QUICK, Cluster
 from harness import PATIENCE_S, ROOT, Cli, Workspace, clean_environment, wait_until
@@ -14,6 +15,7 @@ PYTHON = os.path.join(ROOT, "clients", "python")
 sys.path.append(PYTHON)
 import ashlar  # noqa: E402
 import ashlar.aio  # noqa: E402
+from ashlar._waits import CROWD_PAUSES, LockWaiter  # noqa: E402
 
 CHILD_LEAVES_THE_LOCK = """
 import ashlar, os, sys
@@ -94,6 +96,36 @@ class Locks(unittest.TestCase):
         asyncio.run(crowd())
         self.check_turns(tokens)
 
+    def test_waiters_of_many_stores_take_turns(self):
+        tables, tokens = [self.table() for _ in range(8)], []
+
+        def work(at):
+            with tables[at % 8].lock("stores", ttl=3600) as lock:
+                tokens.append(lock.token)
+        with concurrent.futures.ThreadPoolExecutor(24) as threads:
+            list(threads.map(work, range(24)))
+        self.assertEqual((len(set(tokens)), tokens), (24, sorted(tokens)))
+
+    def test_a_waiter_polls_only_while_the_lock_passes_between_stores(self):
+        waiter, polls = LockWaiter(self.table()._calls, b"rivals", 30), []
+        for rival in None, b"a", b"a", b"b", None, b"c", b"c", None:
+            waiter.observe(rival)
+            polls.append(waiter.is_polling)
+        self.assertEqual(polls, [False, False, False, True, True, True, False, False])
+
+    def test_a_stopped_event_loop_does_not_hold_up_the_waiters_of_another(self):
+        holder, jobs, stopped = self.table().lock("stopped", ttl=3600), self.table(ashlar.aio), asyncio.new_event_loop()
+        self.addCleanup(stopped.close)
+
+        async def take(**options):
+            await (await jobs.lock("stopped", ttl=3600, **options)).release()
+        first = stopped.create_task(take())
+        wait_until("the first waiter", lambda: stopped.run_until_complete(asyncio.sleep(0.01)) or any(one.call == "wait_for_write" for one in self.events))
+        holder.release()
+        with mock.patch("ashlar._locks.Wait", side_effect=AssertionError("it waits for its turn")):
+            asyncio.run(take())
+        stopped.run_until_complete(first)
+
     def test_waiters_that_give_up_do_not_hold_up_the_others(self):
         holder, jobs = self.table().lock("given-up", ttl=3600), self.table(ashlar.aio)
 
@@ -135,14 +167,29 @@ class Locks(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
             waiter = thread.submit(lambda: jobs.lock(key, ttl=3600, wait=PATIENCE_S).token if library is ashlar else asyncio.run(take()))
             node = wait_until("a wait that allows less than a second", lambda: next((node for node, span in allowed if span < 1), None))
-            self.cluster.pause(self.nodes.index(node))
-            try:
-                others = [one for one in self.nodes if one != node]
-                with ashlar.connect(others, timeout=30, addresses={node: others[0]}) as store:
-                    store.table("jobs").remove(key)
-                self.assertGreater(waiter.result(), 0)
-            finally:
-                self.cluster.resume(self.nodes.index(node))
+            self.check_release_without(node, key, waiter)
+
+    def check_release_without(self, node, key, waiter):
+        self.cluster.pause(self.nodes.index(node))
+        try:
+            others = [one for one in self.nodes if one != node]
+            with ashlar.connect(others, timeout=30, addresses={node: others[0]}) as store:
+                store.table("jobs").remove(key)
+            self.assertGreater(waiter.result(), 0)
+        finally:
+            self.cluster.resume(self.nodes.index(node))
+
+    def test_a_waiter_that_polls_leaves_a_node_that_hangs(self):
+        jobs, allowed = self.table(), []
+        self.table(on_call=None).put("polled", b"of another", ttl=3600)
+        jobs._calls.core.report = lambda request, *_: request.name == b"get" and allowed.append((request.node, request.span))
+
+        def lose(waiter, rival):
+            waiter.losses, waiter.is_polling = 9, True
+        with concurrent.futures.ThreadPoolExecutor(1) as thread, mock.patch.object(LockWaiter, "observe", lose):
+            waiter = thread.submit(lambda: jobs.lock("polled", ttl=3600, wait=PATIENCE_S).token)
+            node = wait_until("a read that allows little time", lambda: next((node for node, span in allowed if span + CROWD_PAUSES[-1] < 1), None))
+            self.check_release_without(node, "polled", waiter)
 
     def run_python(self, program):
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=PATIENCE_S, check=False,
