@@ -19,6 +19,11 @@ from pods import SETTINGS, Machines
 BACKUP = {"enabled": True, "claimName": "backups", "tlsSecretName": "client"}
 
 
+def node_environment(objects, record=None):
+    """What a pod of these objects gets when it starts while the ConfigMap is that of `record`."""
+    return chart.environment(record or objects, objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0], "ashlar-0")
+
+
 class Rendering(unittest.TestCase):
     def test_the_chart_passes_lint(self):
         for values in ({}, {"tls": {"secretName": "nodes"}, "backup": BACKUP}, {"tls": {"caConfigMap": "ca"}, "antiAffinity": {"mode": "preferred"}},
@@ -98,9 +103,35 @@ class Rendering(unittest.TestCase):
         self.assertEqual(template(), template(replicas=5))
         self.assertNotEqual(template(), template(settings={"log.level": "debug"}))
 
+    def test_a_pod_that_restarts_keeps_the_settings_of_its_own_revision(self):
+        later = chart.render(settings={"limits.request_timeout": "5 parsecs", "cluster.seeds": "bad", "cluster.initial_size": -1},
+                             tls={"secretName": "nodes"}, zones={"enabled": True})
+        self.assertEqual(node_environment(chart.render(), later), node_environment(chart.render()))
+
+    def test_each_variable_appears_once_and_settings_are_not_expanded(self):
+        objects = chart.render(settings={"node.name": "a", "log.level": "debug", "log.file": "$(POD)$$"},
+                               extraEnv=[{"name": "ASHLAR_LOG_LEVEL", "value": "warn"}])
+        variables = node_environment(objects)
+        self.assertEqual(len(variables), len(objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]["env"]))
+        self.assertEqual([variables["ASHLAR_" + name] for name in ("NODE_NAME", "LOG_LEVEL", "LOG_FILE")], ["ashlar-0", "warn", "$(POD)$$"])
+
+    def test_the_default_account_is_named_so_that_it_replaces_another(self):
+        objects = chart.render(backup=BACKUP)
+        for pod in objects["StatefulSet"]["spec"]["template"], objects["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]:
+            self.assertEqual((pod["spec"]["serviceAccountName"], pod["spec"]["serviceAccount"]), ("default", "default"))
+
+    def test_two_aliases_need_different_names_and_select_only_their_own_pods(self):
+        with Workspace() as parent:
+            chart.with_aliases(parent, "carts", "stock")
+            with self.assertRaisesRegex(AssertionError, "give each its own fullnameOverride"):
+                chart.render(path=parent.path)
+            done = chart.helm("template", "shop", parent.path, values={"stock": {"fullnameOverride": "stock"}})
+        selectors = [one["spec"]["selector"]["matchLabels"] for one in yaml.safe_load_all(done.stdout) if one and one["kind"] == "StatefulSet"]
+        self.assertCountEqual([labels["app.kubernetes.io/instance"] for labels in selectors], ["shop", "stock.shop"])
+
     def test_settings_may_be_dotted_or_nested(self):
         settings = {"log.level": "debug", "limits": {"hint_bytes": 2000000000}, "cluster.seeds": ["a:1", "b:2"]}
-        data = chart.render(settings=settings)["ConfigMap"]["data"]
+        data = node_environment(chart.render(settings=settings))
         self.assertEqual([data["ASHLAR_" + name] for name in ("LOG_LEVEL", "LIMITS_HINT_BYTES", "CLUSTER_SEEDS")], ["debug", "2000000000", "a:1,b:2"])
 
     def test_mistakes_in_the_values_are_named(self):
@@ -129,6 +160,7 @@ class Pods(unittest.TestCase):
         self.stop_hook = self.container["lifecycle"]["preStop"]["exec"]["command"]
         self.names = chart.pod_names(self.objects)
         self.publish(len(self.names))
+        self.machines.record(self.objects["ConfigMap"]["data"])
 
     def publish(self, count):
         """Gives this many pods their host names."""
@@ -141,6 +173,8 @@ class Pods(unittest.TestCase):
         return self.machines.container(number, pod, spec, container, chart.environment(self.objects, container, pod))
 
     def launch(self, number):
+        """Starts a new pod."""
+        self.machines.forget(self.names[number])
         return self.enter(number).launch()
 
     def run_in(self, number, *command, **more):
@@ -153,6 +187,15 @@ class Pods(unittest.TestCase):
 
     def probe(self, number, name):
         return self.enter(number).probe(name)
+
+    def is_ready(self, number):
+        return self.enter(number).is_ready()
+
+    def restart(self, number, daemon, reason):
+        """Waits until the container ends by itself, and starts it again in the same pod."""
+        daemon.wait_told("restarting: " + reason)
+        self.assertEqual(daemon.process.wait(PATIENCE_S), 0)
+        return self.enter(number).launch().wait_ready()
 
     def shrink(self, **values):
         """Runs the job that precedes an upgrade or a rollback to these values."""
@@ -168,14 +211,14 @@ class Pods(unittest.TestCase):
         number = len(self.names)
         self.install(replicas=number + 1, **values)
         daemon = self.launch(number).wait_ready()
-        wait_until("the new pod to join", lambda: self.probe(number, "readinessProbe") and self.members() == self.names)
+        wait_until("the new pod to join", lambda: self.is_ready(number) and self.members() == self.names)
         return daemon
 
     def start(self):
         daemons = [self.launch(number) for number in range(len(self.names))]
         for number, daemon in enumerate(daemons):
             daemon.wait_ready()
-            wait_until("%s to be ready" % daemon.name, lambda: self.probe(number, "readinessProbe"))
+            wait_until("%s to be ready" % daemon.name, lambda: self.is_ready(number))
             self.assertTrue(self.probe(number, "livenessProbe"))
         return daemons
 
@@ -186,7 +229,7 @@ class Pods(unittest.TestCase):
             self.assertEqual(daemons[number].terminate(), 0)
             self.ok((number + 1) % 3, "ashlar", "put", "key%d" % number, "value")
             daemons[number] = self.launch(number).wait_ready()
-            wait_until("the new pod to be ready", lambda: self.probe(number, "readinessProbe"))
+            wait_until("the new pod to be ready", lambda: self.is_ready(number))
             self.assertEqual(self.ok(number, "ashlar", "get", "key%d" % number, "--level", "one"), "value")
 
     def test_a_cluster_forms_is_rolled_grows_and_shrinks(self):
@@ -197,9 +240,17 @@ class Pods(unittest.TestCase):
         refused = self.shrink(scaling={"automatic": False})
         self.assertEqual((refused.returncode, self.members()), (1, self.names))
         self.assertIn(b"these nodes hold data: ashlar-3", refused.stdout)
+        # To the release, this is a node that `kubectl scale` has added.
+        self.machines.record(chart.render()["ConfigMap"]["data"])
+        refused = self.shrink()
+        self.assertEqual((refused.returncode, self.members()), (1, self.names))
+        self.assertIn(b"these nodes are members too: ashlar-3", refused.stdout)
+        self.install(replicas=4)
         done = self.shrink()
         self.assertEqual((done.returncode, self.members()), (0, self.names[:3]), done.stdout)
-        wait_until("the node to know that it has left", lambda: b"has been removed" in self.run_in(3, "ashlar", "status").stdout)
+        added = self.restart(3, added, "this node has left the cluster")
+        added.wait_told("delete the pod so that it joins again")
+        self.assertFalse(self.is_ready(3))
         self.assertIn("this node has left the cluster", self.ok(3, *self.stop_hook))
         self.assertEqual(added.terminate(), 0)
         refused = self.shrink(replicas=2)
@@ -207,8 +258,8 @@ class Pods(unittest.TestCase):
         self.assertIn(b"only 2 nodes would remain", refused.stdout)
 
         # The pod finds its old volume, whose data is kept but not used.
-        self.install()
-        added = self.grow()
+        added = self.restart(3, self.launch(3), "this volume belongs to a node that has left")
+        wait_until("the pod to join again", lambda: self.is_ready(3) and self.members() == self.names)
         self.assertEqual(len(glob.glob(self.workspace.file("ashlar-3.data/removed-*[0-9]/ledger"))), 1)
         self.assertEqual([self.ok(3, "ashlar", "get", "key%d" % number) for number in range(3)], ["value"] * 3)
 
@@ -244,6 +295,23 @@ class Pods(unittest.TestCase):
     def test_a_cluster_that_is_down_can_be_rolled_back(self):
         self.install()
         self.assertEqual(self.shrink().returncode, 0)
+
+    def test_pods_that_do_not_run_are_not_taken_for_empty(self):
+        self.install(replicas=4)
+        self.publish(0)
+        job = self.enter(4, "shrink", chart.render(settings=SETTINGS)["Job"]["spec"]["template"]["spec"]).launch()
+        job.wait_told("it is unknown whether the pods from ashlar-3 on hold data")
+        self.machines.record({**self.objects["ConfigMap"]["data"], "revision": "2"})
+        self.assertEqual(job.process.wait(PATIENCE_S), 1)
+        self.assertIn("the release has changed since this job began", job.log())
+
+    def test_a_pod_beyond_a_single_replica_joins_and_forms_no_ring_of_its_own(self):
+        self.install(replicas=1)
+        self.start()
+        self.names.append("ashlar-1")
+        self.publish(2)
+        self.launch(1)
+        wait_until("the new pod to join", lambda: self.members() == self.names)
 
     def test_a_single_pod_serves_and_is_joined_without_a_restart(self):
         self.install(replicas=1)

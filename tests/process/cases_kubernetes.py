@@ -15,7 +15,7 @@ import yaml
 
 import chart
 from control_plane import ControlPlane, find_programs
-from harness import PATIENCE_S, manual_section, wait_until
+from harness import PATIENCE_S, Workspace, manual_section, wait_until
 from kubelet import Kubelet
 from monitoring import ask
 from network import inside
@@ -52,8 +52,8 @@ class Release(unittest.TestCase):
     def upgrade(self, values, *options):
         return self.ok("helm", "upgrade", "ashlar", chart.CHART, "--reuse-values", "--set", values, *options)
 
-    def refused(self, values, words):
-        code, output = self.api.run("helm", "upgrade", "ashlar", chart.CHART, "--reuse-values", "--set", values)
+    def refused(self, values, words, *options):
+        code, output = self.api.run("helm", "upgrade", "ashlar", chart.CHART, "--reuse-values", "--set", values, *options)
         self.assertEqual(code, 1, output)
         self.assertIn(words, output)
 
@@ -81,9 +81,9 @@ class Release(unittest.TestCase):
         stops, self.kubelet.stops, self.kubelet.hooks = self.kubelet.stops, [], {}
         return stops
 
-    def take_down(self, name):
+    def take_down(self, name, others=2):
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == name
-        wait_until("its readiness to end", lambda: self.api.get("statefulsets/ashlar", "apis/apps/v1")["status"]["readyReplicas"] == 2)
+        wait_until("its readiness to end", lambda: self.api.get("statefulsets/ashlar", "apis/apps/v1")["status"]["readyReplicas"] == others)
 
     def repair(self):
         self.kubelet.is_broken = lambda pod: False
@@ -173,6 +173,89 @@ class Scaling(Release):
         self.assert_no_key_is_lost()
 
 
+class Interruptions(Release):
+    def test_only_the_latest_wish_removes_a_node(self):
+        self.install("--set", "replicas=4")
+        self.take_down("ashlar-2", others=3)
+        wait_until("the others to notice", lambda: b"ashlar-2 is down" in self.ashlar("status").stdout)
+        self.refused("replicas=3", "ashlar-shrink", "--timeout", "5s")
+        job = wait_until("the job", lambda: self.kubelet.jobs)[0]
+        self.upgrade("replicas=4")
+        wait_until("the job to be deleted", lambda: not job.alive())
+        self.repair()
+        self.assertEqual((self.settle(), len(self.racks())), ([], 4))
+
+        self.ok("kubectl", "scale", "statefulset/ashlar", "--replicas=5")
+        self.settle()
+        self.refused("service.labels.a=b", "ashlar-shrink")
+        self.assertIn("these nodes are members too: ashlar-4", self.kubelet.jobs[-1].log())
+        self.upgrade("service.labels.a=b,replicas=5", *WAIT)
+        self.assertEqual((self.settle(), len(self.racks())), ([], 5))
+
+    def test_a_release_with_fewer_pods_than_members_fails(self):
+        self.install("--set", "replicas=4,rollout.safeStopWaitSeconds=0")
+        self.ok("helm", "uninstall", "ashlar")
+        wait_until("all pods to end", lambda: not self.api.get("pods")["items"])
+        code, output = self.api.run("helm", "install", "ashlar", chart.CHART, "--values", self.machines.workspace.file("values.yaml"), *WAIT)
+        self.assertEqual(code, 1, output)
+        self.assertIn("the release has no pods for them: ashlar-3", self.kubelet.jobs[-1].log())
+        self.upgrade("replicas=4", "--values", self.machines.workspace.file("values.yaml"), *WAIT)
+        self.assert_no_key_is_lost()
+
+    def test_a_bad_setting_does_not_reach_a_pod_that_restarts(self):
+        self.install()
+        self.upgrade("settings.log.level=loud")
+        wait_until("the first stop", lambda: self.kubelet.stops and self.served() == ["ashlar-0", "ashlar-1"])
+        self.take_down("ashlar-0", others=1)
+        self.repair()
+        wait_until("the quorum", lambda: self.ashlar("put", "key", "value").returncode == 0)
+        self.ok("helm", "rollback", "ashlar", *WAIT)
+        self.assert_no_key_is_lost()
+
+
+class BeginningAndEnd(Release):
+    def test_a_first_install_that_is_too_large_is_corrected(self):
+        self.kubelet.is_pending = lambda pod: pod["metadata"]["name"] == "ashlar-2"
+        self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-1"
+        self.ok("helm", "install", "ashlar", chart.CHART, "--values", self.machines.workspace.file("values.yaml", yaml.safe_dump(VALUES)))
+        first = wait_until("the first pod", lambda: self.kubelet.running.get("ashlar-0"))
+        wait_until("its node", lambda: b"1 of 3 nodes" in first.run("ashlar", "status").stdout)
+        self.upgrade("replicas=1", *WAIT)
+        self.assertEqual(self.kubelet.running["ashlar-0"].run("ashlar", "put", "key", "value").returncode, 0)
+
+    def test_the_pods_of_a_deleted_namespace_do_not_wait_for_each_other(self):
+        self.install()
+        self.ok("kubectl", "delete", "namespace", "shop", "--wait=false")
+        wait_until("all pods to end", lambda: not self.api.get("pods")["items"], 3 * PATIENCE_S)
+        self.assertIn("stopping: all pods have been deleted", "".join(hook.log() for hook in self.kubelet.hooks.values()))
+
+
+class Zones(Release):
+    def test_empty_pods_join_before_the_plans_and_the_account_can_be_dropped(self):
+        self.install("--set", "settings.cluster.replace_dead_node_after=2s")
+        self.upgrade("zones.enabled=true,replicas=4", *WAIT)
+        self.settle()
+        self.ok("kubectl", "delete", "pvc/data-ashlar-0", "pod/ashlar-0")
+        self.settle()
+        self.assertEqual(self.racks(), {"ashlar-0": "rack1", "ashlar-1": "rack1", "ashlar-2": "rack1", "ashlar-3": "zone-0"})
+        self.upgrade("zones.enabled=false", *WAIT)
+        self.settle()
+        self.assertEqual(self.api.get("pods/ashlar-0")["spec"]["serviceAccountName"], "default")
+        self.assert_no_key_is_lost()
+
+
+class Aliases(Release):
+    def test_two_clusters_in_one_release_are_upgraded_and_guarded(self):
+        self.kubelet.is_pending = lambda pod: True
+        with Workspace() as parent:
+            chart.with_aliases(parent, "carts", "stock")
+            for command in "install", "upgrade":
+                self.ok("helm", command, "shop", parent.path, "--set", "carts.fullnameOverride=carts,stock.fullnameOverride=stock")
+            code, output = self.api.run("helm", "upgrade", "shop", parent.path, "--set", "carts.fullnameOverride=carts,stock.fullnameOverride=other")
+        self.assertEqual(code, 1, output)
+        self.assertIn("would replace stock with an empty cluster", output)
+
+
 class Upgrades(Release):
     def test_a_release_of_the_previous_chart_is_upgraded_and_guarded(self):
         self.install(path=chart.released(self.machines.workspace.path))
@@ -180,7 +263,10 @@ class Upgrades(Release):
         self.refused("podLabels.new=yes", "ashlar-0 is not ready, and the rollout would stop ashlar-1")
         self.repair()
         self.settle()
-        self.upgrade("zones.enabled=true,zones.source=podLabel", *WAIT)
+        # The pods of the previous chart read the ConfigMap at every start.
+        self.upgrade("settings.log.level=loud,rollout.strategy=OnDelete")
+        self.assertNotIn("ASHLAR_LOG_LEVEL", self.api.get("configmaps/ashlar")["data"])
+        self.upgrade("settings.log.level=info,rollout.strategy=RollingUpdate,zones.enabled=true,zones.source=podLabel", *WAIT)
         self.assertEqual(self.settle(), IN_TURN)
         self.assertGreater(self.api.get("pods/ashlar-0")["spec"]["terminationGracePeriodSeconds"], 7 * 86400)
         for change in [word for number in range(3) for word in ("--rack", "ashlar-%d=zone-%d" % (number, number))], ["--replicator", "datacentre_aware"]:

@@ -24,11 +24,12 @@ def helm(*words, values=None):
 
 
 def render(release="ashlar", namespace="shop", path=CHART, **values):
-    """The objects of a release, by kind. The service for clients is "ClientService"."""
+    """The objects of a release, by kind. The service for clients is "ClientService", and the job that follows an upgrade is "CheckJob"."""
     done = helm("template", release, path, "--namespace", namespace, values=values)
     if done.returncode != 0:
         raise AssertionError(done.stderr)
-    return {"Client" * one["metadata"]["name"].endswith("-client") + one["kind"]: one for one in yaml.safe_load_all(done.stdout) if one}
+    prefixes = {"client": "Client", "check": "Check"}
+    return {prefixes.get(one["metadata"]["name"].rpartition("-")[2], "") + one["kind"]: one for one in yaml.safe_load_all(done.stdout) if one}
 
 
 def released(directory):
@@ -38,6 +39,13 @@ def released(directory):
         raise unittest.SkipTest("the chart of 0.12.0 is not in this clone: run git fetch --unshallow")
     subprocess.run(["tar", "-x", "-C", directory], input=packed.stdout, check=True)
     return os.path.join(directory, "ashlar")
+
+
+def with_aliases(parent, *aliases):
+    """Makes the workspace a chart that contains this one under each alias."""
+    shutil.copytree(CHART, parent.file("charts/ashlar"))
+    parent.file("Chart.yaml", yaml.safe_dump({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
+        {"name": "ashlar", "version": "*", "alias": alias} for alias in aliases]}))
 
 
 def pod_names(objects):
@@ -61,8 +69,13 @@ def environment(objects, container, pod, fields=None):
         assert source["configMapRef"]["name"] == objects["ConfigMap"]["metadata"]["name"]
         out.update(objects["ConfigMap"]["data"])
     for variable in container["env"]:
-        if "valueFrom" in variable:
+        if "configMapKeyRef" in variable.get("valueFrom", {}):
+            source = variable["valueFrom"]["configMapKeyRef"]
+            assert source["name"] == objects["ConfigMap"]["metadata"]["name"]
+            if source["key"] in objects["ConfigMap"]["data"]:
+                out[variable["name"]] = objects["ConfigMap"]["data"][source["key"]]
+        elif "valueFrom" in variable:
             out[variable["name"]] = {"metadata.name": pod, **(fields or {})}[variable["valueFrom"]["fieldRef"]["fieldPath"]]
         else:
-            out[variable["name"]] = expand(variable["value"], out)
+            out[variable["name"]] = expand(variable.get("value", ""), out)
     return out

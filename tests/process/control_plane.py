@@ -16,7 +16,7 @@ from harness import PATIENCE_S, ROOT, wait_until
 from network import inside
 
 PORT = 6443
-CONTROLLERS = "statefulset,job,endpointslice,garbagecollector,disruption,serviceaccount,pvc-protection"
+CONTROLLERS = "statefulset,job,endpointslice,garbagecollector,disruption,serviceaccount,pvc-protection,namespace"
 
 
 def find_programs():

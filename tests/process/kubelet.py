@@ -23,6 +23,7 @@ class Kubelet:
     def __init__(self, machines, api):
         self.machines, self.api = machines, api
         self.is_broken = lambda pod: False  # the container of such a pod is killed, and does not start
+        self.is_pending = lambda pod: False  # such a pod is not scheduled, and has no address
         self.running = {}                   # the containers of the nodes, by the pod's name
         self.hooks = {}                     # the latest stop hook of each pod
         self.jobs = []
@@ -62,6 +63,7 @@ class Kubelet:
             self.machines.publish([(address, [service + ".shop.svc"] + ["%s.ashlar.shop.svc" % pod] * (service == "ashlar"))
                                    for service, pod, address in self.endpoints()])
             known, self.pods = self.pods, {pod["metadata"]["uid"]: pod for pod in self.api.get("pods")["items"]}
+            self.machines.record((self.api.get("configmaps/ashlar") or {}).get("data", {}))
             for uid in self.pods.keys() - known.keys():
                 pod = self.pods[uid]
                 self.spawn(self.run_job if pod["spec"]["restartPolicy"] == "Never" else self.run_node, pod)
@@ -100,8 +102,8 @@ class Kubelet:
         number = int(name.rpartition("-")[2])
         address = self.machines.addresses[number]
         claim = self.api.get("persistentvolumeclaims/data-" + name)
-        while not claim or "deletionTimestamp" in claim["metadata"]:
-            if self.closed.wait(PERIOD_S):
+        while not claim or "deletionTimestamp" in claim["metadata"] or self.is_pending(pod):
+            if self.closed.wait(PERIOD_S) or uid not in self.pods:
                 return
             claim = self.api.get("persistentvolumeclaims/data-" + name)
         self.machines.sources[claim["metadata"]["name"]] = self.machines.workspace.file(claim["metadata"]["uid"])
@@ -110,6 +112,7 @@ class Kubelet:
         self.api.call("POST", PODS + name + "/binding", {"metadata": {"name": name, "labels": {ZONE: "zone-%d" % (number % 3)}},
                                                          "target": {"kind": "Node", "name": "machine-%d" % number}})
         pod = self.api.get("pods/" + name)
+        self.machines.forget(name)
         self.initialise(pod)
         node = was_ready = None
         while "deletionTimestamp" not in self.pods[uid]["metadata"]:
@@ -119,7 +122,7 @@ class Kubelet:
             elif not node and not self.is_broken(pod):
                 self.running[name] = self.container(number, pod, pod["spec"]["containers"][0])
                 node = self.running[name].launch()
-            is_ready = bool(node) and self.running[name].probe("readinessProbe")
+            is_ready = bool(node) and self.running[name].is_ready()
             if is_ready != was_ready:
                 was_ready, now = is_ready, datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
                 self.report(pod, phase="Running", podIP=address, podIPs=[{"ip": address}],
@@ -131,12 +134,15 @@ class Kubelet:
 
     def stop_node(self, name, node):
         container = self.running[name]
-        hook = self.hooks[name] = container.begin(name + "-hook", *container.spec["lifecycle"]["preStop"]["exec"]["command"])
-        while hook.alive():
-            if self.closed.wait(PERIOD_S / 10):
-                return False
+        if "lifecycle" in container.spec:
+            hook = self.hooks[name] = container.begin(name + "-hook", *container.spec["lifecycle"]["preStop"]["exec"]["command"])
+            while hook.alive() and node.alive():
+                if self.closed.wait(PERIOD_S / 10):
+                    return False
+            hook.kill()
         del self.running[name]
-        assert node.terminate() == 0, node.log()
+        # A node that has never come up may be failing just now.
+        assert node.terminate() == 0 or not container.has_started, node.log()
         others = list(self.running.values())
         self.stops.append((name, any(other.run("ashlar", "put", "stopped", name).returncode == 0 for other in others)))
         return True

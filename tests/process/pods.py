@@ -4,6 +4,7 @@ A container is a process in network, mount, host name and process namespaces of 
 cluster's DNS. The programs are those of the build, and the image's entrypoint is left out.
 """
 
+import contextlib
 import http.client
 import os
 import pathlib
@@ -25,6 +26,7 @@ class Container:
     def __init__(self, machines, number, pod, spec, words, variables):
         self.machines, self.number, self.pod, self.spec, self.words, self.variables = machines, number, pod, spec, words, variables
         command = [chart.expand(word, variables) for word in spec.get("command", ["entrypoint", "ashlard"]) + spec.get("args", [])]
+        self.has_started = "startupProbe" not in spec
         self.command = [word for word in command if word != "entrypoint"]
 
     def launch(self):
@@ -44,8 +46,15 @@ class Container:
         return command_again(lambda: subprocess.run([*self.words, *command], capture_output=True, timeout=4 * PATIENCE_S,
                                                     env=clean_environment(**self.variables)))
 
+    def is_ready(self):
+        """The startup probe must succeed once, before the readiness probe counts."""
+        self.has_started = self.has_started or self.probe("startupProbe")
+        return self.has_started and self.probe("readinessProbe")
+
     def probe(self, name):
         """Like the kubelet, this presents no certificate and does not verify the node's."""
+        if "exec" in self.spec[name]:
+            return self.run(*self.spec[name]["exec"]["command"]).returncode == 0
         wanted = self.spec[name]["httpGet"]
         port, = [port["containerPort"] for port in self.spec["ports"] if port["name"] == wanted["port"]]
         address = self.machines.addresses[self.number]
@@ -64,8 +73,9 @@ class Container:
 def terminate(daemon):
     """Sends SIGTERM to the container's first process, which is the child of unshare, and returns its exit code."""
     pid = daemon.process.pid
-    for child in pathlib.Path("/proc/%d/task/%d/children" % (pid, pid)).read_text().split():
-        os.kill(int(child), signal.SIGTERM)
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        for child in pathlib.Path("/proc/%d/task/%d/children" % (pid, pid)).read_text().split():
+            os.kill(int(child), signal.SIGTERM)
     code = daemon.process.wait(PATIENCE_S)
     daemon.check_reports()
     return code
@@ -81,6 +91,7 @@ class Machines:
         self.addresses = self.network.addresses
         self.workspace = Workspace()
         self.sources = {}  # the directory with the files of each secret, ConfigMap and claim
+        os.makedirs(self.workspace.file("record"))
         os.makedirs(self.workspace.file("etc/ashlar"))
         shutil.copy(os.path.join(ROOT, "packaging", "container", "ashlar.yaml"), self.workspace.file("etc/ashlar"))
         for name, text in ("nsswitch.conf", "hosts: files\n"), ("host.conf", "multi on\n"), ("hosts", ""):
@@ -98,7 +109,20 @@ class Machines:
         with open(self.workspace.file("etc/hosts"), "r+") as out:
             out.write(text.ljust(HOSTS_BYTES, "\n"))
 
+    def record(self, data):
+        """Updates the files of the release's ConfigMap in all pods."""
+        for name, text in data.items():
+            os.replace(self.workspace.file("record.next", text), self.workspace.file("record/" + name))
+        for name in set(os.listdir(self.workspace.file("record"))) - set(data):
+            os.remove(self.workspace.file("record/" + name))
+
+    def forget(self, pod):
+        """Empties the scratch volume, which lasts only as long as its pod."""
+        shutil.rmtree(self.workspace.file(pod + ".chart"), ignore_errors=True)
+
     def mount(self, volume, directory):
+        if "configMap" in volume:
+            return self.workspace.file("record")
         if "persistentVolumeClaim" in volume:
             return self.sources[volume["persistentVolumeClaim"]["claimName"]]
         if os.path.exists(directory):

@@ -2,7 +2,7 @@
 enabled: true
 
 # The name of the StatefulSet, with which the names of all other objects begin. The default is derived from the name of the release.
-# It cannot be changed later.
+# It cannot be changed later. A parent chart that contains this one under several aliases must give each a different name.
 fullnameOverride: ""
 # Labels for all objects and pods.
 commonLabels: {}
@@ -22,7 +22,7 @@ scaling:
   # New pods join the cluster, and nodes are decommissioned before a lower value of `replicas` deletes their pods. With false, you plan
   # these changes yourself, and the chart only refuses to delete a pod that holds data.
   automatic: true
-  # For the job that runs before `replicas` is lowered, and before every rollback. It also gets the nodes' podLabels.
+  # For the jobs that run when `replicas` is lowered, and before every rollback. They also get the nodes' podLabels.
   podAnnotations: {}
   resources:
     requests: {cpu: 50m, memory: 64Mi}

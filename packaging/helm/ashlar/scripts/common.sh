@@ -1,7 +1,8 @@
 # Functions for the other scripts in this directory. The chart puts them into the pod's specification, so a pod keeps its own version of them.
 # They use only the programs of a minimal Debian system, and commands that the image of 0.12.0 already has.
 #
-# POD is the name of the pod, DOMAIN the host name of the nodes' service, and SCRATCH a writable directory.
+# POD is the name of the pod, DOMAIN the host name of the nodes' service, and SCRATCH a directory that lasts as long as the pod. RECORD is
+# the release's ConfigMap, whose files follow each upgrade within about a minute.
 release=${DOMAIN%%.*}
 data=${ASHLAR_NODE_DATA_DIRECTORY:-/var/lib/ashlar}
 
@@ -12,6 +13,8 @@ say() {
     [ "$1" = "${said:-}" ] || printf 'chart: %s\n' "$1" >>/proc/1/fd/1 || true
     said=$1
 }
+
+recorded() { cat "$RECORD/$1" 2>/dev/null; }
 
 contains() {
     case $1 in *"$2"*) return 0 ;; esac
@@ -39,14 +42,14 @@ nodes_where() {
     printf '%s\n' "$1" | sed 's/{"node":"/\n/g' |
         sed -n 's/^[0-9a-f]*","name":"\([^"]*\)","state":"\([^"]*\)".*"epoch":\([0-9]*\),.*"hints_pending":\([0-9]*\),.*"member":\([a-z]*\).*/\1 \2 \3 \4 \5/p' |
         awk -v release="$release" '{
-            name = $1; down = $2 == "down"; has_joined = $3 > 0; hints = $4 + 0; member = $5 == "true"
+            name = $1; down = $2 == "down"; epoch = $3 + 0; has_joined = epoch > 0; hints = $4 + 0; member = $5 == "true"
             ordinal = name ~ "^" release "-[0-9]+$" ? substr(name, length(release) + 2) + 0 : -1
         } '"$2"' { printf "%s%s", separator, name; separator = " " }'
 }
 
-joins_by_itself() { [ "${JOIN:-}" = true ] && [ "${ASHLAR_CLUSTER_JOIN:-no}" = no ]; }
-
 is_forming() { contains "$1" '"state":"forming"'; }
+
+has_left() { contains "$1" "has been removed from the cluster"; }
 
 # Sets `peer` to one of the first three pods that is a member and responds, and `view` to its status.
 find_peer() {

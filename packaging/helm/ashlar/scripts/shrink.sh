@@ -1,8 +1,17 @@
 # Runs before an upgrade or a rollback, and succeeds once the pods that it will delete hold no data. The first argument is the new number of
-# pods, and the second says whether this script may decommission nodes.
+# pods, and the second says whether this script may decommission nodes. The third is the revision, if any, in which the first pod still had its
+# original volume.
 replicas=$1
 may_decommission=$2
+original_in=$3
 surplus="ordinal >= $replicas"
+
+# Helm deletes this job when another operation begins. The first process of a container ignores signals for which it has no handler.
+trap 'exit 1' TERM
+
+# The chart of 0.12.0 records only the initial size, and omits it for a single node.
+installed=$(recorded replicas || recorded ASHLAR_CLUSTER_INITIAL_SIZE || echo 1)
+revision=$(recorded revision)
 
 # Reports an obstacle, and gives up once obstacles have lasted for two minutes, which is enough for a pod to restart.
 blocked() {
@@ -23,8 +32,11 @@ refuse() {
 
 # Succeeds if no pod that will be deleted has joined a ring. This needs no member, so that a cluster that is down can be rolled back.
 no_surplus_pod_has_data() {
+    # The first ring includes the first pod.
+    [ "$original_in" ] && [ "$original_in" = "$revision" ] && is_forming "$(ask "$release-0" status --json)" && return 0
+    # A pod without an address may still have a volume, so each one that the release has must answer.
     number=$replicas
-    until has_no_address "$release-$number.$DOMAIN"; do
+    while [ "$number" -lt "$installed" ] || ! has_no_address "$release-$number.$DOMAIN"; do
         is_forming "$(ask "$release-$number" status --json)" || return 1
         number=$((number + 1))
     done
@@ -33,9 +45,12 @@ no_surplus_pod_has_data() {
 progress_at=$(now)
 confirmed=no
 while true; do
-    if ! find_peer; then
+    if [ "$(recorded revision)" != "$revision" ]; then
+        say "the release has changed since this job began"
+        refuse
+    elif ! find_peer; then
         no_surplus_pod_has_data && exit 0
-        blocked "no node responds, so it is unknown whether the pods from $release-$replicas on hold data"
+        blocked "no node responds, so it is unknown whether the pods from $release-$replicas on hold data. Start them first"
     elif members=$(nodes_where "$view" "member && $surplus") && [ -z "$members" ]; then
         running=$(nodes_where "$view" "!down && $surplus")
         hinted=$(nodes_where "$view" "!down && hints && $surplus")
@@ -52,6 +67,9 @@ while true; do
         fi
     elif [ "$may_decommission" != true ]; then
         say "these nodes hold data: $members. Remove them with \`ashlar cluster plan --leave\` first"
+        refuse
+    elif added=$(nodes_where "$view" "member && $surplus && ordinal >= $installed") && [ "$added" ]; then
+        say "the release has $installed replicas, but these nodes are members too: $added. First upgrade with a value of replicas that includes them"
         refuse
     elif down=$(nodes_where "$view" 'member && down') && [ "$down" ]; then
         blocked "cannot decommission $members while these nodes are down: $down. Repair or force-remove them first"

@@ -1,4 +1,6 @@
-# Prepares the node, and then runs the command in the arguments.
+# Prepares the node, and then runs the command in the arguments. A loop in the background adds the node to the cluster, and decides whether the
+# pod may become ready: the startup probe waits for the file `admitted`.
+rm -f "$SCRATCH/admitted"
 
 # The zone comes from the pod's label, or from the description of the machine that the init container has saved.
 if [ "${ZONE_FROM:-}" ]; then
@@ -10,41 +12,129 @@ if [ "${ZONE_FROM:-}" ]; then
     export ASHLAR_NODE_RACK="$ZONE"
 fi
 
-# Adds the node to the cluster if it is waiting to join. New pods are added in one plan, so that data moves only once.
+# These files are written by adopt_placement.
+[ ! -e "$SCRATCH/rack" ] || export ASHLAR_NODE_RACK="$(cat "$SCRATCH/rack")"
+[ ! -e "$SCRATCH/replicator" ] || export ASHLAR_REPLICATOR_USE="$(cat "$SCRATCH/replicator")"
+
+# A pod that `kubectl scale` adds to a single node must not form a ring of its own.
+if [ "${REPLICAS:-}" = 1 ] && [ "$POD" != "$release-0" ]; then
+    export ASHLAR_CLUSTER_SEEDS="$release-0.$DOMAIN:7314" ASHLAR_CLUSTER_INITIAL_SIZE=2
+fi
+
+# A node that has left can return only without its data, which is moved into the directory that handle_removal has prepared.
+for aside in "$data"/removed-*.next; do
+    [ -d "$aside" ] || continue
+    find "$data" -mindepth 1 -maxdepth 1 ! -name 'removed-*' ! -name lost+found -exec mv -t "$aside" {} + &&
+        mv -T "$aside" "${aside%.next}" || exit 1
+    say "this node had left the cluster and joins as a new one. Its old data is in ${aside%.next}"
+done
+
+joins_by_itself() { [ "${JOIN:-}" = true ] && [ "${ASHLAR_CLUSTER_JOIN:-no}" = no ]; }
+
+in_status() { printf '%s\n' "$status" | sed -n "s|.*$1.*|\\1|p"; }
+
+admit() { touch "$SCRATCH/admitted" "$SCRATCH/was-admitted"; }
+
+# Stops the node, which has the script's process ID. Kubernetes then starts the container again.
+restart() {
+    say "restarting: $1"
+    rm -f "$SCRATCH/admitted"
+    kill $$
+    exit 0
+}
+
+# A node that left while its pod was there is about to be deleted, and must not come back. A pod that was created afterwards is wanted.
+handle_removal() {
+    if [ "$(nodes_where "$status" "name == \"$POD\" && hints")" ]; then
+        say "this node has left the cluster, and is delivering its hints"
+    elif [ -e "$SCRATCH/admitted" ]; then
+        restart "this node has left the cluster, so the pod must no longer be ready"
+    elif ! joins_by_itself; then
+        say "this node has left the cluster. To add it again, delete the pod with its claim"
+    elif [ -e "$SCRATCH/was-admitted" ]; then
+        say "this node has left the cluster. Lower replicas, or delete the pod so that it joins again"
+    elif mkdir "$data/removed-$(date -u +%Y%m%dT%H%M%S).next"; then
+        restart "this volume belongs to a node that has left the cluster"
+    fi
+}
+
+# Succeeds unless the node may have left while it was down, and has not heard of that yet.
+is_up_to_date() {
+    [ "$(nodes_where "$status" member)" = "$POD" ] || [ "$(in_status '"uptime_s":\([0-9]*\)')" -ge 20 ] || {
+        [ "$(nodes_where "$status" "!down && has_joined && name != \"$POD\"")" ] &&
+            [ -z "$(nodes_where "$status" "epoch > $(in_status '"epoch":\([0-9]*\),"uptime_s"')")" ]
+    }
+}
+
+# Succeeds if the rack is the default, or that of all members.
+is_former_rack() { [ "$1" = rack1 ] || [ "$(printf '%s\n' "$view" | grep -o '"rack":"[^"]*","capacity"' | sort -u | wc -l)" = 1 ]; }
+
+# The ring keeps its replicator and its racks until a plan changes them, whatever `zones` says by now, and an empty node must match them.
+adopt_placement() {
+    used=$(in_status 'replicator is [^"]* on this node and \([a-z0-9_]*\) [^ ]* on the other')
+    if [ "$used" ] && [ "$used" != "${ASHLAR_REPLICATOR_USE:-simple}" ]; then
+        echo "$used" >"$SCRATCH/replicator"
+        restart "the cluster uses the replicator $used"
+    fi
+    rack=$(in_status ', rack \([^ ]*\): to replace it')
+    # With zones, a node stays in its zone. Only a rack from the time before them is adopted.
+    if [ "$rack" ] && [ "$rack" != "${ASHLAR_NODE_RACK:-}" ] && { [ -z "${ZONE_FROM:-}" ] || is_former_rack "$rack"; }; then
+        echo "$rack" >"$SCRATCH/rack"
+        restart "the node that this one replaces is in the rack $rack"
+    fi
+}
+
+# New pods are added in one plan, so that data moves only once.
 join() {
+    members=" $(nodes_where "$view" member) "
+    waiting=
+    for name in $(nodes_where "$view" '!has_joined && !down && ordinal >= 0'); do
+        contains "$members" " $name " || waiting="$waiting $name"
+    done
+    down=$(nodes_where "$view" 'member && down')
+    if [ "$down" ]; then
+        say "waiting to join, because these nodes are down: $down"
+    elif [ "$(echo $members $waiting | wc -w)" -lt "${REPLICAS:-1}" ] && [ "$(now)" -lt $patience ]; then
+        say "waiting for the other new pods, in order to join with them"
+    elif ! is_ring_at_rest; then
+        say "waiting to join until the rebalancing in progress has finished"
+    elif [ "$waiting" ]; then
+        change_ring --join $waiting || sleep 8
+    fi
+}
+
+await_ring() {
+    if find_peer; then
+        adopt_placement
+        if joins_by_itself && contains "$status" "it is waiting to join"; then join; return; fi
+    elif size=$(recorded replicas) && [ "$size" != "${REPLICAS:-$size}" ]; then
+        restart "replicas has changed to $size before the cluster has formed"
+    fi
+    say "not in the ring yet: $(in_status '"problem":"\([^"]*\)"')"
+}
+
+supervise() {
     patience=$(($(now) + 60))
-    while sleep 2; do
+    pause=1
+    while sleep $pause; do
+        pause=2
         status=$(ashlar status --json 2>&1)
-        contains "$status" '"verdict":' || continue
-        is_forming "$status" || return 0
-        # Otherwise the cluster is forming, or this node is replacing a member that has lost its volume.
-        contains "$status" "it is waiting to join" && find_peer || continue
-        members=" $(nodes_where "$view" member) "
-        waiting=
-        for name in $(nodes_where "$view" '!has_joined && !down && ordinal >= 0'); do
-            contains "$members" " $name " || waiting="$waiting $name"
-        done
-        down=$(nodes_where "$view" 'member && down')
-        if [ "$down" ]; then
-            say "waiting to join, because these nodes are down: $down"
-        elif [ "$(echo $members $waiting | wc -w)" -lt "${ASHLAR_CLUSTER_INITIAL_SIZE:-1}" ] && [ "$(now)" -lt $patience ]; then
-            say "waiting for the other new pods, in order to join with them"
-        elif ! is_ring_at_rest; then
-            say "waiting to join until the rebalancing in progress has finished"
-        elif [ "$waiting" ]; then
-            change_ring --join $waiting || sleep 8
+        contains "$status" '"verdict":' || status=$(ask "$POD" status --json)
+        if ! contains "$status" '"verdict":'; then
+            [ -e "$SCRATCH/admitted" ] || [ "$(now)" -lt $patience ] || say "not ready, because \`ashlar status\` fails: $status"
+        elif has_left "$status"; then
+            handle_removal
+        elif is_forming "$status"; then
+            # The readiness probe fails until the node is a member.
+            admit
+            await_ring
+        elif [ -e "$SCRATCH/admitted" ]; then
+            pause=5
+        elif [ "$(nodes_where "$status" "member && name == \"$POD\"")" ] && is_up_to_date; then
+            admit
         fi
     done
 }
 
-if joins_by_itself; then
-    # A node that has left can return only without its data, which is moved into the directory that stop.sh has prepared.
-    for aside in "$data"/removed-*.next; do
-        [ -d "$aside" ] || continue
-        find "$data" -mindepth 1 -maxdepth 1 ! -name 'removed-*' ! -name lost+found -exec mv -t "$aside" {} + &&
-            mv -T "$aside" "${aside%.next}" || exit 1
-        say "this node had left the cluster and joins as a new one. Its old data is in ${aside%.next}"
-    done
-    join &
-fi
+supervise &
 exec "$@"

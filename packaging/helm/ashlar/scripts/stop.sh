@@ -19,12 +19,10 @@ await_turn() {
 
 # Sets `answer`, and stops if it allows that.
 check() {
-    if contains "$status" "has been removed from the cluster"; then
+    if has_left "$status"; then
         # The check of the CLI considers only members, but a node that has left may still hold hints.
         answer="it is not safe to stop $POD: it has not delivered its hints"
         [ -z "$(nodes_where "$status" "name == \"$POD\" && hints")" ] || return 0
-        # This tells start.sh that the data must not be used again.
-        ! joins_by_itself || mkdir "$data/removed-$(date -u +%Y%m%dT%H%M%S).next"
         stop "this node has left the cluster"
     fi
     answer=$(ashlar node safe-to-stop "$POD" 2>&1) && stop "it is safe"
@@ -41,7 +39,17 @@ ask_peer() {
 
 is_cut_off() { [ "$(nodes_where "$status" 'member && !down')" = "$POD" ]; }
 
+# Succeeds if every pod is terminating and those that have stopped are not replaced, as when the namespace is deleted or the StatefulSet is
+# scaled to zero. If a node was down to begin with, this may instead be a rollout that has reached the last pod that runs.
+is_dismantled() {
+    gone=$(nodes_where "$status" 'member && down')
+    [ "$gone" ] && [ -z "$down_at_first" ] && has_no_address "$CLIENT_SERVICE" || return 1
+    for name in $gone; do has_no_address "$name.$DOMAIN" || return 1; done
+}
+
+down_at_first=$(nodes_where "$(ashlar status --json 2>&1)" 'member && down')
 running_at=$(now)
+replaced_at=$running_at
 installed_at=$running_at
 serving_at=$running_at
 connected_at=$running_at
@@ -59,15 +67,18 @@ while [ "$(now)" -lt $deadline ]; do
     has_no_address "$DOMAIN" || installed_at=$(now)
     [ $(($(now) - installed_at)) -lt 15 ] || stop "the release has been uninstalled"
 
+    is_dismantled || replaced_at=$(now)
+    grace=60
     if contains "$answer" "only in memory"; then
         # This may be the last copy.
-        serving_at=$(now) connected_at=$(now)
+        serving_at=$(now) connected_at=$(now) grace=360
     elif has_no_address "$CLIENT_SERVICE"; then
         connected_at=$(now)
     else
         serving_at=$(now)
         is_cut_off || connected_at=$(now)
     fi
+    [ $(($(now) - replaced_at)) -lt $grace ] || stop "all pods have been deleted, and none has been replaced"
     # A node that a bad release has cut off belongs to no quorum, although it believes that the others are down.
     [ $(($(now) - connected_at)) -lt 30 ] || stop "the node is cut off, and the cluster is serving without it"
     # This is longer than a restarted node may wait for its hints.

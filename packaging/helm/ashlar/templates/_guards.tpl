@@ -4,12 +4,22 @@ and therefore checks nothing.
 */}}
 {{- define "ashlar.guards" -}}
 {{- $name := include "ashlar.name" . -}}
-{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
-{{- if eq .metadata.name $name -}}
+{{- /* All charts of a release share .Release, which lets them see each other's names. */ -}}
+{{- $key := printf "ashlar/%s" $name -}}
+{{- if ne (get .Release $key | default .Template.BasePath) .Template.BasePath -}}
+{{- fail (printf "the release contains this chart twice with the name %s: give each its own fullnameOverride" $name) -}}
+{{- end -}}
+{{- $_ := set .Release $key .Template.BasePath -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
 {{- include "ashlar.guardStorage" (list $ .) -}}
 {{- include "ashlar.guardOlderPods" (list $ .) -}}
-{{- else if eq (toJson .spec.selector.matchLabels) (include "ashlar.nodeLabels" $ | fromYaml | toJson) -}}
+{{- else -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+{{- $labels := .metadata.labels | default dict -}}
+{{- if and (eq (get $labels "app.kubernetes.io/name") "ashlar") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name)
+    (eq (dig "annotations" "ashlar/chart" $.Chart.Name .metadata) $.Chart.Name) -}}
 {{- fail (printf "fullnameOverride cannot be changed: the release would replace %s with an empty cluster named %s. Restore the previous value" .metadata.name $name) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}{{ include "ashlar.guardSettings" (list $ .) }}{{ end -}}

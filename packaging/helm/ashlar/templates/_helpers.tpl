@@ -55,17 +55,17 @@ yes
 {{- end }}
 {{- end -}}
 
-{{/* The contents of the ConfigMap: the chart's own settings, overridden by those in the values. */}}
+{{/* The settings that depend on the number of pods. A single node that is its own seed listens for others, so it need not restart when they come. */}}
+{{- define "ashlar.sizeSettings" -}}
+{{- $own := (include "ashlar.settings" . | fromYaml).ASHLAR_LISTEN_BACKGROUND | default "[::]:7314" -}}
+ASHLAR_CLUSTER_SEEDS: {{ ternary (include "ashlar.addresses" (list . 7314)) $own (gt (int .Values.replicas) 1) | quote }}
+ASHLAR_CLUSTER_INITIAL_SIZE: {{ int .Values.replicas | quote }}
+{{- end -}}
+
+{{/* The chart's other settings, overridden by those in the values. */}}
 {{- define "ashlar.settings" -}}
 {{- $given := include "ashlar.variables" (list "ASHLAR" .Values.settings) | fromYaml }}
 {{- $own := dict "ASHLAR_CLUSTER_NAME" .Values.clusterName }}
-{{- if gt (int .Values.replicas) 1 }}
-{{- $_ := set $own "ASHLAR_CLUSTER_SEEDS" (include "ashlar.addresses" (list . 7314)) }}
-{{- $_ := set $own "ASHLAR_CLUSTER_INITIAL_SIZE" (toString (int .Values.replicas)) }}
-{{- else }}
-{{- /* A single node that is its own seed listens for others, so it need not restart when they come. */}}
-{{- $_ := set $own "ASHLAR_CLUSTER_SEEDS" ($given.ASHLAR_LISTEN_BACKGROUND | default "[::]:7314") }}
-{{- end }}
 {{- if include "ashlar.tls" . }}{{ $_ := set $own "ASHLAR_SECURITY_MODE" "required" }}{{ end }}
 {{- if .Values.zones.enabled }}
 {{- if $given.ASHLAR_NODE_RACK }}{{ fail "with zones.enabled, each node's rack is its zone: remove node.rack from settings" }}{{ end }}
@@ -88,10 +88,16 @@ yes
 {{ include "ashlar.labelsWith" (list .) }}
 {{- end -}}
 
-{{/* Selects the nodes, but not the jobs. */}}
+{{/*
+Selects the nodes, but not the jobs. One release may contain the chart several times under different values of fullnameOverride, which the
+selector then includes. The selector of an installed StatefulSet cannot be changed.
+*/}}
 {{- define "ashlar.nodeLabels" -}}
+{{- $instance := .Release.Name -}}
+{{- with .Values.fullnameOverride }}{{ $instance = printf "%s.%s" . $instance | trunc 63 | trimAll "-." }}{{ end -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ashlar.name" .) -}}
 app.kubernetes.io/name: ashlar
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/instance: {{ dig "spec" "selector" "matchLabels" "app.kubernetes.io/instance" $instance $installed | quote }}
 app.kubernetes.io/component: node
 {{- end -}}
 
@@ -105,7 +111,12 @@ app.kubernetes.io/component: node
 {{- if or .Values.serviceAccount.create (and (include "ashlar.readsMachine" .) (not .Values.serviceAccount.name)) }}yes{{ end -}}
 {{- end -}}
 
-{{/* The name of the service account, or nothing for the default account. */}}
 {{- define "ashlar.account" -}}
-{{- .Values.serviceAccount.name | default (ternary "" (include "ashlar.name" .) (empty (include "ashlar.createsAccount" .))) -}}
+{{- .Values.serviceAccount.name | default (ternary "default" (include "ashlar.name" .) (empty (include "ashlar.createsAccount" .))) -}}
+{{- end -}}
+
+{{/* The API server copies each of these fields into the other, so an account that is set in only one of them could never be removed. */}}
+{{- define "ashlar.accountFields" -}}
+serviceAccountName: {{ quote . }}
+serviceAccount: {{ quote . }}
 {{- end -}}

@@ -36,6 +36,7 @@ name. In a container's command, the caller must double each $ for Kubernetes.
 {{- $pod := last . -}}
 - {name: DOMAIN, value: {{ include "ashlar.domain" $root }}}
 - {name: SCRATCH, value: /chart}
+- {name: RECORD, value: /record}
 {{- if $root.Values.tls.secretName }}
 - {name: ASHLAR_SECURITY_BUNDLE, value: /tls/node-{{ $pod }}.pem}
 {{- else if $root.Values.tls.caConfigMap }}
@@ -45,8 +46,43 @@ name. In a container's command, the caller must double each $ for Kubernetes.
 {{- end }}
 {{- end -}}
 
+{{/* The variables of a node's container. Each name may appear only once, and the last of these sources that has it takes precedence. */}}
+{{- define "ashlar.nodeVariables" -}}
+{{- $name := include "ashlar.name" . -}}
+{{- $variables := dict -}}
+{{- range $variable := keys (include "ashlar.sizeSettings" . | fromYaml) -}}
+{{- $_ := set $variables $variable (dict "valueFrom" (dict "configMapKeyRef" (dict "name" $name "key" $variable "optional" true))) -}}
+{{- end -}}
+{{- $_ := set $variables "REPLICAS" (dict "valueFrom" (dict "configMapKeyRef" (dict "name" $name "key" "replicas" "optional" true))) -}}
+{{- range $variable, $value := include "ashlar.settings" . | fromYaml -}}
+{{- $_ := set $variables $variable (dict "value" (replace "$" "$$" $value)) -}}
+{{- end -}}
+{{- range include "ashlar.podVariables" . | fromYamlArray }}{{ $_ := set $variables .name (omit . "name") }}{{ end -}}
+{{- range .Values.extraEnv }}{{ $_ := unset $variables .name }}{{ end -}}
+- {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+{{- range $variable, $source := $variables }}
+- {{ set $source "name" $variable | toJson }}
+{{- end }}
+{{- with .Values.extraEnv }}{{ toYaml . | nindent 0 }}{{ end }}
+{{- end -}}
+
+{{- define "ashlar.podVariables" -}}
+- {name: ASHLAR_NODE_NAME, value: $(POD)}
+- {name: ASHLAR_LISTEN_ADVERTISE, value: "$(POD).{{ include "ashlar.domain" . }}:7311"}
+{{ include "ashlar.scriptVariables" (list . "$(POD)") }}
+- {name: CLIENT_SERVICE, value: {{ include "ashlar.clientService" . }}}
+- {name: JOIN, value: {{ quote .Values.scaling.automatic }}}
+{{- if .Values.zones.enabled }}
+- {name: ZONE_FROM, value: {{ .Values.zones.source }}}
+{{- if eq .Values.zones.source "podLabel" }}
+- {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+{{- end }}
+{{- end }}
+{{- end -}}
+
 {{- define "ashlar.scriptMounts" -}}
 - {name: chart, mountPath: /chart}
+- {name: record, mountPath: /record, readOnly: true}
 {{- if include "ashlar.tls" . }}
 - {name: tls, mountPath: /tls, readOnly: true}
 {{- end }}
@@ -57,6 +93,7 @@ name. In a container's command, the caller must double each $ for Kubernetes.
 {{- $root := first . -}}
 {{- /* The cluster autoscaler does not move a pod whose emptyDir is on a disk. */ -}}
 - {name: chart, emptyDir: {medium: Memory, sizeLimit: 4Mi}}
+- {name: record, configMap: {name: {{ include "ashlar.name" $root }}, optional: true}}
 {{- if $root.Values.tls.secretName }}
 - name: tls
   secret: {secretName: {{ quote $root.Values.tls.secretName }}, defaultMode: 0440}

@@ -25,9 +25,7 @@ spec:
           {{- end }}
         spec:
           {{- include "ashlar.podFields" . | nindent 10 }}
-          {{- with $backup.serviceAccountName | default (include "ashlar.account" .) }}
-          serviceAccountName: {{ quote . }}
-          {{- end }}
+          {{- include "ashlar.accountFields" ($backup.serviceAccountName | default (include "ashlar.account" .)) | nindent 10 }}
           restartPolicy: Never
           containers:
             - name: backup

@@ -9,6 +9,8 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "ashlar.labels" . | nindent 4 }}
+  # With an alias, this is the alias.
+  annotations: {ashlar/chart: {{ quote .Chart.Name }}}
 spec:
   serviceName: {{ $name }}
   replicas: {{ int .Values.replicas }}
@@ -27,15 +29,12 @@ spec:
     metadata:
       labels: {{- merge (include "ashlar.nodeLabels" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        checksum/settings: {{ toJson .Values.settings | sha256sum }}
         ashlar/waits-for-quorum: {{ gt $wait 0 | quote }}
         kubectl.kubernetes.io/default-container: ashlar
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "ashlar.podFields" . | nindent 6 }}
-      {{- with include "ashlar.account" . }}
-      serviceAccountName: {{ quote . }}
-      {{- end }}
+      {{- include "ashlar.accountFields" (include "ashlar.account" .) | nindent 6 }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
@@ -77,27 +76,19 @@ spec:
             - | {{- include "ashlar.script" (list . "start") | replace "$" "$$" | nindent 14 }}
             - start
           args: [entrypoint, ashlard]
-          envFrom: [{configMapRef: {name: {{ $name }}}}]
-          env:
-            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: ASHLAR_NODE_NAME, value: $(POD)}
-            - {name: ASHLAR_LISTEN_ADVERTISE, value: "$(POD).{{ include "ashlar.domain" . }}:7311"}
-            {{- include "ashlar.scriptVariables" (list . "$(POD)") | nindent 12 }}
-            - {name: CLIENT_SERVICE, value: {{ include "ashlar.clientService" . }}}
-            - {name: JOIN, value: {{ quote .Values.scaling.automatic }}}
-            {{- if .Values.zones.enabled }}
-            - {name: ZONE_FROM, value: {{ .Values.zones.source }}}
-            {{- if eq .Values.zones.source "podLabel" }}
-            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
-            {{- end }}
-            {{- end }}
-            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          env: {{- include "ashlar.nodeVariables" . | nindent 12 }}
           ports:
             - {name: clients, containerPort: 7311}
             - {name: admin, containerPort: 7312}
             - {name: peers, containerPort: 7313}
             - {name: background, containerPort: 7314}
             - {name: http, containerPort: 7315}
+          # A node that has left the cluster still passes the readiness probe, so the pod stays at this one. See scripts/start.sh.
+          startupProbe:
+            exec: {command: [sh, -c, 'test -e "$SCRATCH/admitted"']}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 2147483647
           livenessProbe:
             httpGet: {path: /health, port: http, scheme: {{ $scheme }}}
             timeoutSeconds: 5

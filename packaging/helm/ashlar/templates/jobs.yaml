@@ -1,0 +1,85 @@
+{{- if include "ashlar.enabled" . }}
+{{- $name := include "ashlar.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- $installed := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
+{{- $record := dig "data" dict (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
+
+{{- /* The claims of pods that the release no longer has may hold members. If the first claim is younger than one of them, it was replaced. */}}
+{{- $hasSurplus := false }}
+{{- $first := dig "metadata" "creationTimestamp" "" (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name)) }}
+{{- $originalIn := ternary "" (get $record "revision") (empty $first) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- $number := trimPrefix (printf "data-%s-" $name) .metadata.name }}
+{{- if and (ne $number .metadata.name) (regexMatch "^[0-9]+$" $number) }}
+{{- if ge (atoi $number) $replicas }}{{ $hasSurplus = true }}{{ end }}
+{{- if lt .metadata.creationTimestamp $first }}{{ $originalIn = "" }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* A job outlives a Helm command that is interrupted or runs out of time. Helm deletes it in order to run its successor. */}}
+{{- $earlier := lookup "batch/v1" "Job" .Release.Namespace (printf "%s-shrink" $name) }}
+{{- $mayShrink := or (eq $installed 0) (gt $installed $replicas) (gt (get $record "replicas" | atoi) $replicas) (not (empty $earlier)) }}
+{{- $mayBeLeaving := not (empty (or (dig "status" "active" 0 $earlier) (lookup "batch/v1" "Job" .Release.Namespace (printf "%s-check" $name)))) }}
+
+{{- /* Helm runs the hooks of the revision that it goes to, so the job knows the new number of pods in a rollback too. */}}
+{{- include "ashlar.job" (list . "shrink" (ternary "pre-upgrade,pre-rollback" "pre-rollback" $mayShrink) (list $replicas .Values.scaling.automatic $originalIn)) }}
+{{- /* Without an installed StatefulSet, this may be `helm template`, which sees no claims. */}}
+{{- if or $hasSurplus $mayBeLeaving (eq $installed 0) }}
+---
+{{- include "ashlar.job" (list . "check" (ternary "post-install,post-upgrade" "post-upgrade" $hasSurplus) (list $replicas $mayBeLeaving)) }}
+{{- end }}
+{{- end }}
+
+{{- /* The argument is a list of the root context, the name of the script, the events that run it, and its arguments. */}}
+{{- define "ashlar.job" }}
+{{- $script := index . 1 }}
+{{- $events := index . 2 }}
+{{- $arguments := last . }}
+{{- with first . }}
+{{- $name := include "ashlar.name" . }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-{{ $script }}
+  labels: {{- include "ashlar.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: {{ $events }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  ttlSecondsAfterFinished: 86400
+  template:
+    metadata:
+      labels: {{- include "ashlar.labelsWith" (list . (dict "app.kubernetes.io/component" $script) .Values.podLabels) | nindent 8 }}
+      {{- with .Values.scaling.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "ashlar.podFields" . | nindent 6 }}
+      {{- /* An account that the chart creates may not exist yet when a hook runs. */}}
+      {{- if and .Values.serviceAccount.name (not .Values.serviceAccount.create) }}
+      serviceAccountName: {{ quote .Values.serviceAccount.name }}
+      {{- end }}
+      restartPolicy: Never
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: {{ $script }}
+          image: {{ include "ashlar.image" . | quote }}
+          {{- include "ashlar.containerFields" . | nindent 10 }}
+          command:
+            - sh
+            - -c
+            - | {{- include "ashlar.script" (list . $script) | replace "$" "$$" | nindent 14 }}
+            - {{ $script }}
+          args: {{ toStrings $arguments | toJson }}
+          env:
+            {{- include "ashlar.scriptVariables" (list . (printf "%s-0" $name)) | nindent 12 }}
+            {{- if include "ashlar.tls" . }}
+            - {name: ASHLAR_SECURITY_MODE, value: {{ (include "ashlar.settings" . | fromYaml).ASHLAR_SECURITY_MODE | quote }}}
+            {{- end }}
+          resources: {{- toYaml .Values.scaling.resources | nindent 12 }}
+          volumeMounts: {{- include "ashlar.scriptMounts" . | nindent 12 }}
+      volumes: {{- include "ashlar.scriptVolumes" (list . 1) | nindent 8 }}
+{{- end }}
+{{- end }}
