@@ -212,6 +212,7 @@ private:
     std::uint32_t tombstones_in(const TokenRange& tokens, const Keep& keep) {
         const tables::DeduplicatingResolver resolver(*store_.resolver);
         ScanRange range;
+        range.table = summed_table;
         range.tokens = tokens;
         const auto snapshot = store_.engine->snapshot();
         const auto cursor = std::move(*snapshot->scan(range));
