@@ -2,6 +2,7 @@
 
 import ctypes
 import os
+import re
 import shutil
 import struct
 import time
@@ -35,7 +36,10 @@ def backdate(data, seconds):
     """Makes the data directory of a node that has heard all members and stopped cleanly look as if it had been copied that long ago."""
     with open(os.path.join(data, "watermark"), "r+b") as file:
         body = file.read()[:-8]
-        body = body[:-8] + struct.pack("<q", struct.unpack("<q", body[-8:])[0] - seconds * 10**6)
+        varint = rb"[\x80-\xff]*[\x00-\x7f]"
+        # The time follows the header, the engine's name, and the fields from `synced` to `final`.
+        at = re.match(rb".{20}\x03lsm" + varint + rb".{4}" + varint + varint + rb".", body, re.DOTALL).end()
+        body = body[:at] + struct.pack("<q", struct.unpack_from("<q", body, at)[0] - seconds * 10**6) + body[at + 8:]
         checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
         checksum.restype = ctypes.c_uint64
         file.seek(0)

@@ -146,11 +146,15 @@ class OnNodes(Contract, libraries.EachLibrary):
             calls = [one["call"] for one in program.ask("events") if not one.get("error")]
             return "wait_for_write" in calls and "get" in calls[calls.index("wait_for_write"):]
 
+        def count_reads():
+            """Python's waiter renews its wait twice a second, which reads nothing."""
+            return sum(one["call"] != "wait_for_write" for one in program.ask("events"))
+
         def is_quiet():
             """A waiter that polls reads at least twice a second."""
-            before = len(program.ask("events"))
+            before = count_reads()
             time.sleep(1)
-            return len(program.ask("events")) == before
+            return count_reads() == before
         wait_until("a waiter that has a mark and has seen the holder", has_read)
         wait_until("a waiter that does not poll", is_quiet)
 

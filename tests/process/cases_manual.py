@@ -161,4 +161,6 @@ class Configurations(unittest.TestCase):
             with open(page, encoding="utf-8") as text:
                 named = set(re.findall(r"`([a-z_]+\.[a-z0-9_.]+)[`:]", text.read()))
             unknown = {name for name in named if name.split(".")[0] in sections} - settings
+            if page.endswith("kubernetes.md"):
+                unknown -= {"storage.size"}  # This is a value of the Helm chart.
             self.assertEqual(unknown, set(), page)

@@ -16,8 +16,9 @@ SOURCES = ("tests/runner",)  # for tests/passed.py
 class Interruptions(unittest.TestCase):
     def test_sigterm_leaves_no_directory(self):
         with tempfile.TemporaryDirectory() as folder:
+            environment = os.environ | {"TMPDIR": folder, "ASHLAR_PASSED": "no", "ASHLAR_PARTS": folder + "/parts"}
             run = subprocess.Popen([sys.executable, os.path.join(ROOT, "tests/process/run.py"), "cases_repair.KeptTrees", "cases_increment.Increments"],
-                                   env=os.environ | {"TMPDIR": folder}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                                   env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             self.addCleanup(run.kill)
             wait_until("a node's files", lambda: glob.glob(folder + "/ashlar-test.*/**/ledger", recursive=True))
             run.terminate()

@@ -147,8 +147,8 @@ TEST_P(PlantedInSavedTrees, IsCaughtByASeedThatIsCleanWithoutIt) {
 
 INSTANTIATE_TEST_SUITE_P(All, PlantedInSavedTrees,
                          testing::Values(Planted{Sabotage::drop_dirty_marks, "drop_dirty_marks", 1},
-                                         Planted{Sabotage::accept_torn_save, "accept_torn_save", 24},
-                                         Planted{Sabotage::save_unsynced, "save_unsynced", 261}),
+                                         Planted{Sabotage::accept_torn_save, "accept_torn_save", 55},
+                                         Planted{Sabotage::save_unsynced, "save_unsynced", 65}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 class PlantedWhereSizeFollowsLoad : public testing::TestWithParam<Planted> {};

@@ -200,6 +200,7 @@ private:
     std::uint64_t bytes_in(const TokenRange& tokens, WallTime now) {
         const tables::DeduplicatingResolver resolver(*store_.resolver);
         ScanRange range;
+        range.table = summed_table;
         range.tokens = tokens;
         const auto snapshot = store_.engine->snapshot();
         std::uint64_t sum = 0;
