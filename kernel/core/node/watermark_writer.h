@@ -47,7 +47,7 @@ private:
     std::size_t unheard_ = start_.unheard.size();
     Instant not_before_{0};
     Instant lease_at_ = port::never;  ///< From then on, a new lease is recorded even without any write.
-    Instant idle_renewal_at_{-1};  ///< It is negative before the first turn, and `never` once that renewal is done.
+    Instant idle_renewal_at_{-1};     ///< It is negative before the first turn, and `never` once that renewal is done.
 };
 
 }  // namespace ashlar::node
