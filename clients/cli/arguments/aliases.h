@@ -20,7 +20,7 @@ inline constexpr Renamed renamed[] = {
     {"rights", "acl"},
     {"--ample-for", "--scale-down-after"},
     {"--anyway", "--force"},
-    {"--keys", "--tls-dir"},  // `bench` has a --keys of its own, which takes precedence
+    {"--keys", "--tls-dir"},  // `bench` has its own --keys, which takes precedence.
     {"--least", "--min-nodes"},
     {"--most", "--max-nodes"},
     {"--named-only", "--restricted"},
@@ -33,14 +33,14 @@ inline constexpr Renamed renamed[] = {
     {"ASHLAR_KEYS", "ASHLAR_TLS_DIR"},
 };
 
-/// Returns `name` itself if it was never renamed.
+/// Returns the current name for a released one, or `name` itself if it was never renamed.
 inline std::string current_name(std::string_view name) {
     for (const Renamed& one : renamed)
         if (one.released == name) return std::string(one.current);
     return std::string(name);
 }
 
-/// Returns `name` itself if it was never renamed.
+/// Returns the released name for a current one, or `name` itself if it was never renamed.
 inline std::string released_name(std::string_view name) {
     for (const Renamed& one : renamed)
         if (one.current == name) return std::string(one.released);

@@ -51,7 +51,7 @@ CLI::Option* bound(CLI::App& app, const Option& option, std::optional<bool>* tar
 }
 
 CLI::Option* bound(CLI::App& app, const Option& option, const Option::Take& take) {
-    const std::string name = option.names.substr(option.names.rfind(',') + 1);  // npos + 1 is 0
+    const std::string name = option.names.substr(option.names.rfind(',') + 1);  // If there is no comma, npos + 1 is 0.
     const auto taken = [name, &take](const std::string& typed) {
         if (const std::string wrong = take(typed); !wrong.empty()) throw CLI::ValidationError(name, wrong);
     };
@@ -78,7 +78,7 @@ Grammar::Grammar() : app_("Command-line client for Ashlar, a distributed key-val
             "--timeout", common_.timeout,
             "Request timeout, such as 500ms or 1m30s; a plain number means ms (default: 5s; 10s for metadata changes)")
         ->envname("ASHLAR_TIMEOUT");
-    // The bundle ranks between the option and the variable that names a directory.
+    // ASHLAR_TLS_BUNDLE overrides ASHLAR_TLS_DIR, and --tls-dir overrides both.
     common_.bundle = client::bundle_in_environment();
     app_.add_option("--tls-dir", common_.keys,
                     "Connect with TLS, using the certificates in this directory (see `ashlar cert client`); "
@@ -116,7 +116,7 @@ void Grammar::add(CLI::App& app, const Option& option) {
     offers_[added] = option.offered;
 }
 
-void Grammar::take_tls_variables() {
+void Grammar::read_tls_variables() {
     if (!common_.keys.empty() || !common_.bundle.empty()) return;
     // CLI11 has already looked at the current variable if it has parsed the command line.
     const char* current = app_.parsed() ? nullptr : std::getenv(tls_variable);
@@ -133,7 +133,7 @@ Reading Grammar::read(int count, char** arguments) {
     auto words = plain.read(typed);
     if (!words) return misread(words.failure());
     try {
-        std::reverse(words->begin(), words->end());  // as CLI11 wants them
+        std::reverse(words->begin(), words->end());  // CLI11 expects the words in reverse order.
         app_.parse(std::move(*words));
     } catch (const CLI::ParseError& error) {
         if (error.get_exit_code() == 0) {
@@ -142,7 +142,7 @@ Reading Grammar::read(int count, char** arguments) {
         }
         return misread(misused(plain.verb() + ": " + error.what() + ". See " + plain.verb() + " --help"));
     }
-    take_tls_variables();
+    read_tls_variables();
     if (auto bad = finish_common(common_, order_.common)) return misread(*bad);
     order_.common.clients.is_usual = app_.count("--endpoints") == 0;
     order_.common.admin.is_usual = app_.count("--admin") == 0;

@@ -22,7 +22,7 @@ struct Alias {
     std::string_view parent, word, verb;
 };
 
-/// What other stores and shells call them. The help shows one name for each.
+/// The names that other stores and shells use for our commands. The help does not show them.
 constexpr std::array<Alias, 18> aliases{{
     {"ashlar", "set", "put"},
     {"ashlar", "write", "put"},
@@ -48,7 +48,7 @@ struct Elsewhere {
     std::string_view word, instead;
 };
 
-/// Words of other stores for what takes more than another name here.
+/// Commands of other stores whose equivalent here is more than a different name. They only produce a suggestion.
 constexpr std::array<Elsewhere, 12> elsewhere{{
     {"incr", "ashlar update KEY --increment 1"},
     {"decr", "ashlar update KEY --increment -1"},
@@ -64,8 +64,8 @@ constexpr std::array<Elsewhere, 12> elsewhere{{
     {"restore", "ashlar import"},
 }};
 
-/// Options that mean something when they are empty. With any other an empty value is a variable that was not set, and
-/// what it stands for would be another table, all of them, or no limit.
+/// The options for which an empty value is meaningful. Elsewhere it probably comes from an unset shell variable, and
+/// accepting it could select another table, all tables or no limit.
 constexpr std::array<std::string_view, 9> may_be_empty = {
     "--value", "--prefix", "--key-prefix", "--page", "--if-context", "--add", "--remove", "--assign", "--field"};
 
@@ -79,14 +79,14 @@ std::vector<std::string> names_of(CLI::App& app) {
     return out;
 }
 
-/// The verb that a word stands for here, or the word.
+/// Returns the command that an alias or a released name stands for, or else the word itself.
 std::string verb_of(const CLI::App& app, const std::string& word) {
     for (const Alias& alias : aliases)
         if (alias.parent == app.get_name() && alias.word == word) return std::string(alias.verb);
     return app.get_parent() == nullptr ? current_name(word) : word;
 }
 
-/// With the words that stand for them.
+/// Returns the names of the subcommands and their aliases.
 std::vector<std::string> known_of(CLI::App& app) {
     std::vector<std::string> out = names_of(app);
     for (const Alias& alias : aliases)
@@ -94,8 +94,7 @@ std::vector<std::string> known_of(CLI::App& app) {
     return out;
 }
 
-/// Verbs of other stores are often written in capitals.
-/// "ashlar table create"
+/// Returns the full name of a command, such as "ashlar table create".
 std::string called(const CLI::App& app) {
     const CLI::App* parent = app.get_parent();
     return (parent == nullptr ? "" : called(*parent) + " ") + app.get_name();
@@ -111,22 +110,22 @@ Result<std::vector<std::string>> Words::read(const std::vector<std::string>& typ
             break;
         }
         std::optional<Failure> bad;
-        // "-5" is a key or a value: no option is a digit.
+        // A word such as "-5" is a key or a value, because no option is named by a digit.
         const bool number = word.size() > 1 && word[0] == '-' && word[1] >= '0' && word[1] <= '9';
         if (word.starts_with("--"))
-            bad = take_long(typed, at);
+            bad = read_long_option(typed, at);
         else if (word.size() > 1 && word.front() == '-' && !number)
-            bad = take_short(typed, at);
+            bad = read_short_option(typed, at);
         else
-            bad = take_word(word);
+            bad = read_word(word);
         if (bad) return *bad;
     }
     if (help_) out_.emplace_back("--help");
-    if (told_ || help_ || verbs_of(*app_).empty()) return out_;
+    if (needs_no_verb_ || help_ || verbs_of(*app_).empty()) return out_;
     return misused("a command is required: " + kit::joined(names_of(*app_)) + ". See " + called(*app_) + " --help");
 }
 
-std::optional<Failure> Words::take_long(const std::vector<std::string>& typed, std::size_t& at) {
+std::optional<Failure> Words::read_long_option(const std::vector<std::string>& typed, std::size_t& at) {
     const std::string& word = typed[at];
     const auto sign = word.find('=');
     std::string name = word.substr(0, sign);
@@ -135,18 +134,18 @@ std::optional<Failure> Words::take_long(const std::vector<std::string>& typed, s
     if (find_declared(name) == nullptr) name = current_name(name);
     several_ = option->get_items_expected_max() > 1;
     if (option->get_items_expected_max() == 0) {
-        told_ = told_ || name == "--help" || name == "--version";
+        needs_no_verb_ = needs_no_verb_ || name == "--help" || name == "--version";
         out_.push_back(sign == std::string::npos ? name : name + word.substr(sign));
         return std::nullopt;
     }
     if (is_again(*option)) return misused(name + " was given twice");
     out_.push_back(name);
-    if (sign == std::string::npos) return take_next(name, typed, at);
-    return take_value(name, word.substr(sign + 1));
+    if (sign == std::string::npos) return read_next_value(name, typed, at);
+    return add_value(name, word.substr(sign + 1));
 }
 
-/// "-t NAME", "-tNAME", and several without values in one word.
-std::optional<Failure> Words::take_short(const std::vector<std::string>& typed, std::size_t& at) {
+/// Handles "-t NAME", "-tNAME", and several flags combined in one word.
+std::optional<Failure> Words::read_short_option(const std::vector<std::string>& typed, std::size_t& at) {
     const std::string& word = typed[at];
     for (std::size_t i = 1; i < word.size(); ++i) {
         const std::string name = {'-', word[i]};
@@ -154,11 +153,11 @@ std::optional<Failure> Words::take_short(const std::vector<std::string>& typed, 
         if (option == nullptr) return unknown_option(i == 1 ? word : name);
         several_ = option->get_items_expected_max() > 1;
         out_.push_back(name);
-        told_ = told_ || name == "-h" || name == "-V";
+        needs_no_verb_ = needs_no_verb_ || name == "-h" || name == "-V";
         if (option->get_items_expected_max() == 0) continue;
         if (is_again(*option)) return misused(name + " was given twice");
-        if (i + 1 == word.size()) return take_next(name, typed, at);
-        return take_value(name, word.substr(i + 1));
+        if (i + 1 == word.size()) return read_next_value(name, typed, at);
+        return add_value(name, word.substr(i + 1));
     }
     return std::nullopt;
 }
@@ -169,13 +168,13 @@ bool Words::is_again(const CLI::Option& option) {
     return !given_.insert(&option).second && once;
 }
 
-std::optional<Failure> Words::take_next(const std::string& name, const std::vector<std::string>& typed,
-                                        std::size_t& at) {
+std::optional<Failure> Words::read_next_value(const std::string& name, const std::vector<std::string>& typed,
+                                              std::size_t& at) {
     if (at + 1 == typed.size()) return misused(name + " requires a value");
-    return take_value(name, typed[++at]);
+    return add_value(name, typed[++at]);
 }
 
-std::optional<Failure> Words::take_value(const std::string& name, const std::string& value) {
+std::optional<Failure> Words::add_value(const std::string& name, const std::string& value) {
     if (value.empty() && std::ranges::find(may_be_empty, name) == may_be_empty.end()) {
         return misused(name + " has an empty value: give it a value or omit the option" +
                        (name == "--context" ? " (a read never returns an empty context, even for a missing key)" : ""));
@@ -184,7 +183,7 @@ std::optional<Failure> Words::take_value(const std::string& name, const std::str
     return std::nullopt;
 }
 
-std::optional<Failure> Words::take_word(const std::string& word) {
+std::optional<Failure> Words::read_word(const std::string& word) {
     const std::vector<CLI::App*> verbs = verbs_of(*app_);
     if (verbs.empty()) {
         if (help_) return std::nullopt;
@@ -205,7 +204,7 @@ std::optional<Failure> Words::take_word(const std::string& word) {
         return std::nullopt;
     }
     if (word == "version" && app_->get_parent() == nullptr) {
-        told_ = true;
+        needs_no_verb_ = true;
         out_.emplace_back("--version");
         return std::nullopt;
     }
@@ -221,7 +220,8 @@ std::optional<Failure> Words::take_word(const std::string& word) {
     if (!meant.empty()) meant = called(*app_) + " " + verb_of(*app_, meant);
     for (const Elsewhere& other : elsewhere)
         if (app_->get_parent() == nullptr && other.word == wanted) meant = other.instead;
-    if (meant.empty() && typed_verb_ == "keys") meant = "ashlar scan --keys-only";  // as Redis' KEYS
+    // The user may mean the KEYS command of Redis.
+    if (meant.empty() && typed_verb_ == "keys") meant = "ashlar scan --keys-only";
     return misused(
         "\"" + word + "\" is not a command of " + called(*app_) + ": " +
         (meant.empty() ? "the commands are " + kit::joined(names_of(*app_)) : "did you mean " + meant + "?"));

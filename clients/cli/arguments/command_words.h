@@ -1,8 +1,8 @@
-// The words of a command line, made plain before CLI11 reads them.
+// Normalises the words of a command line before CLI11 parses them.
 //
-// CLI11 takes the next word for the value of "--name=" and has no name for a verb that it does not know. Here each
-// value becomes a word of its own, empty ones too; common words stand for the verbs that they mean elsewhere; and what
-// is no verb or option is named, with what was likely meant.
+// CLI11 would treat the word after "--name=" as the value, and does not name an unknown command in its error. This
+// class therefore makes each value a separate word, even an empty one. It also resolves command aliases, and reports
+// unknown commands and options with a suggestion.
 #pragma once
 
 #include <optional>
@@ -20,34 +20,35 @@ class Words {
 public:
     explicit Words(CLI::App& app) : app_(&app) {}
 
-    /// All but the program's name.
+    /// `typed` holds the arguments without the program's name.
     Result<std::vector<std::string>> read(const std::vector<std::string>& typed);
-    /// "ashlar table create", once they are read.
+    /// After read(), returns the chosen command, such as "ashlar table create".
     std::string verb() const;
     const CLI::App& app() const { return *app_; }
-    /// An option of the verb, or of what stands above it, by its current or its released name.
+    /// Finds an option of the chosen command or of its parents, by its current or its released name.
     CLI::Option* find(const std::string& name) const;
 
 private:
     CLI::Option* find_declared(const std::string& name) const;
-    std::optional<Failure> take_long(const std::vector<std::string>& typed, std::size_t& at);
-    std::optional<Failure> take_short(const std::vector<std::string>& typed, std::size_t& at);
-    std::optional<Failure> take_word(const std::string& word);
-    /// The option's value is the next word.
-    std::optional<Failure> take_next(const std::string& name, const std::vector<std::string>& typed, std::size_t& at);
-    std::optional<Failure> take_value(const std::string& name, const std::string& value);
-    /// Whether an option that is taken once was there before.
+    std::optional<Failure> read_long_option(const std::vector<std::string>& typed, std::size_t& at);
+    std::optional<Failure> read_short_option(const std::vector<std::string>& typed, std::size_t& at);
+    std::optional<Failure> read_word(const std::string& word);
+    /// Consumes the next word as the option's value.
+    std::optional<Failure> read_next_value(const std::string& name, const std::vector<std::string>& typed,
+                                           std::size_t& at);
+    std::optional<Failure> add_value(const std::string& name, const std::string& value);
+    /// Records the option, and returns true if it was given before and may not be repeated.
     bool is_again(const CLI::Option& option);
     Failure unknown_option(const std::string& name) const;
 
-    CLI::App* app_;           ///< the verb so far
-    std::string typed_verb_;  ///< the word that chose it, in lower case
+    CLI::App* app_;           ///< The innermost command found so far.
+    std::string typed_verb_;  ///< The word that selected that command, in lower case.
     std::vector<std::string> out_;
     std::set<const CLI::Option*> given_;
-    bool several_ = false;     ///< the last option takes further words, too
-    std::int64_t values_ = 0;  ///< words that are no verb and no option
-    bool help_ = false;        ///< the word, which stands for --help of what follows
-    bool told_ = false;        ///< an option that is answered without a verb
+    bool several_ = false;        ///< The last option accepts several values.
+    std::int64_t values_ = 0;     ///< The number of positional arguments so far.
+    bool help_ = false;           ///< The word "help" was given, which stands for --help.
+    bool needs_no_verb_ = false;  ///< --help or --version was given, so no command is required.
 };
 
 /// Whether a command line that may be wrong asks for JSON.

@@ -18,10 +18,11 @@ struct Candidate {
     std::string word, about;
 };
 
-/// "When a write counts as stored: always, interval, never", or "json, csv or control (default: ...)"
+/// Extracts the choices from a description such as "When to sync: always, interval, never" or
+/// "json, csv or control (default: ...)".
 std::vector<Candidate> listed_in(const std::string& description) {
     std::string text = description.substr(0, description.find('('));
-    text.erase(0, text.rfind(':') + 1);  // npos + 1 is 0
+    text.erase(0, text.rfind(':') + 1);  // If there is no colon, npos + 1 is 0.
     std::vector<Candidate> out;
     std::string word;
     for (char c : text + " ") {
@@ -73,9 +74,9 @@ int Grammar::complete(const std::vector<std::string>& typed, Output& out) {
     const std::vector<std::string> before(typed.begin(), typed.end() - 1);
     std::string word = typed.back();
     Words words(app_);
-    (void)words.read(before);  // it fails, since the line is not complete, after it has found the verb
+    (void)words.read(before);  // An incomplete line fails to parse, but its command is found first.
 
-    // An option's value is the next word, or stands behind the sign.
+    // An option's value is either the next word or follows an equals sign.
     std::string name = before.empty() ? "" : before.back();
     if (const std::size_t sign = word.find('='); word.starts_with("--") && sign != std::string::npos) {
         name = word.substr(0, sign);
@@ -109,7 +110,7 @@ int Grammar::complete(const std::vector<std::string>& typed, Output& out) {
     };
     take("--admin", common_.admin);
     take("--tls-dir", common_.keys);
-    take_tls_variables();
+    read_tls_variables();
     print(named_by_node(wanted, common_), word, out);
     return 0;
 }

@@ -1,12 +1,13 @@
-// What can stand at the cursor of a shell's command line: packaging/completion asks `ashlar --complete WORD...`.
+// Shell completion. The scripts in packaging/completion call `ashlar --complete WORD...`.
 #pragma once
 
 #include "output/output.h"
 
 namespace ashlar::cli {
 
-/// The words behind the program's name, the one at the cursor last. Prints each candidate as "WORD<tab>description", or
-/// ":files" where a file's name is wanted. The tables and plugins are those of the node; it has a second to name them.
+/// `words` are the arguments after the program's name, ending with the one at the cursor. Prints each candidate as
+/// "WORD<tab>description", or ":files" if a file name is expected. Table and plugin names are fetched from a node, with
+/// a timeout of one second.
 int complete(int count, char** words, Output& out);
 
 }  // namespace ashlar::cli

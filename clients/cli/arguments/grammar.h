@@ -1,7 +1,7 @@
-// The grammar of the command line: makes CLI11's tree of the verbs (verb.h), and turns what was typed into an Order.
+// Builds CLI11's command tree from the verbs (verb.h), and parses a command line into an Order.
 //
-// Only the files that include this one know CLI11, a large header, which they take precompiled. Its exceptions stop in
-// read().
+// CLI11 is a large header, so only the files that include this one use it, in precompiled form. read() catches its
+// exceptions.
 #pragma once
 
 #include <map>
@@ -30,7 +30,7 @@ private:
     void add(CLI::App& parent, const Verb& verb, const std::string& inherited_footer);
     void add(CLI::App& app, const Option& option);
     /// Falls back on the variables that name a directory of certificates, unless an option or a bundle overrides them.
-    void take_tls_variables();
+    void read_tls_variables();
 
     CLI::App app_;
     Verb verbs_;

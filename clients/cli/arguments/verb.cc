@@ -89,7 +89,7 @@ void Verb::request_options(thrift::RequestOptions& target, Requests kind) {
            std::string("Consistency level: one, two, three, quorum, all, local_one, local_quorum, each_quorum") +
                (writes ? ", any" : ""))
         .offers(Offers::listed);
-    // As much as the field of a request holds; the node says what it has.
+    // The limit is only that of the request's field. The node checks the number against the table's replicas.
     number("--replicas", typed.replicas, "Number of replicas that must respond, instead of --level", 1,
            std::numeric_limits<std::int32_t>::max());
     option("--owners-only", &typed.owners_only,

@@ -1,7 +1,7 @@
-// A verb of the command line as plain data: its options, where their values go, and what it does with them.
+// Describes a command, called a verb, as plain data: its options, the variables that they set, and its function.
 //
-// Each file of commands/ describes its own verbs so. Reading, --help and completion walk these descriptions, and a test
-// compares the manual page with them.
+// Each file in commands/ describes its own verbs. Parsing, --help and completion use these descriptions, and a test
+// compares them with the man page.
 #pragma once
 
 #include <algorithm>
@@ -20,28 +20,28 @@
 
 namespace ashlar::cli {
 
-/// What a shell offers for a value. `listed`: the words with which the option's description ends.
+/// What shell completion offers for a value. `listed` offers the words at the end of the option's description.
 enum class Offers : std::uint8_t { nothing, files, tables, plugins, listed };
 
 struct Option {
-    /// Takes a value, and gives nothing; or says what is wrong with it.
+    /// Stores a typed value. Returns an error message, or an empty string on success.
     using Take = std::function<std::string(const std::string& typed)>;
     using Target = std::variant<std::string*, std::optional<std::string>*, std::vector<std::string>*, bool*,
                                 std::optional<bool>*, Take>;
 
     Option& required() { return set(is_required, true); }
-    /// It may be given several times, and is taken in the order of the command line.
+    /// Lets the option be repeated, and processes each occurrence in command-line order.
     Option& in_order() { return set(is_in_order, true); }
     Option& shows_default() { return set(is_default_shown, true); }
     Option& or_variable(std::string name) { return set(variable, std::move(name)); }
-    /// An option that was described before it.
+    /// Forbids combining this option with `name`, which must have been declared earlier.
     Option& excludes(std::string name) { return set(excluded, std::move(name)); }
     Option& one_of(std::vector<std::string> allowed) { return set(words, std::move(allowed)); }
-    /// What the help calls its value: TIME.
+    /// Sets the placeholder for the value in the help, such as TIME.
     Option& called(std::string word) { return set(value_name, std::move(word)); }
     Option& offers(Offers what) { return set(offered, what); }
 
-    std::string names;  ///< "-t,--table"; without a dash an argument
+    std::string names;  ///< For example "-t,--table". A name without a dash is a positional argument.
     Target target;
     std::string about;
     std::string usual = {}, variable = {}, excluded = {}, value_name = {};
@@ -57,35 +57,37 @@ private:
     }
 };
 
-/// Targets are members of what does() or keep() gave. What they hold when the option is described is its default.
+/// The target of an option is a member of an object that does() or keep() returned. The target's value at the time when
+/// the option is declared is its default.
 struct Verb {
-    /// Runs when the whole line is read, before any node is asked. Gives nothing, or why the line is wrong.
+    /// Runs after the whole command line is parsed and before any node is contacted. Returns the usage error, if any.
     using Check = std::function<std::optional<Failure>(const Common& common)>;
     using Parse = std::function<std::optional<Failure>(const std::string& typed)>;
 
-    /// The verb of this name below this one; it is added if it is not there.
+    /// Returns the subcommand with this name, adding it if necessary.
     Verb& verb(const std::string& word, const std::string& description = "");
-    /// Gives what the options fill, and `function` gets.
+    /// Sets the verb's function. Returns the arguments object, which the options fill in and `function` receives.
     template <class Asked>
     Asked& does(Exit (*function)(const Asked&, Session&)) {
         auto asked = std::make_shared<Asked>();
         run = [asked, function](Session& session) { return function(*asked, session); };
         return *asked;
     }
-    /// Room for what is typed, and only checks read.
+    /// Allocates storage that lives as long as the verb, for raw option values that only checks read.
     template <class Typed>
     Typed& keep() {
         return *static_cast<Typed*>(kept.emplace_back(std::make_shared<Typed>()).get());
     }
     void check(Check step) { checks.push_back(std::move(step)); }
 
-    /// A text, several texts (it may repeat), a flag (bool), or --NAME and --no-NAME (optional bool).
+    /// Adds an option. The target's type makes it a string, a repeatable string, a flag (bool), or the pair --NAME and
+    /// --no-NAME (optional bool).
     Option& option(std::string names, Option::Target target, std::string description);
     /// A flag that turns `target` off.
     Option& flag_against(std::string names, bool& target, std::string description);
-    /// A text that `parse` turns into its value, if it is given.
+    /// Adds an option whose text, if it is given, is passed to `parse`.
     Option& parsed(std::string names, Parse parse, std::string description);
-    /// A whole number, which is decimal whatever it begins with.
+    /// Adds an option for a whole number, which is decimal even with a leading zero.
     template <class Number>
     Option& number(std::string names, Number& target, std::string description, std::int64_t first = 0,
                    std::int64_t last = std::numeric_limits<std::int64_t>::max()) {
@@ -94,7 +96,7 @@ struct Verb {
         if constexpr (std::is_integral_v<Number>) out.usual = std::to_string(target);
         return out;
     }
-    /// A number of bytes, such as 64k.
+    /// Adds an option for a size, such as 64k.
     template <class Number>
     Option& size(std::string names, Number& target, std::string description) {
         const auto take = byte_count([&target](std::int64_t value) { target = static_cast<Number>(value); });
@@ -103,32 +105,33 @@ struct Verb {
     static Option::Take whole_number(std::function<void(std::int64_t)> take, std::int64_t first, std::int64_t last);
     static Option::Take byte_count(std::function<void(std::int64_t)> take);
 
-    // What many verbs have.
+    // The following functions add options that many verbs share.
 
-    /// Bytes, which with --hex are typed in hex. `what`: "key", for the sentence about a mistake.
+    /// Adds an option for bytes, which are typed in hex with --hex. `what` names the value in error messages, such as
+    /// "key".
     Option& bytes(std::string names, std::string& target, std::string description, const char* what);
-    /// Bytes that a node has given, typed in base64.
+    /// Adds an option for opaque bytes from a node, such as a causal context, which are typed in base64.
     Option& base64(std::string names, std::optional<std::string>& target, std::string description);
-    /// --table, which is `default` if nobody says.
+    /// Adds --table, whose default is the table `default`.
     void table(std::string& target);
-    /// The argument `key`.
+    /// Adds the positional argument `key`.
     void key(std::string& target);
-    /// --ashlard
+    /// Adds --ashlard.
     void daemon(std::string& target,
                 std::string description = "Path of ashlard (default: next to this program, or in PATH)");
     enum class Requests : std::uint8_t { read, write, write_one_key };
-    /// --level and its like, and the deadline.
+    /// Adds --level and the related options, and copies the timeout into `target`.
     void request_options(thrift::RequestOptions& target, Requests kind);
 
     std::string name = {}, about = {};
-    std::string footer = {};                  ///< of its help
-    std::string group = {};                   ///< the heading under which the help lists a top-level command
-    std::vector<std::string> examples = {};   ///< whole command lines, with which its help ends
-    std::int64_t timeout_ms = usual_time_ms;  ///< of a request, unless --timeout says otherwise
+    std::string footer = {};                  ///< The text after the options in the help.
+    std::string group = {};                   ///< The heading under which the help lists a top-level command.
+    std::vector<std::string> examples = {};   ///< Complete command lines for the end of the help.
+    std::int64_t timeout_ms = usual_time_ms;  ///< The request timeout unless --timeout is given.
     std::list<Option> options = {};
     std::list<Verb> verbs = {};
     std::vector<Check> checks = {};
-    std::function<Exit(Session&)> run = {};  ///< none: it only has verbs below it
+    std::function<Exit(Session&)> run = {};  ///< Empty for a verb that only groups subcommands.
     std::vector<std::shared_ptr<void>> kept = {};
 };
 

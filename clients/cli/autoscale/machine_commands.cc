@@ -22,7 +22,7 @@ std::vector<MachineCommands::Ended> MachineCommands::ended() {
             const bool well = one.child.finish();
             out.push_back({one.node, one.adds, well, one.child.how() + " after " + time_text(after.count())});
         } else if (after >= longest_) {
-            one.child = Child();  // ends it, with all that it has started
+            one.child = Child();  // Kills the command's process group.
             out.push_back({one.node, one.adds, false, "with a timeout after " + time_text(after.count())});
         } else {
             continue;

@@ -1,4 +1,4 @@
-// The operator's commands that start and return machines. Several run at a time, and none holds up another.
+// Runs the operator's commands that start and release machines, in parallel and without blocking.
 #pragma once
 
 #include <chrono>
@@ -17,13 +17,14 @@ public:
         std::string node;
         bool adds = false;
         bool well = false;
-        std::string how;  ///< "with exit code 3 after 12 s"
+        std::string how;  ///< For example "with exit code 3 after 12 s".
     };
 
-    /// Runs it by the shell, with what it must know in its environment.
+    /// Starts the command in a shell, with the node's name, data centre and rack in its environment.
     Result<Done> start(const std::string& command, bool adds, const std::string& node, const std::string& datacentre,
                        const std::string& rack);
-    /// Those that have ended since the last call. One that hangs is ended.
+    /// Returns the commands that have ended since the last call. A command that exceeds the time limit is killed and
+    /// included.
     std::vector<Ended> ended();
 
 private:

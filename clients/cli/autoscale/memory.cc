@@ -8,7 +8,7 @@
 
 namespace ashlar::cli::autoscale {
 
-/// A line for each thing: its kind, its place, its time, and what else it has.
+/// Each record is one line: its kind, data centre, rack and time, followed by the fields of that kind.
 std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t time_of_day) {
     std::ostringstream out;
     const auto begin = [&](const char* kind, const Place& where, std::int64_t time) -> std::ostream& {
@@ -38,7 +38,7 @@ Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of
             continue;
         // The clock of another machine may be ahead.
         time = std::clamp<std::int64_t>(time, 0, time_of_day) - time_of_day + now;
-        // A machine that people have named is never returned.
+        // The autoscaler releases only machines whose names it has generated itself.
         const bool is_own = kit::is_given_name(word, where.first);
         int number = 0;
         bool is_hopeless = false;

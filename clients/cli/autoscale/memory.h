@@ -1,6 +1,7 @@
-// What autoscale remembers, as a text that nodes keep for the next one. Pure.
+// Converts the autoscaler's state to and from a text that the nodes keep for the next autoscaler. Performs no I/O.
 //
-// Its own clock begins anew with its machine, so the text has the time of day. Both clocks are in seconds.
+// `now` is a monotonic clock that restarts with the machine, so the text stores wall-clock times instead, using
+// `time_of_day`. Both are in seconds.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +11,10 @@
 
 namespace ashlar::cli::autoscale {
 
-/// Empty where there is nothing to remember. Commands that still run are left out: they end with this autoscale, and
-/// the next one runs them again.
+/// Returns an empty text if there is no state. Orders whose commands are still running are left out, because those
+/// commands end with this autoscaler and the next one runs them again.
 std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t time_of_day);
-/// Lines that cannot be read, such as those of a later version, are passed over.
+/// Skips lines that cannot be parsed, such as those of a later version.
 Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of_day);
 
 }  // namespace ashlar::cli::autoscale

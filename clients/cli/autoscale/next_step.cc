@@ -9,21 +9,22 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-/// A machine that was told to stop, and whose node is up so long after, is told again.
+/// A machine is released again if its node is still up this long after the first attempt.
 constexpr std::int64_t stops_within_s = 30 * 60;
-/// A node that was started again with an empty disk is another one, and gossip knows the former one for a while.
+/// How long duplicate names are ignored. A node that restarts with an empty disk gets a new ID, and gossip remembers
+/// the old one for a while.
 constexpr std::int64_t former_s = 60;
 
 std::string name_of(const thrift::CapacityAdvice& advice) {
     return advice.datacentre.empty() ? "the cluster" : advice.datacentre;
 }
 
-/// "4 nodes", or machines where the advice counts these.
+/// Returns "4 nodes", or "4 machines" if the advice counts machines.
 std::string units_text(const thrift::CapacityAdvice& advice, std::int32_t count) {
     return std::to_string(count) + (advice.counts_machines ? " machine" : " node") + (count == 1 ? "" : "s");
 }
 
-/// The machine of a node that has left.
+/// Returns the step that releases the machine of a node that has left.
 Step remove_step(const Seen& seen, const std::string& name) {
     Step out;
     out.kind = Step::Kind::remove;
@@ -42,8 +43,8 @@ Step remove_step(const Seen& seen, const std::string& name) {
 
 }  // namespace
 
-void Autoscale::say(std::vector<Step>& out, const std::string& datacentre, std::string sentence) {
-    if (!said_[datacentre].insert(sentence).second) return;
+void Autoscale::log_once(std::vector<Step>& out, const std::string& datacentre, std::string sentence) {
+    if (!logged_[datacentre].insert(sentence).second) return;
     Step step;
     step.datacentre = datacentre;
     step.sentence = std::move(sentence);
@@ -70,7 +71,8 @@ void Autoscale::look_for_twins(const Seen& seen, std::int64_t now) {
     twins_ = std::move(found);
 }
 
-/// As a plan can name them. The advice leaves out those whose name is not theirs alone.
+/// Returns the nodes that are waiting to join, named as a plan requires. The advice omits nodes that share a name, so
+/// one of each such group is added here by its ID.
 std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                                  std::vector<Step>& out) {
     std::vector<std::string> waiting = advice.waiting;
@@ -80,32 +82,32 @@ std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& a
         const std::string& first = *twins.nodes.begin();
         const std::vector<std::string> others(std::next(twins.nodes.begin()), twins.nodes.end());
         waiting.push_back(first);
-        say(out, advice.datacentre,
-            "several nodes are named " + name + ": adding " + first + ". Stop " + kit::joined(others));
+        log_once(out, advice.datacentre,
+                 "several nodes are named " + name + ": adding " + first + ". Stop " + kit::joined(others));
     }
     return waiting;
 }
 
-/// Machines that were asked for and whose nodes have left, or are leaving, whoever let them go: this autoscale may have
-/// been started since.
+/// Finds the autoscaler's machines whose nodes have left the ring. They are detected from the cluster's state, because
+/// the removal may have been requested before this autoscaler started.
 void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
     std::erase_if(returned_,
                   [&](const auto& one) { return now - one.second >= stops_within_s || is_in_use(seen, one.first); });
     for (const thrift::NodeStanding& node : seen.nodes) {
-        // One that waits was in no ring yet, and people were told that a dead node's machine is theirs.
+        // A node with epoch 0 was never in a ring, and the machine of a force-removed node is left to the operator.
         if (node.state == "down" || node.epoch == 0 || !is_own_name(node) || given_up_.contains(node.name)) continue;
         if (!machines_.is_awaited(node.name) && !is_in_use(seen, node.name) && !returned_.contains(node.name))
             leaving_.insert(node.name);
     }
-    // Somebody has cancelled it, or its name is another machine's now.
+    // The removal was cancelled, or another machine now has the name.
     if (!seen.moves) std::erase_if(leaving_, [&](const std::string& name) { return is_in_use(seen, name); });
 }
 
-/// What has left may be switched off.
-void Autoscale::let_go(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
+/// Releases the machines of removed nodes once rebalancing has finished and they hold no hints.
+void Autoscale::release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
     find_leaving(seen, now);
     for (auto at = leaving_.begin(); at != leaving_.end();) {
-        // One that knows a later ring may be in that, also under the name of a former one.
+        // A node that knows a newer ring may be a member of that ring, perhaps under a reused name.
         const bool is_needed = std::ranges::any_of(seen.nodes, [&](const auto& node) {
             return node.name == *at && (node.hints_kept != 0 || node.epoch > seen.epoch);
         });
@@ -119,37 +121,39 @@ void Autoscale::let_go(const Seen& seen, std::int64_t now, std::vector<Step>& ou
     }
 }
 
-/// A node that leaves is still a member, and goes on serving. Another autoscale may have let it go.
-bool Autoscale::bring_back(const Seen& seen, std::vector<Step>& out) {
+/// Cancels the removal of a node that is needed again, even if another autoscaler requested it. This is possible
+/// because a leaving node is still a member and serves requests.
+bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
     const auto is_ours = [&](const std::string& name) {
         return leaving_.contains(name) || std::ranges::any_of(seen.nodes, [&](const thrift::NodeStanding& node) {
                    return node.name == name && is_own_name(node);
                });
     };
     for (const thrift::CapacityAdvice& advice : seen.advice) {
-        // Below the least number only people let nodes go.
+        // A removal that goes below --min-nodes was requested by an operator, and is not cancelled.
         if (advice.have < rules_.least || std::min(advice.wanted, rules_.most) <= advice.have ||
             std::ranges::none_of(advice.leaving, is_ours))
             continue;
         Step step;
         step.kind = Step::Kind::cancel;
         step.datacentre = advice.datacentre;
-        // It is tried until it works.
-        if (said_[advice.datacentre].insert(advice.sentence).second) step.sentence = advice.sentence;
+        // The step is repeated until it succeeds, but logged only once.
+        if (logged_[advice.datacentre].insert(advice.sentence).second) step.sentence = advice.sentence;
         out.push_back(std::move(step));
         return true;
     }
     return false;
 }
 
-/// Asks for machines where fewer nodes wait than are missing. Returns whether any is on its way.
+/// Requests machines if fewer nodes are waiting than are needed. Returns whether any requested machine has yet to
+/// appear.
 bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
                       std::int64_t now, std::vector<Step>& out) {
-    // The next one would end up there, too.
+    // Further machines would start in the wrong data centre too.
     if (const thrift::NodeStanding* node = find_misplaced(seen, advice.datacentre)) {
-        say(out, advice.datacentre,
-            node->name + " was requested in " + advice.datacentre + " but started in " + node->datacentre +
-                ": fix its node.datacentre or stop it. No more machines will be requested until then");
+        log_once(out, advice.datacentre,
+                 node->name + " was requested in " + advice.datacentre + " but started in " + node->datacentre +
+                     ": fix its node.datacentre or stop it. No more machines will be requested until then");
         return false;
     }
     std::size_t coming = machines_.count_coming(seen, advice.datacentre);
@@ -160,7 +164,8 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         taken.merge(machines_.awaited());
         taken.merge(machines_.set_aside());
         std::string name = free_name(seen, advice.datacentre, taken);
-        // With no room for one more machine a broken one's name costs none, and people may have stopped it since.
+        // At the machine limit, request a broken machine's name again. That adds no machine, and the operator may have
+        // stopped the broken one meanwhile.
         const std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
         if (waiting + coming + broken.size() >= lack.machines) {
             name = broken.front();
@@ -178,13 +183,14 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
     return coming != 0;
 }
 
-/// Those that one plan can take in: data shall move only once, so there are none while any is on its way.
+/// Returns the waiting nodes to add in one plan. Returns nothing while more are expected, so that data moves only once.
 std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& seen,
                                                                   const thrift::CapacityAdvice& advice,
                                                                   const Lack& lack, std::int64_t now,
                                                                   std::vector<Step>& out) {
     std::vector<std::string> known = find_waiting(advice, now, out);
-    // Gossip knows a new node a moment before the advice names it. One that has a member's name is never named.
+    // Gossip reports a new node shortly before the advice lists it. The advice never lists a node that has a member's
+    // name.
     const auto is_coming = [&](const thrift::NodeStanding& node) {
         return is_new(node) && is_in(node, advice.datacentre) && !is_member(seen, node.name) &&
                std::ranges::count(known, node.name) == 0 &&
@@ -192,7 +198,7 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
     };
     if (std::ranges::any_of(seen.nodes, is_coming)) return std::nullopt;
     std::erase_if(known, [this](const std::string& name) { return machines_.is_given_back(name); });
-    // Nobody waits for a command that has failed.
+    // If no requested machine is expected, for example after a failed command, go on with the nodes that are waiting.
     if (known.size() < lack.nodes && rules_.adds && order(seen, advice, lack, known.size(), now, out))
         return std::nullopt;
     known.resize(std::min(known.size(), lack.nodes));
@@ -202,25 +208,26 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
 void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out) {
     const std::string needs = "needs " + units_text(advice, advice.wanted) + " and has " + std::to_string(advice.have);
     if (advice.wanted > rules_.most)
-        say(out, advice.datacentre,
-            name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most));
+        log_once(out, advice.datacentre,
+                 name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most));
     const std::int32_t missing = std::min(advice.wanted, rules_.most) - advice.have;
     if (missing <= 0) return;
     Lack lack;
     lack.nodes = static_cast<std::size_t>(missing);
     lack.why = needs;
-    // Somebody pays for these, too.
+    // The running machines of removed nodes cost money, so they count towards --max-nodes.
     const std::vector<std::string> idle = find_idle(seen, advice.datacentre, machines_.awaited());
     const auto room = static_cast<std::size_t>(rules_.most - advice.have);
     lack.machines = room - std::min(room, idle.size());
     const auto newcomers = find_newcomers(seen, advice, lack, now, out);
     if (!newcomers) return;
     if (newcomers->size() < lack.nodes && lack.machines < lack.nodes && rules_.adds)
-        say(out, advice.datacentre,
-            name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most) +
-                ". The machines of removed nodes are still running and count towards it: stop " + kit::joined(idle));
+        log_once(out, advice.datacentre,
+                 name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most) +
+                     ". The machines of removed nodes are still running and count towards it: stop " +
+                     kit::joined(idle));
     if (newcomers->empty())
-        return say(out, advice.datacentre, name_of(advice) + " " + needs + ", but no node is waiting to join");
+        return log_once(out, advice.datacentre, name_of(advice) + " " + needs + ", but no node is waiting to join");
     Step step;
     step.kind = Step::Kind::join;
     step.datacentre = advice.datacentre;
@@ -231,7 +238,7 @@ void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std
 
 void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, std::vector<Step>& out) {
     if (advice.have <= rules_.least || advice.leave.empty()) return;
-    // What others store for it would have to move along.
+    // Wait until the hints for members have been delivered, or they would have to be moved too.
     if (std::ranges::any_of(seen.nodes, [](const auto& node) { return node.member && node.hints_owed != 0; })) return;
     Step step;
     step.kind = Step::Kind::leave;
@@ -242,8 +249,8 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
     out.push_back(std::move(step));
 }
 
-/// A node that has started since does not say for how long another one has been silent. What was known before counts
-/// then, or else the time since it was first seen down.
+/// Records since when each member that is down has been silent. If the responding node has restarted and does not know,
+/// the earlier record is kept, or else the time at which the member was first seen down.
 void Autoscale::note_silent(const Seen& seen, std::int64_t now) {
     std::map<std::string, std::int64_t> silent;
     for (const thrift::NodeStanding& node : seen.nodes) {
@@ -257,7 +264,8 @@ void Autoscale::note_silent(const Seen& seen, std::int64_t now) {
     silent_since_ = std::move(silent);
 }
 
-/// One at a time, and only while all others are heard: a network that is cut looks the same.
+/// Replaces a dead node only if it is the only one that is down, because a network partition looks like several dead
+/// nodes.
 void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now,
                              std::vector<Step>& out) {
     if (rules_.replace_dead_after == 0) return;
@@ -272,14 +280,14 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
     step.dead = dead->name;
     step.sentence = dead->name + " went down while it was leaving: force-removing it";
     if (std::ranges::count(advice.leaving, dead->name) == 0) {
-        // Under another name: a command that finds the machine of the dead node would start none.
+        // The replacement needs a new name, because the add command would find the dead node's machine and start none.
         const auto room = static_cast<std::size_t>(std::max(rules_.most - advice.have, 0) + 1);
         const Lack lack{1, room, Place{dead->datacentre, dead->rack},
                         "needs a replacement for " + dead->name + ", which is down"};
         const auto newcomers = find_newcomers(seen, advice, lack, now, out);
         if (!newcomers) return;
         if (newcomers->empty())
-            return say(out, advice.datacentre, dead->name + " is down, and no node is waiting to replace it");
+            return log_once(out, advice.datacentre, dead->name + " is down, and no node is waiting to replace it");
         step.nodes = *newcomers;
         step.sentence = dead->name + " is down: replacing it with " + step.nodes.front();
     }
@@ -316,10 +324,9 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     std::vector<Step> out;
     refusals_.clear();
-    // A node that has not heard of the last step would ask for it again, and takes who has joined for one that has
-    // left.
+    // A node with an older ring would advise the last step again, and would mistake a new member for one that has left.
     if (seen.epoch < epoch_) {
-        say(out, "", "waiting: the node that responded has not received the latest ring change yet");
+        log_once(out, "", "waiting: the node that responded has not received the latest ring change yet");
         return out;
     }
     epoch_ = seen.epoch;
@@ -332,22 +339,22 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
         out.push_back({Step::Kind::remove, where.first, where.second, {name}, "", true, "releasing machine " + name});
     look_for_twins(seen, now);
     note_silent(seen, now);
-    let_go(seen, now, out);
+    release_removed(seen, now, out);
     if (seen.moves) {
         const bool is_any_down = std::ranges::any_of(seen.advice, [](const auto& one) { return !one.down.empty(); });
-        if (bring_back(seen, out) && !is_any_down) return out;
-        // They would wait for a dead node for ever.
+        if (cancel_removal(seen, out) && !is_any_down) return out;
+        // Dead nodes are replaced during rebalancing too, because the transfers would wait for them for ever.
         for (const thrift::CapacityAdvice& advice : seen.advice) {
             if (advice.down.empty()) {
-                said_.erase(advice.datacentre);
+                logged_.erase(advice.datacentre);
                 continue;
             }
-            say(out, advice.datacentre, advice.sentence);
+            log_once(out, advice.datacentre, advice.sentence);
             replace_dead(seen, advice, now, out);
         }
         return out;
     }
-    // One plan at a time: who lacks most goes first.
+    // Only one plan can run at a time, so the data centre with the greatest relative shortage comes first.
     std::vector<thrift::CapacityAdvice> groups = seen.advice;
     std::ranges::stable_sort(groups, [](const auto& one, const auto& other) {
         return std::int64_t{one.wanted} * other.have > std::int64_t{other.wanted} * one.have;
@@ -356,10 +363,10 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
         if (advice.state == "short") grow(seen, advice, now, out);
         if (advice.state == "ample") shrink(seen, advice, out);
         if (advice.state == "blocked") {
-            if (!advice.down.empty()) say(out, advice.datacentre, advice.sentence);
+            if (!advice.down.empty()) log_once(out, advice.datacentre, advice.sentence);
             replace_dead(seen, advice, now, out);
         }
-        if (advice.state != "short" && advice.state != "blocked") said_.erase(advice.datacentre);
+        if (advice.state != "short" && advice.state != "blocked") logged_.erase(advice.datacentre);
         const bool has_plan = std::ranges::any_of(
             out, [](const Step& step) { return step.kind == Step::Kind::join || step.kind == Step::Kind::leave; });
         if (has_plan) break;

@@ -1,7 +1,8 @@
-// What `ashlar cluster autoscale` does next: nodes are asked for, taken in, and let go. Pure: it is told the time.
+// Decides the next steps of `ashlar cluster autoscale`: requesting machines, and adding and removing nodes. It performs
+// no I/O, and the caller supplies the time.
 //
-// The name of a node is the request for it. A command that finds a machine of that name starts no second one, so it can
-// be run again at any time, also by another autoscale or after a restart of this one.
+// A node's name identifies the request for its machine. The add command starts no second machine if one with that name
+// exists, so it is safe to repeat, even from another autoscaler or after a restart.
 #pragma once
 
 #include <algorithm>
@@ -19,83 +20,83 @@
 namespace ashlar::cli::autoscale {
 
 struct Rules {
-    std::int32_t most = 0;                ///< nodes in each data centre, never passed; with machines that run on
-    std::int32_t least = 0;               ///< that stay in any case; the advice keeps as many as replicas
-    bool adds = false;                    ///< there is a command that starts a machine
-    std::int64_t replace_dead_after = 0;  ///< seconds; 0: never
-    bool returns = false;                 ///< there is a command that returns a machine
+    std::int32_t most = 0;   ///< The limit on nodes per data centre, including removed ones that still run.
+    std::int32_t least = 0;  ///< The minimum number of nodes. The advice also keeps one for each replica.
+    bool adds = false;       ///< There is a command that starts a machine.
+    std::int64_t replace_dead_after = 0;  ///< In seconds. 0 means never.
+    bool returns = false;                 ///< There is a command that releases a machine.
 };
 
 struct Step {
     enum class Kind {
-        none,    ///< only says something
-        add,     ///< run the command that starts a machine of this name
-        join,    ///< take these nodes in with one plan; none: only give up `dead`
-        leave,   ///< let this node go
-        cancel,  ///< of a node that leaves and is needed
-        remove,  ///< the node has left, or never came
+        none,    ///< Only log the sentence.
+        add,     ///< Run the command that starts a machine with this name.
+        join,    ///< Add the nodes, if any, and force-remove `dead`, if set, in one plan.
+        leave,   ///< Remove the node from the ring.
+        cancel,  ///< Cancel the removal of a node that is needed again.
+        remove,  ///< Release the machine of a node that has left or never appeared.
     };
     Kind kind = Kind::none;
     std::string datacentre;
-    std::string rack;                ///< add, remove
-    std::vector<std::string> nodes;  ///< one, but for join
-    std::string dead;                ///< join: the member whose place the node takes
-    bool is_own = false;             ///< remove: by its name the machine was asked for, and a command returns it
-    std::string sentence;            ///< for the log
+    std::string rack;                ///< Set for add and remove.
+    std::vector<std::string> nodes;  ///< Only a join can have several nodes.
+    std::string dead;                ///< For a join, the dead member to force-remove.
+    bool is_own = false;             ///< For a remove: the autoscaler named this machine, and so may release it.
+    std::string sentence;            ///< The message for the log.
 };
 
 class Autoscale {
 public:
     explicit Autoscale(const Rules& rules) : rules_(rules), machines_(rules.returns) {}
 
-    /// A sentence that changes nothing is said once, until its reason has passed.
+    /// Returns the steps that are due. A purely informative step is not repeated while its cause lasts.
     std::vector<Step> next(const Seen& seen, std::int64_t now);
-    /// The command for this machine has ended. `how`: "with exit code 3 after 12 s".
+    /// Records the end of the add command for this machine. `how` is a text such as "with exit code 3 after 12 s".
     Step added(const std::string& node, bool well, const std::string& how, std::int64_t now);
-    /// The command that returns this machine has ended.
+    /// Records the end of the command that releases this machine.
     void returned(const std::string& node, bool well, std::int64_t now) { machines_.returned(node, well, now); }
-    /// Nobody was asked for it after all.
+    /// Forgets an add step that was not carried out, as in a dry run.
     void forget(const std::string& node) { machines_.forget(node); }
-    /// A step was agreed on: nodes that have not heard of this ring are not listened to.
+    /// Records the epoch of a committed ring change. Reports from nodes with an older ring are then ignored.
     void agreed(std::int64_t epoch) { epoch_ = std::max(epoch_, epoch); }
-    /// The cluster has agreed to let it go.
+    /// Records that the node's removal has been committed.
     void leaves(const std::string& node) { leaving_.insert(node); }
-    /// The cluster has agreed to do without it.
+    /// Records that the dead node's forced removal has been committed.
     void gave_up(const std::string& dead) {
         given_up_.insert(dead);
         leaving_.erase(dead);
     }
-    /// The cluster has refused a step, and this sentence says why.
+    /// Records that the cluster has rejected a step, for the reason in `sentence`.
     void refused(const std::string& datacentre, const std::string& sentence) { refusals_[datacentre] = sentence; }
 
-    /// One sentence for each data centre in which something has failed, for the status of the cluster. Call it when the
-    /// steps of next() are taken.
+    /// Returns a sentence for the cluster status about each data centre in which something has failed. Call this after
+    /// carrying out the steps of next().
     std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
     const Memory& memory() const { return machines_.memory(); }
-    /// What a former autoscale knew; before the first step.
+    /// Restores the state of an earlier autoscaler. Call this before the first next().
     void recall(Memory memory) { machines_.recall(std::move(memory)); }
 
 private:
-    /// What a data centre lacks.
+    /// The nodes that a data centre needs.
     struct Lack {
         std::size_t nodes = 0;
-        std::size_t machines = 0;    ///< so many may run beside those of members: new, waiting or broken ones
-        std::optional<Place> where;  ///< if it gives machines; else in the emptiest racks
+        std::size_t machines = 0;    ///< The limit on machines of non-members: new, waiting or broken ones.
+        std::optional<Place> where;  ///< The preferred rack. The emptiest racks are the fallback.
         std::string why;
     };
-    /// New nodes of one name: a command has worked twice.
+    /// New nodes that share a name, which happens if an add command has started two machines.
     struct Twins {
         std::int64_t since = 0;
         std::string datacentre;
-        std::set<std::string> nodes;  ///< by their 16 digits
+        std::set<std::string> nodes;  ///< Their node IDs.
     };
     void look_for_twins(const Seen& seen, std::int64_t now);
     std::vector<std::string> find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                           std::vector<Step>& out);
     void find_leaving(const Seen& seen, std::int64_t now);
     void note_silent(const Seen& seen, std::int64_t now);
-    void let_go(const Seen& seen, std::int64_t now, std::vector<Step>& out);
-    bool bring_back(const Seen& seen, std::vector<Step>& out);
+    void release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out);
+    bool cancel_removal(const Seen& seen, std::vector<Step>& out);
     bool order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
                std::int64_t now, std::vector<Step>& out);
     std::optional<std::vector<std::string>> find_newcomers(const Seen& seen, const thrift::CapacityAdvice& advice,
@@ -103,18 +104,20 @@ private:
     void grow(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out);
     void shrink(const Seen& seen, const thrift::CapacityAdvice& advice, std::vector<Step>& out);
     void replace_dead(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out);
-    void say(std::vector<Step>& out, const std::string& datacentre, std::string sentence);
+    void log_once(std::vector<Step>& out, const std::string& datacentre, std::string sentence);
 
     Rules rules_;
-    std::int64_t epoch_ = 0;  ///< the newest that a node has told of
+    std::int64_t epoch_ = 0;  ///< The newest ring epoch that any node has reported.
     OrderedMachines machines_;
-    std::map<std::string, Twins> twins_;  ///< by name
+    std::map<std::string, Twins> twins_;  ///< By node name.
     std::set<std::string> leaving_;
-    std::map<std::string, std::int64_t> silent_since_;   ///< members that are down
-    std::set<std::string> given_up_;                     ///< were down: people may still have their machines
-    std::map<std::string, std::int64_t> returned_;       ///< still up: when it was told to go
-    std::map<std::string, std::string> refusals_;        ///< by data centre: of the last steps
-    std::map<std::string, std::set<std::string>> said_;  ///< by data centre: sentences that changed nothing
+    /// The time since which each member that is down has been silent.
+    std::map<std::string, std::int64_t> silent_since_;
+    std::set<std::string> given_up_;                ///< Force-removed nodes, whose machines may still exist.
+    std::map<std::string, std::int64_t> returned_;  ///< When each removed node's machine was released.
+    std::map<std::string, std::string> refusals_;   ///< The latest rejected step, by data centre.
+    /// The informative sentences that were already logged, by data centre.
+    std::map<std::string, std::set<std::string>> logged_;
 };
 
 }  // namespace ashlar::cli::autoscale

@@ -17,9 +17,9 @@ std::int64_t now() {
         .count();
 }
 
-/// How long a node may take to note what autoscale says. The next look is more urgent.
+/// The timeout for storing the autoscaler's note on a node. It is short, so that the next poll is not delayed.
 constexpr std::int64_t note_ms = 2000;
-/// What has not changed is told again after so long, for nodes that have started since.
+/// An unchanged note is sent again after this time, for nodes that have restarted.
 constexpr std::int64_t noted_for_s = 60;
 
 std::int64_t time_of_day() {
@@ -27,8 +27,8 @@ std::int64_t time_of_day() {
         .count();
 }
 
-/// Each node that --admin names, since each keeps a note of its own. Those that do not answer are left out, as are
-/// older ones, which know no notes.
+/// Sends the request to every node in --admin, because each keeps its own note. Nodes that do not answer or are too old
+/// to support notes are skipped.
 std::vector<thrift::ChangeRingResponse> ask_each(const Session& session, const thrift::ChangeRingRequest& request) {
     std::vector<thrift::ChangeRingResponse> out;
     for (const Endpoint& endpoint : each_node(session.admin_route.endpoints)) {
@@ -64,10 +64,10 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
                 std::min(ring->epoch, status->epoch)};
 }
 
-Operator::Operator(const Wanted& wanted, Session& session, Say say, Return give_back)
+Operator::Operator(const Wanted& wanted, Session& session, Say log_line, Return give_back)
     : wanted_(wanted),
       session_(session),
-      say_(std::move(say)),
+      log_(std::move(log_line)),
       give_back_(std::move(give_back)),
       next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s,
                   !wanted.remove_command.empty()}),
@@ -76,26 +76,26 @@ Operator::Operator(const Wanted& wanted, Session& session, Say say, Return give_
 std::optional<Seen> Operator::look() {
     for (const auto& ended : commands_.ended()) {
         if (ended.adds) {
-            say(next_.added(ended.node, ended.well, ended.how, now()).sentence);
+            log_line(next_.added(ended.node, ended.well, ended.how, now()).sentence);
             continue;
         }
         next_.returned(ended.node, ended.well, now());
-        say("the remove command for " + ended.node + " ended " + ended.how);
+        log_line("the remove command for " + ended.node + " ended " + ended.how);
     }
     auto seen = see(session_, wanted_.rules);
     if (!seen) {
-        say("cannot query the cluster: " + seen.failure().sentence);
+        log_line("cannot query the cluster: " + seen.failure().sentence);
         return std::nullopt;
     }
     if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
     machines_ = WholeMachines(*seen);
     const std::vector<Step> steps = next_.next(machines_.seen(), now());
     if (wanted_.dry_run) {
-        only_tell(steps);
+        log_dry_run(steps);
         return *seen;
     }
     for (const Step& step : steps) {
-        say(step.sentence);
+        log_line(step.sentence);
         carry_out(step);
     }
     leave_note(machines_.seen());
@@ -108,10 +108,10 @@ void Operator::recall() {
     for (const thrift::ChangeRingResponse& answer : ask_each(session_, request))
         if (answer.autoscale.written_s > noted_.written_s) noted_ = answer.autoscale;
     next_.recall(memory_of(noted_.memory, now(), now() - clocks_.first + clocks_.second));
-    noted_.sentences.clear();  // they are new to this log
+    noted_.sentences.clear();  // They have not appeared in this autoscaler's log yet.
 }
 
-/// One with nothing to say leaves the note of a second autoscale alone.
+/// An autoscaler with nothing to report sends no note, so that it does not overwrite that of another autoscaler.
 void Operator::leave_note(const Seen& seen) {
     thrift::AutoscaleNote note;
     note.sentences = next_.troubles(seen, now());
@@ -119,7 +119,7 @@ void Operator::leave_note(const Seen& seen) {
     note.memory = memory_text(next_.memory(), clocks_.first, clocks_.second);
     note.lasts_s = static_cast<std::int32_t>(3 * (noted_for_s + wanted_.look_every_s));
     for (const auto& [datacentre, sentence] : note.sentences)
-        if (!noted_.sentences.contains(datacentre) || noted_.sentences.at(datacentre) != sentence) say(sentence);
+        if (!noted_.sentences.contains(datacentre) || noted_.sentences.at(datacentre) != sentence) log_line(sentence);
     const bool is_same = note.sentences == noted_.sentences && note.memory == noted_.memory;
     const bool is_empty = note.sentences.empty() && note.memory.empty();
     if (is_same && (is_empty || now() < note_again_)) return;
@@ -131,20 +131,20 @@ void Operator::leave_note(const Seen& seen) {
     note_again_ = now() + noted_for_s;
 }
 
-/// Nothing comes of them, so that they are due again at each look until their reason has passed.
-void Operator::only_tell(const std::vector<Step>& steps) {
+/// Logs the steps of a dry run. They are not carried out and so recur at every poll, but only new ones are logged.
+void Operator::log_dry_run(const std::vector<Step>& steps) {
     std::set<std::string> due;
     for (const Step& step : steps) {
         if (step.kind == Step::Kind::add) next_.forget(step.nodes.front());
         if (step.sentence.empty()) continue;
-        if (due.insert(step.sentence).second && !due_.contains(step.sentence)) say_(step.sentence);
+        if (due.insert(step.sentence).second && !due_.contains(step.sentence)) log_(step.sentence);
     }
     due_ = std::move(due);
 }
 
-void Operator::say(const std::string& sentence) {
-    if (sentence.empty() || std::exchange(said_, sentence) == sentence) return;
-    say_(sentence);
+void Operator::log_line(const std::string& sentence) {
+    if (sentence.empty() || std::exchange(last_logged_, sentence) == sentence) return;
+    log_(sentence);
 }
 
 void Operator::carry_out(const Step& step) {
@@ -160,7 +160,7 @@ void Operator::carry_out(const Step& step) {
             thrift::ChangeRingRequest request;
             request.action = "cancel";
             const auto done = change(session_, request);
-            if (!done) return say("cannot cancel the removal: " + done.failure().sentence);
+            if (!done) return log_line("cannot cancel the removal: " + done.failure().sentence);
             return next_.agreed(done->epoch);
         }
         case Step::Kind::join:
@@ -170,13 +170,13 @@ void Operator::carry_out(const Step& step) {
 }
 
 void Operator::run_command(const std::string& command, bool adds, const Step& step) {
-    if (command.empty()) return say(step.nodes.front() + " can now be stopped");
+    if (command.empty()) return log_line(step.nodes.front() + " can now be stopped");
     const auto started = commands_.start(command, adds, step.nodes.front(), step.datacentre, step.rack);
     if (started) return;
     const std::string how = "immediately: " + started.failure().sentence;
-    if (adds) return say(next_.added(step.nodes.front(), false, how, now()).sentence);
+    if (adds) return log_line(next_.added(step.nodes.front(), false, how, now()).sentence);
     next_.returned(step.nodes.front(), false, now());
-    say("the remove command for " + step.nodes.front() + " ended " + how);
+    log_line("the remove command for " + step.nodes.front() + " ended " + how);
 }
 
 void Operator::change_members(const Step& step) {
@@ -198,9 +198,10 @@ void Operator::change_members(const Step& step) {
                           : step.nodes.empty() ? " cannot be force-removed: "
                                                : " cannot be added: ";
     if (!planned) {
-        // What passes by itself, such as the plan of a second autoscale, is nothing for the status.
+        // Transient failures, such as a conflict with another autoscaler's plan, are logged but not shown in the
+        // status.
         const std::string sentence = node + refused + planned.failure().sentence;
-        if (planned.failure().error_code != thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return say(sentence);
+        if (planned.failure().error_code != thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return log_line(sentence);
         return next_.refused(step.datacentre, sentence);
     }
     next_.agreed(planned->epoch);

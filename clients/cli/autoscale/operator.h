@@ -1,6 +1,6 @@
-// The loop of `ashlar cluster autoscale`: asks what the traffic needs, and does what an operator would do by hand.
+// The loop of `ashlar cluster autoscale`, which fetches the capacity advice and does what an operator would do by hand.
 //
-// A playground runs the same one. One thread.
+// The playground uses the same loop. It runs on a single thread.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@
 
 namespace ashlar::cli::autoscale {
 
-/// What its command line asks for.
+/// The options of `ashlar cluster autoscale`.
 struct Wanted {
     thrift::CapacityRules rules;
     int most = 0;
@@ -27,7 +27,7 @@ struct Wanted {
     bool dry_run = false;
 };
 
-/// What the cluster says of itself now. The advice is by these rules.
+/// Fetches the cluster's current state, with capacity advice according to `rules`.
 Result<Seen> see(Session& session, const thrift::CapacityRules& rules);
 
 class Operator {
@@ -35,38 +35,39 @@ public:
     using Say = std::function<void(const std::string& sentence)>;
     using Return = std::function<void(const std::string& node)>;
 
-    /// `say` is told each sentence once. `give_back` gets what has left. Without it the command for that is run, or
-    /// people are told that they may stop the machine.
-    Operator(const Wanted& wanted, Session& session, Say say, Return give_back = nullptr);
+    /// `log_line` receives each message once. `give_back` is called for each node that has left. If it is null, the
+    /// remove command is run instead, or else the log says that the machine can be stopped.
+    Operator(const Wanted& wanted, Session& session, Say log_line, Return give_back = nullptr);
 
-    /// Looks once, and takes the steps that are due. Gives what it saw.
+    /// Polls the cluster once and carries out the steps that are due. Returns the cluster's state, if a node answered.
     std::optional<Seen> look();
 
 private:
-    void say(const std::string& sentence);
-    /// Takes over what a former autoscale has left with the nodes.
+    void log_line(const std::string& sentence);
+    /// Loads the state that an earlier autoscaler has stored on the nodes.
     void recall();
-    /// Gives the nodes what they shall show in their status, and keep for the next autoscale.
+    /// Sends the nodes the problems to show in their status, and the state to keep for the next autoscaler.
     void leave_note(const Seen& seen);
-    void only_tell(const std::vector<Step>& steps);
+    void log_dry_run(const std::vector<Step>& steps);
     void carry_out(const Step& step);
     void run_command(const std::string& command, bool adds, const Step& step);
     void change_members(const Step& step);
 
     const Wanted& wanted_;
     Session& session_;
-    Say say_;
+    Say log_;
     Return give_back_;
     Autoscale next_;
-    WholeMachines machines_;  ///< of the last look
-    /// Its own clock and the time of day at one moment, so that the same memory always has the same text.
+    WholeMachines machines_;  ///< The cluster at the last poll.
+    /// The monotonic and the wall-clock time at startup. A fixed pair ensures that the same state always yields the
+    /// same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
     bool has_recalled_ = false;
-    thrift::AutoscaleNote noted_;  ///< the last one
+    thrift::AutoscaleNote noted_;  ///< The last note that was sent or loaded.
     std::int64_t note_again_ = 0;
-    std::string said_;
-    std::set<std::string> due_;  ///< a dry run: what it told at the last look
+    std::string last_logged_;
+    std::set<std::string> due_;  ///< In a dry run, the sentences of the last poll.
 };
 
 }  // namespace ashlar::cli::autoscale

@@ -11,22 +11,24 @@ namespace {
 
 using BrokenState = Memory::Broken::State;
 
-/// A machine whose command ended well has so long to wait in the cluster.
+/// After a successful add command, the node has this long to appear in the cluster.
 constexpr std::int64_t patience_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
-/// A rack is passed over after so many tries, or after one that took so long: the cluster lacks a node meanwhile.
+/// Other racks are preferred after this many failed attempts or a single slow one, because the cluster lacks a node
+/// meanwhile.
 constexpr std::int64_t tries_most = 3, slow_try_s = 5 * 60;
 constexpr std::int64_t passed_over_s = 30 * 60;
-/// A rack whose last node was replaced elsewhere is known by nothing else.
+/// Failed racks are remembered this long, because a rack that has lost its last node is recorded nowhere else.
 constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
-/// Names come back, since each may need a certificate that was made before.
+/// A released machine's name is reused after this time, because certificates may have been issued for a fixed set of
+/// names.
 constexpr std::int64_t name_rests_s = 3600;
 
 bool lies_in(const Place& where, const std::string& datacentre) {
     return datacentre.empty() || where.first == datacentre;
 }
 
-/// 1, 2, 4 up to 30 minutes.
+/// The pause doubles from one minute up to 30 minutes.
 std::int64_t pause_after(std::int64_t tries) {
     return std::min<std::int64_t>(60 << std::clamp<std::int64_t>(tries - 1, 0, 10), retry_most_s);
 }
@@ -43,8 +45,8 @@ std::int64_t OrderedMachines::next_try(const Place& where) const {
     return rack->second.failed + pause_after(rack->second.tries);
 }
 
-/// The time counts from the last failure of any rack there. Else two that take long to fail would be asked in turn, and
-/// the third never.
+/// A rack is avoided for a time that counts from the last failure of any rack in its data centre. Otherwise two racks
+/// that fail slowly would be tried in turn, and a third never.
 bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const {
     const auto rack = memory_.racks.find(where);
     if (rack == memory_.racks.end() || !rack->second.is_hopeless) return false;
@@ -53,7 +55,7 @@ bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const
     });
 }
 
-/// Those that are yet to come count, too.
+/// Counts the nodes of each rack, including waiting and requested ones.
 std::map<Place, int> OrderedMachines::count_nodes(const Seen& seen, const std::string& datacentre) const {
     std::map<Place, int> out;
     for (const auto& [where, rack] : memory_.racks)
@@ -68,7 +70,7 @@ std::map<Place, int> OrderedMachines::count_nodes(const Seen& seen, const std::s
 std::optional<Place> OrderedMachines::place(const Seen& seen, const std::string& datacentre,
                                             const std::optional<Place>& wished, std::int64_t now) const {
     const std::map<Place, int> racks = count_nodes(seen, datacentre);
-    // Where all are passed over, the one that may be asked first.
+    // If all racks are being avoided, the one that may be retried first is chosen.
     const auto best = std::ranges::min_element(racks, {}, [&](const auto& rack) {
         const bool is_last = is_passed_over(rack.first, now);
         return std::tuple(is_last, is_last ? next_try(rack.first) : 0, rack.first != wished, rack.second);
@@ -83,7 +85,7 @@ void OrderedMachines::order(const std::string& node, const Place& where, std::in
 }
 
 std::string OrderedMachines::fail(const Memory::Order& order, std::string why, std::int64_t now) {
-    // Machines that were asked for together are one try.
+    // Machines that were requested together count as one attempt.
     const bool is_another_try = now >= next_try(order.where);
     Memory::Rack& rack = memory_.racks[order.where];
     if (is_another_try) ++rack.tries;
@@ -123,7 +125,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
             const std::string why =
                 name + " is still not waiting to join " + time_text(patience_s) + " after its add command";
             out.push_back(why + fail(order, why, now) + (returns_ ? "" : ". Check that machine's log, then stop it"));
-            // Due to be returned at once.
+            // The time is backdated, so that the machine is released at once.
             memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s};
         }
         at = memory_.orders.erase(at);
@@ -141,7 +143,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
 std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(std::int64_t now) {
     std::vector<std::pair<std::string, Place>> out;
     for (auto& [name, broken] : memory_.broken) {
-        // Also one whose command was run by a former autoscale, which never learnt how that ended.
+        // This also repeats a release that an earlier autoscaler began without learning the outcome.
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
         broken = {broken.where, BrokenState::is_returned_now, now};
         out.emplace_back(name, broken.where);

@@ -1,5 +1,6 @@
-// Machines that `ashlar cluster autoscale` has asked for and whose nodes are not in the cluster yet, and what has
-// failed: racks that gave none, and machines whose nodes never came. Pure: it is told the time.
+// Tracks the machines that `ashlar cluster autoscale` has requested until their nodes appear, and the failures: racks
+// that supplied no machine, and machines whose nodes never appeared. It performs no I/O, and the caller supplies the
+// time.
 #pragma once
 
 #include <cstdint>
@@ -14,77 +15,78 @@
 
 namespace ashlar::cli::autoscale {
 
-using Place = std::pair<std::string, std::string>;  ///< data centre, rack
+using Place = std::pair<std::string, std::string>;  ///< A data centre and a rack.
 
-/// Plain values, so that they can be handed to the next autoscale (memory.h). Times are seconds.
+/// The state that is passed on to the next autoscaler (memory.h). Times are in seconds.
 struct Memory {
     struct Order {
         Place where;
-        std::int64_t since = 0;  ///< its command began, or ended well
-        bool runs = true;        ///< its command
+        std::int64_t since = 0;  ///< When the add command started or, if it has succeeded, when it ended.
+        bool runs = true;        ///< The add command is still running.
     };
-    /// One that gave no node, since it last gave one.
+    /// A rack's failures since it last supplied a node.
     struct Rack {
         std::int64_t tries = 0;
-        std::int64_t failed = 0;  ///< when, the last time
+        std::int64_t failed = 0;  ///< The time of the last failure.
         bool is_hopeless = false;
         std::string why;
     };
-    /// A machine whose node never came.
+    /// A machine whose node never appeared.
     struct Broken {
         enum class State : std::uint8_t { runs_on, is_returned_now, was_returned };
         Place where;
         State state = State::runs_on;
-        std::int64_t since = 0;  ///< in this state
+        std::int64_t since = 0;  ///< When the machine entered this state.
     };
-    std::map<std::string, Order> orders;  ///< by name
+    std::map<std::string, Order> orders;  ///< By node name.
     std::map<Place, Rack> racks;
-    std::map<std::string, Broken> broken;  ///< by name
+    std::map<std::string, Broken> broken;  ///< By node name.
 };
 
 class OrderedMachines {
 public:
-    /// `returns`: there is a command that returns a machine.
+    /// `returns` says whether there is a command that releases a machine.
     explicit OrderedMachines(bool returns) : returns_(returns) {}
 
-    /// The rack for the next machine: `wished`, else the one with fewest nodes, so that replicas stay apart; but none
-    /// that gave no node lately, while there are others. Nothing: it has failed a moment ago.
+    /// Chooses the rack for the next machine: `wished`, or else the one with the fewest nodes, so that replicas stay
+    /// apart. Racks that keep failing come last. Returns nothing if the chosen rack may not be retried yet.
     std::optional<Place> place(const Seen& seen, const std::string& datacentre, const std::optional<Place>& wished,
                                std::int64_t now) const;
-    /// Its command is run now.
+    /// Records that the add command for this node is being started.
     void order(const std::string& node, const Place& where, std::int64_t now);
-    /// The command has ended. `how`: "with exit code 3 after 12 s". Returns what to say of it.
+    /// Records the end of an add command. `how` is a text such as "with exit code 3 after 12 s". Returns the message to
+    /// log, if any.
     std::string ended(const std::string& node, bool well, const std::string& how, std::int64_t now);
-    /// Nobody was asked for it after all.
+    /// Forgets an order whose command was never run.
     void forget(const std::string& node) { memory_.orders.erase(node); }
-    /// Forgets those that came, and gives up on those that did not, with a sentence for each.
+    /// Closes the orders whose nodes have appeared or are overdue. Returns a message for each overdue one.
     std::vector<std::string> look(const Seen& seen, std::int64_t now);
-    /// Broken machines for which the command that returns them is to be run now.
+    /// Returns the broken machines to release now, and marks them as being released.
     std::vector<std::pair<std::string, Place>> to_return(std::int64_t now);
-    /// That command has ended.
+    /// Records the end of the command that releases a machine.
     void returned(const std::string& node, bool well, std::int64_t now);
 
     bool is_awaited(const std::string& node) const { return memory_.orders.contains(node); }
     std::set<std::string> awaited() const;
-    /// Of those that are awaited there, how many no node has shown itself for.
+    /// The number of machines requested for the data centre whose nodes have not appeared yet.
     std::size_t count_coming(const Seen& seen, const std::string& datacentre) const;
-    /// Names of broken machines, which the next one shall not have.
+    /// The names of broken machines, which must not be given to a new machine.
     std::set<std::string> set_aside() const;
-    /// Broken machines that somebody still pays for.
+    /// The broken machines that have not been released successfully, and so still cost money.
     std::vector<std::string> unreturned(const std::string& datacentre) const;
-    /// Its node must not be taken in, should it come after all.
+    /// Whether the machine has been or is being released. Its node must not be added if it appears late.
     bool is_given_back(const std::string& node) const;
-    /// What keeps machines from coming there, in parts of a sentence.
+    /// Describes the problems with machines in the data centre, as clauses that can follow "autoscale".
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre, std::int64_t now) const;
 
     const Memory& memory() const { return memory_; }
     void recall(Memory memory) { memory_ = std::move(memory); }
 
 private:
-    /// Returns what follows from it, for people.
+    /// Records a failure in the order's rack. Returns the end of the log message, which says what happens next.
     std::string fail(const Memory::Order& order, std::string why, std::int64_t now);
     bool is_passed_over(const Place& where, std::int64_t now) const;
-    /// Not before then is it asked again.
+    /// The earliest time at which a machine may be requested in this rack again.
     std::int64_t next_try(const Place& where) const;
     std::map<Place, int> count_nodes(const Seen& seen, const std::string& datacentre) const;
 
@@ -92,7 +94,7 @@ private:
     Memory memory_;
 };
 
-/// "2 min"
+/// Formats a duration, for example as "2 min".
 std::string time_text(std::int64_t seconds);
 
 }  // namespace ashlar::cli::autoscale

@@ -1,4 +1,4 @@
-// The cluster at one moment, as `ashlar cluster autoscale` sees it, and what is asked about its nodes.
+// A snapshot of the cluster as `ashlar cluster autoscale` sees it, and queries about its nodes.
 #pragma once
 
 #include <cstdint>
@@ -12,29 +12,31 @@ namespace ashlar::cli::autoscale {
 
 struct Seen {
     std::vector<thrift::CapacityAdvice> advice;
-    std::vector<thrift::NodeStanding> nodes;  ///< all that are known: members, and those that wait
+    std::vector<thrift::NodeStanding> nodes;  ///< All known nodes, whether or not they are members.
     bool moves = false;
-    std::int64_t epoch = 0;  ///< of the ring that the asked node knows
+    std::int64_t epoch = 0;  ///< The ring epoch of the responding node.
 };
 
-/// An empty name is the whole cluster.
+/// An empty `datacentre` matches every node.
 bool is_in(const thrift::NodeStanding& node, const std::string& datacentre);
-/// It waits to be taken in.
+/// Whether the node is up and waiting to join for the first time.
 bool is_new(const thrift::NodeStanding& node);
 bool is_member(const Seen& seen, const std::string& name);
-/// A change of the ring waits for it. Who was given up stays a member until its partitions have moved.
+/// Whether the node is a member that is down and blocks ring changes. This excludes a force-removed node, which stays a
+/// member until its partitions have moved.
 bool is_dead(const Seen& seen, const thrift::NodeStanding& node);
-/// Whether free_name() gives such names there.
+/// Whether the node's name has the form that free_name() generates for its data centre.
 bool is_own_name(const thrift::NodeStanding& node);
-/// Whether a node of this name is in the ring or waits to be taken in. Gossip knows a former one of its name for a
-/// while, and a node that has just started takes that for alive.
+/// Whether a node with this name is a member or is waiting to join. Being up is not enough, because gossip remembers an
+/// earlier node of that name for a while, and a node that has just started assumes that it is alive.
 bool is_in_use(const Seen& seen, const std::string& name);
-/// "east-5": the lowest number that nobody has. Gossip still knows those that have left for a while.
+/// Returns a name such as "east-5" with the lowest number that is not in `taken`, in use, or held by a node that seems
+/// to be up.
 std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken);
-/// Machines that were asked for and run on, although their nodes have left.
+/// Returns the autoscaler's machines that are still running although their nodes have left.
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,
                                    const std::set<std::string>& awaited);
-/// A machine that was asked for here, and whose node says that it is elsewhere.
+/// Returns a node that was requested for this data centre but reports another one, or nullptr.
 const thrift::NodeStanding* find_misplaced(const Seen& seen, const std::string& datacentre);
 
 }  // namespace ashlar::cli::autoscale

@@ -12,8 +12,8 @@ namespace {
 
 using Standings = std::vector<thrift::NodeStanding>;
 
-/// Those that say what the machine is now: its members, else those that wait, else those that have left and still run.
-/// Gossip knows the nodes of a former machine of this name for a while.
+/// Returns the nodes that represent a machine: its members, or else its waiting nodes, or else those that have left but
+/// still run. The others may belong to an earlier machine of this name that gossip still remembers.
 Standings present_nodes(Standings nodes) {
     const auto rank = [](const thrift::NodeStanding& node) {
         return node.member ? 0 : is_new(node) ? 1 : node.state != "down" ? 2 : 3;
@@ -39,7 +39,7 @@ thrift::NodeStanding as_one(const Standings& all) {
     return out;
 }
 
-/// Whether some of its nodes are still missing. In a data centre without members nobody can tell.
+/// Whether some nodes of a new machine have not appeared yet. This is unknown in a data centre without members.
 bool is_incomplete(const thrift::NodeStanding& machine, const std::vector<thrift::CapacityAdvice>& all) {
     return is_new(machine) && std::ranges::any_of(all, [&](const thrift::CapacityAdvice& advice) {
                return is_in(machine, advice.datacentre) && std::ranges::count(advice.waiting, machine.name) == 0;
@@ -56,7 +56,7 @@ WholeMachines::WholeMachines(Seen nodes) : seen_(std::move(nodes)) {
     const auto unwrap = [this](std::string& word) {
         if (std::string machine(kit::machine_in(word)); machines_.contains(machine)) word = std::move(machine);
     };
-    // A machine takes the place of its members once the list has all that were not given up.
+    // A machine replaces its members in a list if the list has all of them, apart from force-removed ones.
     const auto fold = [&by_machine](std::vector<std::string>& names, const std::vector<std::string>& down) {
         for (const auto& [machine, there] : by_machine) {
             const auto is_named = [&](const thrift::NodeStanding& node) {

@@ -1,5 +1,5 @@
-// Autoscale asks for machines and returns them. Where one runs several nodes, it sees these as one node that has the
-// machine's name: so it takes in, lets go and replaces whole machines by the same rules. Pure.
+// Presents the nodes of one machine as a single node with the machine's name, so that the autoscaler adds, removes and
+// replaces whole machines by its usual rules. Performs no I/O.
 #pragma once
 
 #include <set>
@@ -14,10 +14,10 @@ public:
     WholeMachines() = default;
     explicit WholeMachines(Seen nodes);
 
-    /// The same as what it was made of, where no node has a machine. A machine is down once all its members are: for a
-    /// single process no other machine is needed. A new one is there once all its nodes wait.
+    /// The cluster with each machine as one node. A machine counts as down only if all of its members are, because a
+    /// single failed process needs no new machine. A new machine appears once all of its nodes are waiting.
     const Seen& seen() const { return seen_; }
-    /// How a plan names what seen() calls so.
+    /// Translates a name from seen() into the word that selects that node or machine in a plan.
     std::string word_for(const std::string& name) const;
 
 private:

@@ -16,7 +16,7 @@ Result<Contents> contents_of(Store& store) {
         if (name.ends_with(unfinished_end)) out.unfinished.push_back(name);
         out.names[name] = bytes;
     }
-    // Where nothing can be removed, the list of a backup that was completed later is still there.
+    // A store that cannot delete files still holds the unfinished manifest of a backup that was completed later.
     std::erase_if(out.unfinished, [&](const std::string& name) {
         return out.names.contains(name.substr(0, name.rfind('.')) + std::string(complete_end));
     });
@@ -44,17 +44,17 @@ std::vector<std::string> lacks(const Store& store, const Contents& contents, con
 bool has_size(const Contents& contents, const BackupFile& file, bool as_written) {
     const auto at = contents.names.find(file.object);
     if (at == contents.names.end()) return false;
-    if (!at->second) return true;  // only reading it tells
+    if (!at->second) return true;  // The store lists no sizes.
     if (as_written || file.stored_bytes) return *at->second == file.stored_bytes.value_or(file.bytes);
     return *at->second > 0 || file.bytes == 0;
 }
 
 Result<std::map<std::string, BackupFile>> known_files(Store& store, const Contents& contents, const Cluster& cluster) {
-    // A node that was away one night is in an older one.
+    // Several backups are consulted, because a node that was down during the last one appears only in older ones.
     constexpr int looked_at = 7;
     std::map<std::string, BackupFile> out;
     auto add = [&](const std::string& name) {
-        // One that cannot be read only means that more is copied.
+        // An unreadable manifest is harmless here: it only causes more files to be copied.
         auto manifest = read_manifest(store, name);
         if (!manifest || !cluster.has(*manifest)) return false;
         for (const BackupNode& node : manifest->nodes)

@@ -1,4 +1,4 @@
-// The backups that are in one place, and which of their files they share.
+// Lists the backups in a store and finds the files that they can share.
 #pragma once
 
 #include <cstdint>
@@ -13,23 +13,26 @@
 
 namespace ashlar::cli::backup {
 
-/// Names of lists, oldest first, and all other names.
+/// The names of the files in a store. The manifests in `complete` and `unfinished` are sorted oldest first.
 struct Contents {
     std::vector<std::string> complete, unfinished;
-    std::map<std::string, std::optional<std::uint64_t>> names;  ///< each with its size, where that is known
-    bool listed = false;  ///< false: there is no command that lists, so nothing is known
+    std::map<std::string, std::optional<std::uint64_t>> names;  ///< Every file, with its size if that is known.
+    bool listed = false;  ///< False if there is no --list-command, so the contents are unknown.
 };
 Result<Contents> contents_of(Store& store);
 
 Result<Manifest> read_manifest(Store& store, const std::string& name);
 
-/// Tables of which acknowledged writes may be missing in it, since nodes were away when it was made, or files are gone.
+/// Returns the tables for which the backup may lack acknowledged writes, because nodes were down when it was taken or
+/// because its files have been lost since.
 std::vector<std::string> lacks(const Store& store, const Contents& contents, const Manifest& manifest);
 
-/// Files that backups of this cluster have, by BackupFile::identity, and whose size in the place is still the same.
+/// Returns the files of this cluster's recent backups that a new backup can reuse, by BackupFile::identity. A file
+/// whose size in the store has changed is left out.
 Result<std::map<std::string, BackupFile>> known_files(Store& store, const Contents& contents, const Cluster& cluster);
 
-/// Whether the place lists a file with the size that it got there.
+/// Whether the store lists the file with the expected size. `as_written` means that the store keeps the bytes
+/// unchanged, whereas a storage command may compress or encrypt them.
 bool has_size(const Contents& contents, const BackupFile& file, bool as_written);
 
 }  // namespace ashlar::cli::backup

@@ -18,13 +18,13 @@ Failure not_there(std::string sentence) {
     return out;
 }
 
-/// A complete backup, without its list of files.
+/// A finished backup that may be chosen. Its manifest's file lists are dropped to save memory.
 struct Candidate {
     std::string file;
     Manifest manifest;
     std::size_t cluster = 0;
-    std::vector<std::string> lacks;        ///< of the wanted tables
-    std::optional<std::uint64_t> entries;  ///< of the wanted tables; empty: not counted
+    std::vector<std::string> lacks;        ///< The wanted tables that may lack writes.
+    std::optional<std::uint64_t> entries;  ///< The entries of the wanted tables, if the nodes counted them.
 
     bool may_have_data() const { return entries != std::uint64_t{0}; }
     bool is_far_smaller_than(const Candidate& other) const {
@@ -71,8 +71,9 @@ private:
     const Wanted& wanted_;
     const std::optional<ThisCluster>& here_;
     Clusters clusters_;
-    std::vector<Candidate> all_;                                ///< newest first
-    std::vector<std::pair<std::string, std::string>> damaged_;  ///< the name of each unreadable list, and the reason
+    std::vector<Candidate> all_;  ///< Newest first.
+    /// The name of each unreadable manifest, and the reason.
+    std::vector<std::pair<std::string, std::string>> damaged_;
     std::optional<Failure> damage_;
 };
 
@@ -125,7 +126,7 @@ Result<std::size_t> Search::choose_cluster() const {
                                    ", which contains backups of " + clusters_.text(clusters_.found()));
     }
     if (clusters_.here() && newest(*clusters_.here()) != nullptr) return *clusters_.here();
-    // The damaged list may belong to the cluster that is looked for.
+    // The damaged manifest may belong to the wanted cluster.
     if (damage_) return *damage_;
     // `get` and `restore` must not pass off another cluster's data as the user's own.
     if (!clusters_.here() && (!wanted_.whole || clusters_.found().size() == 1)) return clusters_.found().front();
@@ -152,7 +153,7 @@ bool Search::may_precede(const Candidate& other, const Candidate& chosen) const 
     for (const Candidate& one : all_)
         if (one.cluster == chosen.cluster) since_us = std::min(since_us, one.manifest.began_us);
     if (clusters_.here() == chosen.cluster && here_->began_us > 0) since_us = std::min(since_us, here_->began_us);
-    // Two clusters that ran at the same time merely share the place.
+    // Two clusters that ran at the same time merely share the store.
     if (newest(other.cluster)->manifest.began_us >= since_us) return false;
     if (other.manifest.cluster != chosen.manifest.cluster)
         return wanted_.cluster.empty() && chosen.is_far_smaller_than(other);

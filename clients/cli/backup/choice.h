@@ -9,26 +9,26 @@
 
 namespace ashlar::cli::backup {
 
-/// Which backup a command wants.
+/// The criteria for choosing a backup.
 struct Wanted {
-    std::string id;       ///< empty: the newest
-    std::string cluster;  ///< by id or name; empty: this cluster
-    bool whole = false;   ///< prefer an older backup that has all writes to a newer partial one
-    /// Fail with a list of candidates if another backup may be meant. This reads the lists of all backups.
+    std::string id;       ///< Empty for the newest backup.
+    std::string cluster;  ///< A cluster ID or name. Empty for the connected cluster.
+    bool whole = false;   ///< Prefers an older backup that has all writes to a newer partial one.
+    /// Makes the search fail with a list of candidates if the user may mean another backup. This reads all manifests.
     bool certain = false;
-    std::vector<std::string> tables = {};  ///< the tables that matter for the choice; empty: all
+    std::vector<std::string> tables = {};  ///< The tables that matter for the choice. Empty for all tables.
 };
 
 struct Found {
     Manifest manifest;
     std::vector<std::string> lacks;
-    bool guessed = false;  ///< it was not named, and it belongs to another cluster than this one
-    std::string whose;     ///< how it was found, to be printed with its name; empty: it is this cluster's
-    std::vector<std::string> passed_over;  ///< newer backups, each with the reason
+    bool guessed = false;                  ///< The user did not name the backup, and it belongs to another cluster.
+    std::string whose;                     ///< A remark on the backup's origin, to print with its name. May be empty.
+    std::vector<std::string> passed_over;  ///< Newer backups that were skipped, each with the reason.
 };
 
-/// Fails with not_found and what there is instead, or with a usage error that says how to name a backup. `here` is
-/// empty where no cluster answers.
+/// Fails with not_found and a description of what the store does contain, or with a usage error that explains how to
+/// name a backup. `here` is the connected cluster, and is empty if no node answers.
 Result<Found> find_backup(Store& store, const Wanted& wanted, const std::optional<ThisCluster>& here);
 
 /// The full name of the backup that the user means. The time alone is enough if only one backup began in that second.

@@ -1,7 +1,7 @@
-// Whose a backup is, where several clusters keep theirs in one place. Pure.
+// Determines which cluster a backup belongs to when several clusters share a store. Performs no I/O.
 //
-// A cluster knows its own by an id that was drawn with its first ring, for names are often equal. A backup of 0.6.0 and
-// older has none: it is of who has its name and one of its nodes.
+// Cluster names are often equal, so backups are matched by the random ID that a cluster gets with its first ring. A
+// backup from 0.6.0 or earlier has no ID, and belongs to the cluster that has the same name and one of its nodes.
 #pragma once
 
 #include <cstdint>
@@ -17,47 +17,47 @@ namespace ashlar::cli::backup {
 
 struct Cluster {
     std::string name;
-    std::string id;                    ///< 16 hex digits; empty: an older release does not tell
-    std::set<std::string> nodes;       ///< ids of all that are known
-    std::set<std::string> node_names;  ///< as it was last seen
+    std::string id;                    ///< 16 hex digits. Empty if the release is too old to report an ID.
+    std::set<std::string> nodes;       ///< The IDs of all known nodes.
+    std::set<std::string> node_names;  ///< The names of the nodes when the cluster was last seen.
 
     bool has(const Manifest& manifest) const;
-    /// Whether its id, or that of one of its nodes, is in what is left of a list.
+    /// Whether the text of a damaged manifest contains the ID of this cluster or of one of its nodes.
     bool is_named_in(const std::string& text) const;
 };
 
-/// The cluster that the command speaks to.
+/// The cluster that the command is connected to.
 struct ThisCluster : Cluster {
-    std::int64_t began_us = 0;  ///< it has run since then at least; 0: not known
+    std::int64_t began_us = 0;  ///< The cluster has been running at least since this time. 0 if unknown.
 };
 
-/// Those that have backups in a place, and this one.
+/// Numbers the clusters that have backups in a store, and the connected cluster.
 class Clusters {
 public:
     explicit Clusters(const std::optional<ThisCluster>& here);
 
-    /// Which one has made this backup. Newer backups come first: an older one is known by nodes that it shares with
-    /// them.
+    /// Returns the number of the cluster that took this backup. Add the newest backups first, because an old backup
+    /// without a cluster ID is recognised by the nodes that it shares with newer ones.
     std::size_t add(const Manifest& manifest);
     const Cluster& operator[](std::size_t number) const { return all_[number]; }
-    /// Has backups here.
+    /// Returns the clusters that have backups in the store, in the order in which they were added.
     std::vector<std::size_t> found() const;
-    /// This cluster's number, if one answered.
+    /// The number of the connected cluster, if a node answered.
     std::optional<std::size_t> here() const { return here_; }
 
-    /// The one that --cluster names, by its id or name. Of several with one name it is this one. Nothing: there is
-    /// none.
+    /// Returns the cluster with backups that --cluster selects by ID or name, or nothing if none matches. If several
+    /// have that name, the connected cluster is chosen, and if it is not among them the call fails.
     Result<std::optional<std::size_t>> named(const std::string& text) const;
-    /// For a new cluster without a backup: the only one that it can come after, by its name and then by the names of
-    /// its nodes. Nothing: there are several.
+    /// For a new cluster without a backup, returns the cluster that it probably replaces, judging by the cluster name
+    /// and then by the node names. Returns nothing unless exactly one cluster fits.
     std::optional<std::size_t> predecessor() const;
-    /// "east, 5f0c… (ashlar on n1, n2)": what --cluster takes, the one with the newest backup first.
+    /// Lists the clusters as --cluster accepts them, for example "east, 5f0c… (ashlar on n1, n2)".
     std::string text(const std::vector<std::size_t>& which) const;
 
 private:
     std::deque<Cluster> all_;
     std::set<std::size_t> with_backups_;
-    std::vector<std::size_t> order_;  ///< the same, as they were found
+    std::vector<std::size_t> order_;  ///< The elements of with_backups_, in the order in which they were added.
     std::optional<std::size_t> here_;
 };
 

@@ -13,16 +13,16 @@ namespace {
 constexpr std::size_t pipe_piece_bytes = 256 * 1024;
 constexpr std::size_t list_bytes_max = 256 * 1024 * 1024;
 
-/// By bash where it is there: only that tells of a failure before the last program of a pipe, such as of gpg in
-/// 'gpg -e | rclone rcat ...'.
+/// Commands that store or delete a file run in bash if it is installed, because its pipefail option reports the failure
+/// of an earlier program in a pipeline, such as gpg in 'gpg -e | rclone rcat ...'.
 Result<Child> run_shell(const std::string& command, const std::string& file, Child::Pipes pipes) {
-    static const bool tells = ::access("/bin/bash", X_OK) == 0;
+    static const bool has_bash = ::access("/bin/bash", X_OK) == 0;
     std::vector<std::string> words = {"/bin/sh", "-c", command};
-    if (tells && pipes == Child::Pipes::in) words = {"/bin/bash", "--posix", "-o", "pipefail", "-c", command};
+    if (has_bash && pipes == Child::Pipes::in) words = {"/bin/bash", "--posix", "-o", "pipefail", "-c", command};
     return Child::start(words, {{"ASHLAR_BACKUP_FILE", file}}, pipes);
 }
 
-/// `option`: it names the command, whose words may have secrets in them.
+/// The message names the command by its option, because the command line may contain secrets.
 Failure ended(const std::string& option, const std::string& file, const Child& child) {
     return failed("the " + option + " program ended " + child.how() +
                   (file.empty() ? "" : " (ASHLAR_BACKUP_FILE=" + file + ")"));
@@ -50,7 +50,7 @@ private:
 
 StoredName listed(std::string_view line) {
     while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.remove_suffix(1);
-    const std::size_t begin = line.find_last_of(" \t;") + 1;  // npos + 1 is 0
+    const std::size_t begin = line.find_last_of(" \t;") + 1;  // If there is no separator, npos + 1 is 0.
     const std::string_view name = line.substr(begin);
     std::string_view before = line.substr(0, begin);
     while (!before.empty() && (before.back() == ' ' || before.back() == '\t' || before.back() == ';'))

@@ -1,14 +1,15 @@
-// Backups in a place that the operator's commands reach.
+// A backup store that is accessed through shell commands which the operator supplies.
 //
-// Each command is run by sh for one file, whose name is in ASHLAR_BACKUP_FILE; the bytes go to its standard input or
-// come from its standard output.
+// Each command handles one file, whose name is in ASHLAR_BACKUP_FILE. The file's content goes to the command's standard
+// input or comes from its standard output.
 #pragma once
 
 #include "backup/store.h"
 
 namespace ashlar::cli::backup {
 
-/// A line of a list: "NAME", "BYTES NAME" or "BYTES;NAME", with anything before it, and directories before the name.
+/// Parses a line that --list-command printed: "NAME", "BYTES NAME" or "BYTES;NAME". Earlier columns and the directory
+/// part of the name are ignored.
 StoredName listed(std::string_view line);
 
 class CommandStore final : public Store {

@@ -10,7 +10,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// A context that has seen no write is shorter than any that has: it names no actor (docs/internals/disk.md, Context).
+/// An empty causal context names no actor, so it is shorter than any other (docs/internals/disk.md, Context).
 constexpr std::size_t empty_context_max = 36;
 
 std::vector<std::string> sorted_values(const import::Record& record) {
@@ -47,8 +47,8 @@ Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
     return out;
 }
 
-/// The causal context in what a client gets (docs/internals/disk.md, Context). Nothing where the latest write wins
-/// (forms 2 and 4): there the times of both writes have decided.
+/// Extracts the causal context from the opaque context that a client receives (docs/internals/disk.md, Context).
+/// Returns nothing for last-write-wins tables (forms 2 and 4), where timestamps have already decided the conflict.
 std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     constexpr std::size_t checksum_bytes = 8;
     const int form = bytes.empty() ? 0 : bytes.front();
@@ -58,7 +58,8 @@ std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     return kit::CausalContext::parse(bytes.substr(0, bytes.size() - checksum_bytes));
 }
 
-/// Whether another node has written or removed the key. One that did so at the same node was seen there.
+/// Whether the context `read` shows a write or removal by an actor that is not in the restore's `own` contexts. A
+/// concurrent write through the same node would have been noticed by that node.
 bool is_touched(const std::vector<std::string>& own, const std::string& read) {
     std::vector<Actor> actors;
     for (const std::string& context : own)

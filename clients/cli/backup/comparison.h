@@ -1,4 +1,4 @@
-// Records of a backup beside what the cluster has under their keys.
+// Compares the records of a backup with what the cluster holds under the same keys.
 #pragma once
 
 #include <vector>
@@ -9,31 +9,36 @@
 namespace ashlar::cli::backup {
 
 enum class Held {
-    nothing,  ///< the key was never there, or nobody remembers it
-    removed,  ///< it was removed, or has expired
+    nothing,  ///< The key never existed, or its tombstone has been purged.
+    removed,  ///< The key was removed or has expired.
     same,
-    beside,  ///< the backup's values, and others beside them; or somebody removed the key in the moment it was restored
+    /// The key has the backup's values and further siblings, or another client removed it concurrently with the
+    /// restore.
+    beside,
     other,
 };
 
 /// What the cluster has under the key of a record.
 struct Seen {
     Held held = Held::nothing;
-    /// It has values, all of which were written before the record's. Or it has the same value, which expires earlier.
+    /// True if all of the key's values were written before the record's, or if it has the same value with an earlier
+    /// expiry.
     bool is_older = false;
-    std::int64_t written_us = 0;  ///< of its newest value
-    std::string context;          ///< only if it is older
+    std::int64_t written_us = 0;  ///< The write time of the key's newest value.
+    std::string context;          ///< The causal context, which is set only if `is_older` is true.
 };
 
 class Comparison {
 public:
     explicit Comparison(Session& session) : session_(session) {}
 
-    /// For some seconds, since a replica may answer that has not heard of a write yet.
+    /// The state to wait for. Reads are retried for some seconds, because a replica that has not received a write yet
+    /// may answer.
     enum class Until { once, there, same };
-    /// One for each record.
+    /// Returns one result for each record.
     Result<std::vector<Seen>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until);
-    /// The same of records that were written where nothing was, with the contexts of those writes.
+    /// Compares a batch that has just been written. If it filled gaps, the causal contexts of its writes reveal
+    /// concurrent removals by other clients.
     Result<std::vector<Seen>> of(const import::Batch& written, Until until);
 
 private:

@@ -1,5 +1,5 @@
-// On how many nodes an acknowledged write is at least, so that one knows what a backup without some of them lacks.
-// Pure.
+// Calculates how many nodes must hold an acknowledged write, which determines whether a backup that lacks some nodes
+// may lack writes. Performs no I/O.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,8 @@
 
 namespace ashlar::cli::backup {
 
-/// Of a write at the table's own level. Stand-ins count like owners: each has the write until an owner has it.
+/// Returns the minimum number of nodes that hold a write acknowledged at the table's default consistency level.
+/// Fallback nodes count like owners, because each keeps the write until it has reached an owner.
 std::int32_t copies_when_acknowledged(const thrift::TableDescription& table, const std::vector<Copies>& replicas);
 
 }  // namespace ashlar::cli::backup

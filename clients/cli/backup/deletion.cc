@@ -10,13 +10,13 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// `backup create` writes its list at least this often. Clocks of two machines may differ.
+/// A running `backup create` rewrites its manifest well within this time, even if the machines' clocks differ.
 constexpr std::int64_t silence_max_us = std::int64_t{3600} * 1'000'000;
-/// That of 0.6.0 only when a file is complete, and does not say when.
+/// Release 0.6.0 rewrites its manifest only after a file is complete, and records no time of writing.
 constexpr std::int64_t older_release_us = std::int64_t{86'400} * 1'000'000;
 constexpr std::chrono::seconds look_again{1};
 
-/// Also what a copy that was killed left beside its file: NAME.data.XXXXXX
+/// Also matches the temporary file NAME.data.XXXXXX that a killed copy leaves behind.
 bool is_data(const std::string& name) {
     return name.ends_with(".data") || (name.size() > 12 && name.substr(name.size() - 12, 6) == ".data.");
 }
@@ -25,19 +25,19 @@ std::string id_of(const std::string& name) {
     return name.substr(0, name.rfind('.'));
 }
 
-/// What is left of a list that nobody can read any more. Nothing: it is whole, or not known now, since a command that
-/// reads may hide its failure, or of a later release.
+/// Returns the text of a manifest that is certainly damaged. Returns nothing if the manifest is intact, comes from a
+/// later release, or may not have been read completely, since --from-command can hide its failure.
 std::optional<std::string> remains_of(Store& store, const Contents& contents, const std::string& name) {
     auto text = store.read_whole(name, manifest_bytes_max);
     if (!text || contents.names.at(name) != text->size() || !is_broken(*text)) return std::nullopt;
     return std::move(*text);
 }
 
-/// What other backups need.
+/// The files that the remaining backups need.
 struct Needs {
     std::set<std::string> files;
-    std::set<std::string> nodes;       ///< all files of these
-    std::vector<std::string> remains;  ///< of lists; all files of the nodes that they name
+    std::set<std::string> nodes;       ///< All files of these nodes are needed.
+    std::vector<std::string> remains;  ///< Damaged manifests. All files of the nodes that they mention are needed.
     bool all = false;
 
     void add(const Manifest& manifest) {
@@ -83,7 +83,7 @@ std::set<std::string> broken_backups(Store& store, const Contents& contents, con
 
 Result<std::int64_t> delete_backups(Store& store, const Contents& contents, const std::set<std::string>& ids) {
     Needs others;
-    // One that is being made relies on files of others, and lists its own only bit by bit.
+    // A running backup reuses the files of other backups, and adds its own files to its manifest only gradually.
     for (const std::string& name : contents.unfinished) {
         if (ids.contains(id_of(name))) continue;
         auto manifest = read_manifest(store, name);
@@ -109,7 +109,8 @@ Result<std::int64_t> delete_backups(Store& store, const Contents& contents, cons
                           " cannot be determined: " + manifest.failure().sentence +
                           ". If that backup is no longer needed, remove its manifest first");
     }
-    // The lists go first: what is left of a deletion that was interrupted belongs to no backup, and goes with the next.
+    // Manifests are deleted first. After an interruption the remaining files then belong to no backup, and the next
+    // deletion removes them.
     for (const std::string& id : ids)
         for (const std::string_view end : {complete_end, unfinished_end})
             if (const std::string name = id + std::string(end); contents.names.contains(name))

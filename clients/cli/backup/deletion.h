@@ -1,4 +1,4 @@
-// Deletes backups, and the files that no other one needs.
+// Deletes backups, together with the files that no other backup needs.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,18 @@
 
 namespace ashlar::cli::backup {
 
-/// Whether a backup without a complete list is still being made, as far as its list tells.
+/// Whether an unfinished backup still seems to be running, judging by the times in its manifest.
 bool is_being_made(const Manifest& unfinished, std::int64_t now_us);
 
-/// Backups of this cluster whose lists nobody can read any more, and lists that name no file, whosever they are. One
-/// that has its end and other bytes than were written goes only if it is older than this whole one. Looks again after a
-/// moment, for a list may be written just now.
+/// Returns the IDs of backups with unreadable manifests that may be deleted: those that belong to this cluster, and
+/// those of any cluster that list no file. A manifest that is corrupt rather than truncated qualifies only if it is
+/// older than the intact backup `whole`. Each manifest is read again after a pause, in case it was being written.
 std::set<std::string> broken_backups(Store& store, const Contents& contents, const Cluster& cluster,
                                      const std::string& whole);
 
-/// Gives how many files went. Those of nodes that are being backed up stay for a later run, since that backup may need
-/// them. Refused, with nothing deleted, where it is unknown what the others need.
+/// Returns the number of data files deleted. The files of nodes that are being backed up are left for a later run,
+/// because that backup may need them. Fails without deleting anything if the files that the remaining backups need
+/// cannot be determined.
 Result<std::int64_t> delete_backups(Store& store, const Contents& contents, const std::set<std::string>& ids);
 
 }  // namespace ashlar::cli::backup

@@ -39,7 +39,7 @@ private:
 
 Result<std::unique_ptr<Store>> DirectoryStore::open(const std::string& path, bool writes) {
     std::error_code error;
-    // A backup holds all data: as private as a node's data directory.
+    // A backup holds all data, so it must be as private as a node's data directory.
     if (writes && ::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
         return trouble("create the directory", path, errno);
     if (::access(path.c_str(), writes ? R_OK | W_OK | X_OK : R_OK | X_OK) != 0)
@@ -96,7 +96,7 @@ Result<Done> DirectoryStore::remove(const std::string& name) {
 
 Result<Done> DirectoryStore::check_room(std::uint64_t bytes) {
     struct statvfs facts {};
-    // Some shares and mounts tell no sizes.
+    // Some network file systems report no sizes.
     if (::statvfs(path_.c_str(), &facts) != 0 || facts.f_blocks == 0) return Done{};
     const std::uint64_t free = std::uint64_t{facts.f_bavail} * facts.f_frsize;
     if (free >= bytes) return Done{};

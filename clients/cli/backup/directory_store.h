@@ -1,4 +1,4 @@
-// Backups in a directory of this machine.
+// A backup store in a directory of this machine.
 #pragma once
 
 #include "backup/store.h"

@@ -8,8 +8,8 @@
 
 namespace ashlar::cli::backup {
 
-Result<bool> take_counts(std::vector<NodeCheckpoint>& checkpoints, Manifest& manifest, Output& out,
-                         const std::function<Result<Done>()>& meanwhile) {
+Result<bool> collect_entry_counts(std::vector<NodeCheckpoint>& checkpoints, Manifest& manifest, Output& out,
+                                  const std::function<Result<Done>()>& meanwhile) {
     bool found_damage = false;
     for (std::size_t i = 0; i < checkpoints.size(); ++i) {
         BackupNode& node = manifest.nodes[i];

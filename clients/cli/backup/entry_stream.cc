@@ -40,7 +40,7 @@ std::string plan_of(const Manifest& manifest, const EntryStream::Wanted& wanted)
     return out + (counts ? "end\ncount\nexactness\n" : "end\n");
 }
 
-void take_values(kit::Reader& reader, import::Record& record) {
+void read_record_values(kit::Reader& reader, import::Record& record) {
     record.values.clear();
     for (std::uint64_t left = reader.count(10); left > 0; --left) {
         import::Value& value = record.values.emplace_back();
@@ -64,7 +64,7 @@ Result<std::unique_ptr<EntryStream>> EntryStream::open(const Manifest& manifest,
     auto child = Child::start({wanted.program, "--read-backup", wanted.directory}, {}, Child::Pipes::both);
     if (!child) return child.failure();
     out->child_ = std::move(*child);
-    // If it does not read all of it, its output says why.
+    // A failed write is ignored, because the reader's output then gives the reason.
     static_cast<void>(out->child_.write(plan_of(manifest, wanted)));
     out->child_.close_in();
     return out;
@@ -104,7 +104,7 @@ std::vector<std::string> EntryStream::uncounted() const {
     return out;
 }
 
-/// Whether so many bytes are in the buffer behind at_.
+/// Reads until the buffer holds this many bytes after at_.
 Result<bool> EntryStream::fill(std::size_t bytes) {
     while (buffer_.size() - at_ < bytes) {
         buffer_.erase(0, at_);
@@ -148,7 +148,7 @@ Result<bool> EntryStream::next(Position& at, import::Record& record) {
                 const auto table = static_cast<std::int64_t>(reader.varint());
                 read[table] = reader.varint();
             }
-            // An ashlard before 0.10.0 does not say.
+            // An ashlard before 0.10.0 does not send this flag.
             const bool is_exact = !reader.done() && reader.u8() != 0;
             if (!reader.done()) return ended_early();
             compare_count(node, read, is_exact);
@@ -159,7 +159,7 @@ Result<bool> EntryStream::next(Position& at, import::Record& record) {
         at.key = reader.blob();
         record = {};
         record.key = at.key;
-        take_values(reader, record);
+        read_record_values(reader, record);
         if (kind != Frame::key || !reader.done()) return ended_early();
         return true;
     }

@@ -1,6 +1,6 @@
-// The entries of a backup, read by `ashlard --read-backup` (server/offline/backup_reader.cc has the form).
+// Streams the entries of a backup from `ashlard --read-backup`. server/offline/backup_reader.cc defines the format.
 //
-// Each key that has a value comes once, in the order of the ring, with what all nodes of the backup have of it.
+// Each key that has a value appears once, in ring order, with the versions from all nodes of the backup merged.
 #pragma once
 
 #include <cstdint>
@@ -17,37 +17,37 @@
 
 namespace ashlar::cli::backup {
 
-/// Where an entry is in the order of the ring.
+/// The position of an entry in ring order.
 struct Position {
     std::uint64_t token = 0;
     std::uint32_t table = 0;
     std::string key;
 };
 
-/// What could not be read of one node.
+/// Describes the part of one node's files that could not be read.
 struct Damage {
-    std::string node;  ///< id
+    std::string node;  ///< The node's ID.
     std::uint64_t blocks = 0;
-    bool ended = false;  ///< the rest of the node, or all of it, was left out
+    bool ended = false;  ///< Reading stopped, so the rest of the node's data, or all of it, was left out.
     std::string detail;
-    bool miscounted = false;  ///< the files can be read, but hold another number of entries than the node had
+    bool miscounted = false;  ///< The files are readable, but the number of entries differs from the node's own count.
 };
 
 class EntryStream {
 public:
     struct Wanted {
-        std::string program;    ///< ashlard
-        std::string directory;  ///< with the files
+        std::string program;    ///< The path of ashlard.
+        std::string directory;  ///< The directory that holds the backup's files.
         std::set<std::uint32_t> tables;
         std::optional<Position> after;
-        std::optional<std::string> key;  ///< only this one
+        std::optional<std::string> key;  ///< If set, only this key is read.
     };
     /// The manifest must outlive the stream.
     static Result<std::unique_ptr<EntryStream>> open(const Manifest& manifest, const Wanted& wanted);
 
-    /// False at the end. The key of the record is in the position, too.
+    /// Reads the next entry into `at` and `record`, which both receive its key. Returns false at the end.
     Result<bool> next(Position& at, import::Record& record);
-    /// So far; complete at the end. What concerns a whole node is there after the first next().
+    /// The damage found so far. A node that cannot be read at all is listed after the first call of next().
     const std::vector<Damage>& damage() const { return damage_; }
     /// Names of the nodes whose entries could not be compared with a count. Complete at the end.
     std::vector<std::string> uncounted() const;
@@ -60,11 +60,11 @@ private:
 
     const Manifest* manifest_ = nullptr;
     std::set<std::uint32_t> tables_;
-    std::set<std::string> counted_;  ///< ids of nodes
+    std::set<std::string> counted_;  ///< The IDs of the nodes whose counts have been compared.
     Child child_;
     std::string program_;
     std::string buffer_;
-    std::size_t at_ = 0;  ///< read in the buffer
+    std::size_t at_ = 0;  ///< The read position in buffer_.
     bool begun_ = false;
     std::vector<Damage> damage_;
 };

@@ -27,7 +27,7 @@ FileState read_file(Store& store, const BackupFile& file, const Take& take) {
     });
     if (!read)
         return {read.failure().exit == Exit::not_found ? Found::missing : Found::unreadable, read.failure().sentence};
-    // Some commands answer so for a file that is not there.
+    // Some commands succeed with empty output if the file does not exist.
     if (bytes == 0 && file.bytes > 0) return {Found::missing, "is missing or empty"};
     if (bytes != file.bytes)
         return {Found::damaged, "has " + grouped(static_cast<std::int64_t>(bytes)) + " bytes instead of " +

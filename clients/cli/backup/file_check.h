@@ -1,4 +1,4 @@
-// Whether a file of a backup is what was stored: its name proves nothing, its size and checksum do.
+// Checks the files of a backup against their recorded sizes and checksums.
 #pragma once
 
 #include <functional>
@@ -10,18 +10,19 @@
 namespace ashlar::cli::backup {
 
 struct FileState {
-    enum class Found { whole, missing, damaged, unreadable };  ///< unreadable: nothing is known, another try may tell
+    /// `unreadable` means that the transfer failed, so the file's state is unknown and a retry may succeed.
+    enum class Found { whole, missing, damaged, unreadable };
     Found found = Found::whole;
     std::string why;
 
     bool whole() const { return found == Found::whole; }
 };
 
-/// Reads all of it, once, and gives each piece to `take`.
+/// Reads and checks the whole file in a single attempt, and passes each chunk to `take`.
 FileState read_file(Store& store, const BackupFile& file, const Take& take);
 
-/// Repeats what may succeed the next time, after pauses: transfers that failed, and answers that were cut on their way.
-/// What a directory says is final.
+/// Retries `act` with growing pauses, because a transfer may have failed or been cut short. A store in a local
+/// directory gets no retries.
 FileState repeated(const Store& store, const std::function<FileState()>& act);
 
 }  // namespace ashlar::cli::backup

@@ -87,7 +87,7 @@ Result<Done> apply_step(Session& session, const SettingsPlan& plan, SettingChang
         return Done{};
     }
     thrift::SetClusterRequest request;
-    // Users whom these permissions refuse were refused where the backup was made, too.
+    // The lock-out check is skipped, because these permissions denied the same users in the original cluster.
     request.anyway = step == SettingChange::Step::access;
     for (const auto& [table, settings] : edits) {
         if (table.empty()) {

@@ -1,6 +1,6 @@
-// Permissions, revocations and table settings on their way into a backup and back into a cluster.
+// Records permissions, revocations and table settings in a backup, and applies them during a restore.
 //
-// A restore sets permissions only on request, because a name may belong to somebody else in another cluster.
+// A restore sets permissions only on request, because a user name may belong to somebody else in another cluster.
 #pragma once
 
 #include "backup/manifest.h"
@@ -10,14 +10,15 @@
 
 namespace ashlar::cli::backup {
 
-/// A table that a setting of the cluster restricts is recorded as restricted itself, so that it comes back that way.
+/// Records the permissions in the manifest. If a cluster setting restricts all tables, each table is recorded as
+/// restricted, so that it is restored that way.
 void keep_rights(const AllRights& rights, Manifest& manifest);
 
 /// The revocations of this backup and of the newest backup of its cluster: going back to older data must not readmit
 /// a certificate that was revoked in between.
 Result<kit::Names> revocations_for(Store& store, const Manifest& manifest);
 
-/// Fills in the cluster's settings and the user.
+/// Fills in the cluster's settings and the identity of the user who runs the restore.
 Result<Done> look_at_access(Session& session, const Manifest& manifest, Destination& destination);
 
 /// Makes the changes of one step. Tables are created elsewhere.

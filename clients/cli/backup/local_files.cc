@@ -21,7 +21,8 @@ namespace {
 
 constexpr std::size_t transfers = 4;
 
-/// Found again by the next run. In a directory that all may write to, somebody else may have taken the name.
+/// Returns a private temporary directory with a predictable name, so that the next run finds it. Uses a random name if
+/// another user has taken that name in the shared directory.
 Result<std::string> own_directory(const std::string& id) {
     std::error_code unknown;
     const std::string beside = std::filesystem::temp_directory_path(unknown).string() + "/ashlar-";
@@ -111,7 +112,7 @@ void LocalFiles::remove(const Manifest& manifest) {
     if (!copied_) return;
     for (const BackupNode& node : manifest.nodes)
         for (const BackupFile& file : node.files) ::unlink((directory_ + "/" + file.object).c_str());
-    // Stays where something else is in it.
+    // The directory remains if it contains other files.
     ::rmdir(directory_.c_str());
 }
 

@@ -1,7 +1,7 @@
-// The files of a backup on this machine, where programs can read them in any order: those of a directory as they are,
-// those that commands reach copied to a directory of their own, which only this user can read.
+// Makes the files of a backup available on this machine for random access. A backup in a local directory is used in
+// place. Files in external storage are copied to a directory that only this user can read.
 //
-// After an interruption the copies stay, so that the next run goes on with them; remove() is for a run that has ended.
+// The copies survive an interruption, so that the next run can reuse them. Call remove() when a run has finished.
 #pragma once
 
 #include <map>
@@ -16,14 +16,14 @@ namespace ashlar::cli::backup {
 
 class LocalFiles {
 public:
-    /// `work_directory`: where to copy to; empty: below TMPDIR. Checks each file that it copies, and those that an
-    /// earlier run left.
+    /// Copies the files to `work_directory`, or to a directory under TMPDIR if that is empty. Verifies each copy,
+    /// including those that an earlier run left.
     static Result<LocalFiles> of(Store& from, const Manifest& manifest, const std::string& work_directory,
                                  Session& session);
 
     const std::string& directory() const { return directory_; }
     bool copied() const { return copied_; }
-    /// Files that are missing or damaged where they came from, by object; only of those that had to be copied.
+    /// The files that could not be copied because they are missing or damaged in the store, by object name.
     const std::map<std::string, FileState>& bad() const { return bad_; }
     void remove(const Manifest& manifest);
 

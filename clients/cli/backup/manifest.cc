@@ -55,7 +55,7 @@ json::object json_node(const BackupNode& node) {
     return out;
 }
 
-bool take_entries(const json::value& from, std::map<std::int64_t, std::uint64_t>& out) {
+bool parse_entry_counts(const json::value& from, std::map<std::int64_t, std::uint64_t>& out) {
     if (!from.is_object()) return false;
     for (const auto& member : from.get_object()) {
         const std::string_view name = member.key();
@@ -68,8 +68,8 @@ bool take_entries(const json::value& from, std::map<std::int64_t, std::uint64_t>
     return true;
 }
 
-/// False: a name that could lead elsewhere, or something that is missing.
-bool take_node(const json::object& from, BackupNode& out) {
+/// Returns false if a field is missing or a name is not safe to use in a path.
+bool parse_backup_node(const json::object& from, BackupNode& out) {
     out = {text_in(from, "node"), text_in(from, "name"),   text_in(from, "datacentre"),
            text_in(from, "form"), text_in(from, "engine"), {}};
     if (!from_hex16(out.id) || (out.form != "engine" && out.form != "entries") || !is_plain_name(out.engine))
@@ -89,10 +89,10 @@ bool take_node(const json::object& from, BackupNode& out) {
         out.files.push_back(std::move(taken));
     }
     const json::value* entries = from.if_contains("entries");
-    return entries == nullptr || take_entries(*entries, out.entries.emplace());
+    return entries == nullptr || parse_entry_counts(*entries, out.entries.emplace());
 }
 
-bool take_table(const json::object& from, BackupTable& out) {
+bool parse_backup_table(const json::object& from, BackupTable& out) {
     const json::value* settings = from.if_contains("settings");
     if (settings == nullptr || !settings->is_object()) return false;
     out.id = number_of(from, "id");
@@ -219,9 +219,9 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     for (const json::value& one : list_of(from, "missing"))
         if (one.is_string()) out.missing.emplace_back(one.get_string());
     for (const json::value& one : list_of(from, "tables"))
-        if (!one.is_object() || !take_table(one.get_object(), out.tables.emplace_back())) return damaged;
+        if (!one.is_object() || !parse_backup_table(one.get_object(), out.tables.emplace_back())) return damaged;
     for (const json::value& one : list_of(from, "nodes"))
-        if (!one.is_object() || !take_node(one.get_object(), out.nodes.emplace_back())) return damaged;
+        if (!one.is_object() || !parse_backup_node(one.get_object(), out.nodes.emplace_back())) return damaged;
     if (!is_plain_name(out.id)) return damaged;
     return out;
 }

@@ -1,5 +1,5 @@
-// The list of a backup: its nodes, tables and files (docs/internals/disk.md, Backups). Written last, so a backup
-// without one is incomplete. Pure.
+// The manifest of a backup lists its nodes, tables and files (docs/internals/disk.md, Backups). It is written last, so
+// a backup without a manifest is incomplete. This file performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -21,21 +21,23 @@ inline constexpr std::string_view unfinished_end = ".unfinished";
 inline constexpr std::size_t manifest_bytes_max = 1024 * 1024 * 1024;
 
 struct BackupFile {
-    std::string name;    ///< in the engine's directory
-    std::string object;  ///< in the backup's place; several backups may share it, and no other file ever gets this name
+    std::string name;  ///< The file's name in the engine's directory.
+    /// The file's name in the store. Several backups may share the file, and the name is never reused.
+    std::string object;
     std::uint64_t bytes = 0;
-    std::uint64_t checksum = 0;  ///< XXH3 of all bytes
-    /// CheckpointFile.mark: files of one node with equal name, bytes and mark are equal. Backups of 0.2.0 have it in
-    /// the object's name.
+    std::uint64_t checksum = 0;  ///< The XXH3 hash of the content.
+    /// A copy of CheckpointFile.mark. Two files of one node that have the same name, size and mark have the same
+    /// content. Backups from 0.2.0 have the mark in the object name instead.
     std::string mark = {};
-    std::optional<std::uint64_t> stored_bytes = {};  ///< as the place listed it; a command may have changed the size
-    std::int64_t read_us = 0;                        ///< when all of it was last read there and was whole
+    /// The size that the store reported, which differs from `bytes` if a storage command compresses or encrypts.
+    std::optional<std::uint64_t> stored_bytes = {};
+    std::int64_t read_us = 0;  ///< When the stored file was last read completely and found intact.
 
-    /// Equal for files with equal content.
+    /// Returns a string that two files share only if their content is the same.
     std::string identity(const std::string& node) const;
 };
 
-/// BackupFile::identity of a file that no backup has yet.
+/// Computes BackupFile::identity for a file that is not in any backup yet.
 std::string identity_of(const std::string& node, const std::string& name, std::uint64_t bytes, const std::string& mark);
 
 struct BackupNode {
@@ -51,51 +53,53 @@ struct BackupNode {
 struct BackupTable {
     std::int64_t id = 0;
     std::string name, resolver;
-    std::int32_t copies = 1;  ///< nodes that have a write at least once it is acknowledged at the table's own level
-    boost::json::object settings;                  ///< json_settings()
-    std::int32_t replicas = 1;                     ///< that the ring had nodes for; only while the backup is made
-    std::optional<std::uint64_t> bytes_once = {};  ///< of one copy of its data, about; backups of 0.2.0 do not say
-    std::optional<bool> read_only = {};            ///< backups before 0.8.0 do not say
+    /// The minimum number of nodes that hold a write acknowledged at the table's default consistency level.
+    std::int32_t copies = 1;
+    boost::json::object settings;  ///< The table's settings, as json_settings() returns them.
+    std::int32_t replicas = 1;     ///< The number of replicas that the ring could place. Not stored in the manifest.
+    /// The approximate size of one replica of the table. Backups from 0.2.0 do not record it.
+    std::optional<std::uint64_t> bytes_once = {};
+    std::optional<bool> read_only = {};  ///< Backups before 0.8.0 do not record this.
 };
 
 struct Manifest {
-    std::string id;       ///< when it began, UTC, and random digits: 20260131-235959-5f0c3a91
-    std::string version;  ///< of the program that wrote it
+    std::string id;       ///< The start time in UTC and random digits, such as 20260131-235959-5f0c3a91.
+    std::string version;  ///< The version of the program that took the backup.
     std::string cluster;
-    std::string cluster_id = {};  ///< StatusResponse.cluster_id; those of 0.6.0 and older have none
+    std::string cluster_id = {};  ///< StatusResponse.cluster_id. Empty in backups from 0.6.0 and earlier.
     std::int64_t began_us = 0;
-    std::int64_t ended_us = 0;  ///< while it is being made: when this was written
-    bool given_up = false;      ///< it ended unfinished, and nothing writes to it any more
+    std::int64_t ended_us = 0;  ///< In an unfinished backup, the time at which the manifest was last written.
+    bool given_up = false;      ///< The backup was abandoned before it was complete.
     std::vector<BackupTable> tables;
     std::vector<BackupNode> nodes;
-    std::vector<std::string> missing;  ///< nodes of the ring that are not in it, or lacked data themselves
-    boost::json::object rights = {};   ///< rights_json(); empty where nobody was named and nothing closed
+    std::vector<std::string> missing;  ///< Ring members that are not in the backup, or whose own data was incomplete.
+    boost::json::object rights = {};   ///< The result of rights_json(). Empty if there were no grants or restrictions.
 
     std::uint64_t bytes() const;
     /// The entries of these tables, or of all, summed over all nodes. Empty if a node did not count.
     std::optional<std::uint64_t> entries(const std::vector<std::string>& of_tables = {}) const;
     const BackupTable* table(std::string_view name) const;
-    /// That it has no table of this name, but which.
+    /// Returns the error for a table that is not in the backup. The message lists the tables that are.
     Failure without_table(const std::string& name) const;
 };
 
 std::string manifest_text(const Manifest& manifest);
-/// Whether nobody can read it any more: not so where a later release wrote it.
+/// Whether the text of a manifest is damaged. A manifest in the format of a later release does not count as damaged.
 bool is_broken(const std::string& text);
-/// Of a broken one: whether its end is missing, as of a file that was written to a full disk.
+/// Whether a damaged manifest is truncated, as happens when it is written to a full disk.
 bool is_cut(const std::string& text);
-/// Fails with what to do: damaged, half-written, newer, or something else.
+/// Parses a manifest. Fails with advice for the user if the text is damaged, truncated, too new or not a manifest.
 Result<Manifest> manifest_from(const std::string& text, const std::string& name);
 
-/// 20260131-235959, UTC, which sorts as time goes.
+/// Formats a time in UTC as 20260131-235959, so that IDs sort chronologically.
 std::string backup_id(std::int64_t began_us);
-/// Such a time, with or without the random digits that follow it since 0.8.0.
+/// Whether the text has the form of backup_id(), with or without the random suffix that IDs have had since 0.8.0.
 bool is_backup_id(std::string_view text);
 
-/// "cart, users", for a sentence.
+/// Joins names for a message, as in "cart, users".
 std::string name_list(const std::vector<std::string>& names);
 
-/// Names of tables of which an acknowledged write may be on these nodes only.
+/// Returns the tables that may lack acknowledged writes if `nodes_out` nodes are missing from a backup.
 std::vector<std::string> uncovered(const std::vector<BackupTable>& tables, std::size_t nodes_out);
 
 }  // namespace ashlar::cli::backup

@@ -13,7 +13,7 @@ namespace {
 using Client = thrift::AshlarAdminClient;
 
 constexpr std::int32_t checkpoint_piece_bytes = 1024 * 1024;
-constexpr std::chrono::seconds keep_every{3};  // nodes give up those that nobody asks for
+constexpr std::chrono::seconds keep_every{3};  // A node removes a checkpoint that nobody asks about.
 constexpr std::chrono::milliseconds longest_wait{500};
 
 }  // namespace
@@ -40,7 +40,7 @@ Result<Answer> NodeCheckpoint::ask(Link& link, void (Client::*method)(Answer&, c
     return why;
 }
 
-Result<thrift::CheckpointResponse> NodeCheckpoint::tell(const thrift::CheckpointRequest& request) {
+Result<thrift::CheckpointResponse> NodeCheckpoint::send_checkpoint_request(const thrift::CheckpointRequest& request) {
     asked_ = std::chrono::steady_clock::now();
     return ask(*node_->link, &Client::checkpoint, request);
 }
@@ -48,18 +48,18 @@ Result<thrift::CheckpointResponse> NodeCheckpoint::tell(const thrift::Checkpoint
 Result<Done> NodeCheckpoint::begin(bool count) {
     thrift::CheckpointRequest request;
     if (count) request.__set_count(true);
-    auto answer = tell(request);
+    auto answer = send_checkpoint_request(request);
     if (!answer) return answer.failure();
     number_ = answer->checkpoint;
     return Done{};
 }
 
-Result<Done> NodeCheckpoint::follow() {
+Result<Done> NodeCheckpoint::wait_until_ready() {
     thrift::CheckpointRequest request;
     request.__set_checkpoint(number_);
     auto pause = std::chrono::milliseconds(10);
     while (true) {
-        auto answer = tell(request);
+        auto answer = send_checkpoint_request(request);
         if (!answer) return answer.failure();
         form_ = answer->form;
         engine_ = answer->engine;
@@ -78,12 +78,12 @@ Result<Done> NodeCheckpoint::follow() {
     }
 }
 
-Result<Done> NodeCheckpoint::keep() {
+Result<Done> NodeCheckpoint::keep_alive() {
     if (std::chrono::steady_clock::now() - asked_ < keep_every) return Done{};
     thrift::CheckpointRequest request;
     request.__set_checkpoint(number_);
     request.__set_files_after("~");
-    auto answer = tell(request);
+    auto answer = send_checkpoint_request(request);
     if (!answer) return answer.failure();
     return Done{};
 }
@@ -93,7 +93,7 @@ Result<bool> NodeCheckpoint::is_counting() {
     thrift::CheckpointRequest request;
     request.__set_checkpoint(number_);
     request.__set_files_after("~");
-    auto answer = tell(request);
+    auto answer = send_checkpoint_request(request);
     if (!answer) return answer.failure();
     if (!answer->__isset.count) return failed("node " + node().name + " stopped reporting its entry count");
     count_ = std::move(answer->count);
@@ -126,7 +126,7 @@ void NodeCheckpoint::remove(bool complete) {
     request.__set_checkpoint(std::exchange(number_, 0));
     request.__set_remove(true);
     if (complete) request.__set_complete(true);
-    // If it does not hear this, it removes the checkpoint by itself.
+    // If this request is lost, the node removes the checkpoint later by itself.
     static_cast<void>(node_->link->ask(Repeat::never, &Client::checkpoint, request));
 }
 

@@ -1,6 +1,7 @@
-// The checkpoint that one node makes for a backup, through its admin port.
+// Controls the checkpoint that one node creates for a backup, through the node's admin port.
 //
-// Calls that fail for a moment are repeated. The node removes the checkpoint when this object goes, or by itself later.
+// Calls are retried after transient failures. The destructor removes the checkpoint, and if that fails the node removes
+// it later by itself.
 #pragma once
 
 #include <chrono>
@@ -24,20 +25,22 @@ public:
     NodeCheckpoint& operator=(NodeCheckpoint&&) = delete;
 
     const thrift::StatusResponse& node() const { return node_->status; }
-    /// Begins it. Without an answer that it is made: follow().
+    /// Asks the node to start the checkpoint, and with `count` to count its entries. Call wait_until_ready() next.
     Result<Done> begin(bool count);
-    /// Waits until it is ready, and lists its files.
-    Result<Done> follow();
-    /// The node keeps it as long as somebody asks; call it now and then while it is read.
-    Result<Done> keep();
-    /// Asks whether the node is still counting its entries. This keeps the checkpoint, too.
+    /// Waits until the checkpoint is ready, and fetches its list of files.
+    Result<Done> wait_until_ready();
+    /// Call this regularly while the checkpoint is in use, because the node removes a checkpoint that nobody asks
+    /// about.
+    Result<Done> keep_alive();
+    /// Asks whether the node is still counting its entries. This also keeps the checkpoint alive.
     Result<bool> is_counting();
-    /// Any thread, each with a link to this node of its own.
+    /// Passes the file's content to `take` in chunks. Several threads may call this if each has its own link to the
+    /// node.
     Result<Done> copy(Link& link, const thrift::CheckpointFile& file,
                       const std::function<Result<Done>(std::string_view)>& take) const;
-    /// For such a link.
+    /// The address at which to open further links to the node.
     Endpoint endpoint() const { return node_->link->where(); }
-    /// `complete`: it is in a backup, and the node remembers when.
+    /// Removes the checkpoint. With `complete`, the node also records the time as that of its last successful backup.
     void remove(bool complete = false);
 
     const std::string& form() const { return form_; }
@@ -51,7 +54,7 @@ private:
     template <class Answer, class Request>
     Result<Answer> ask(Link& link, void (thrift::AshlarAdminClient::*method)(Answer&, const Request&),
                        const Request& request) const;
-    Result<thrift::CheckpointResponse> tell(const thrift::CheckpointRequest& request);
+    Result<thrift::CheckpointResponse> send_checkpoint_request(const thrift::CheckpointRequest& request);
 
     Asked* node_;
     std::int64_t number_ = 0;

@@ -1,4 +1,4 @@
-// What a command line asks of backups, as values.
+// The arguments of the `ashlar backup` commands.
 #pragma once
 
 #include <string>
@@ -8,41 +8,41 @@
 
 namespace ashlar::cli {
 
-/// Where backups are: a directory, or what commands reach. Commands are run by the shell, with the name of a file of
-/// the backup in ASHLAR_BACKUP_FILE.
+/// The location of the backups: either a directory or a set of storage commands. The shell runs each command with the
+/// name of one backup file in ASHLAR_BACKUP_FILE.
 struct BackupPlace {
     std::string directory;
     std::string write, read, list, remove;
 };
 struct BackupCreate {
     BackupPlace place;
-    bool allow_missing = false;                           ///< nodes that acknowledged writes may be only on
-    std::uint32_t transfers = 4;                          ///< files at a time
-    std::uint64_t reread_bytes = std::uint64_t{1} << 30;  ///< of files in the place, to see that they are whole
-    bool count = true;                                    ///< the nodes count their entries
+    bool allow_missing = false;   ///< Continues even if acknowledged writes may exist only on missing nodes.
+    std::uint32_t transfers = 4;  ///< The number of files to copy in parallel.
+    std::uint64_t reread_bytes = std::uint64_t{1} << 30;  ///< How much stored data to read back and check for damage.
+    bool count = true;                                    ///< Makes the nodes count their entries.
     bool discover = true;                                 ///< Also backs up the members that --admin does not list.
 };
 struct BackupList {
     BackupPlace place;
-    std::string cluster;  ///< name or id; empty: of each
+    std::string cluster;  ///< A cluster name or ID. Empty for all clusters.
 };
 struct BackupVerify {
     BackupPlace place;
-    std::string id;       ///< empty: the newest
-    std::string cluster;  ///< of this one, by name or id; empty: of the one that answers
+    std::string id;       ///< Empty for the newest backup.
+    std::string cluster;  ///< A cluster name or ID. Empty for the connected cluster.
     std::string work_directory;
     std::string daemon;
 };
-/// One key out of a backup.
+/// The arguments of `backup get`, which reads one key from a backup.
 struct BackupGet {
     BackupPlace place;
     std::string table = "default";
     std::string key;
-    std::string id;       ///< empty: the newest
-    std::string cluster;  ///< as in BackupVerify
+    std::string id;       ///< Empty for the newest backup.
+    std::string cluster;  ///< A cluster name or ID. Empty for the connected cluster.
     std::string output_file;
-    std::size_t sibling = 0;  ///< only this one of several values, from 1; 0: all
-    bool strict = false;      ///< several values are a failure
+    std::size_t sibling = 0;  ///< Selects one sibling, counting from 1. 0 selects all.
+    bool strict = false;      ///< Fails if the key has siblings.
     std::string work_directory;
     std::string daemon;
 };
@@ -51,29 +51,30 @@ struct BackupDelete {
     std::string id;
     bool sure = false;
 };
-/// How many of the newest are kept, and of how many days, weeks and months the newest one.
+/// The retention policy: keep the `last` newest backups, and the newest backup of each of the given numbers of days,
+/// weeks and months.
 struct BackupPrune {
     BackupPlace place;
-    std::string cluster;  ///< as in BackupVerify
+    std::string cluster;  ///< A cluster name or ID. Empty for the connected cluster.
     std::uint32_t last = 0, daily = 0, weekly = 0, monthly = 0;
     bool dry_run = false;
 };
 struct BackupRestore {
     BackupPlace place;
-    std::string id;                   ///< empty: the newest
-    std::string cluster;              ///< as in BackupVerify
-    std::vector<std::string> tables;  ///< empty: all
-    std::string into;                 ///< another name for the only table
-    bool overwrite = false;           ///< what is there
-    bool keep_existing = false;       ///< also into tables that were in use since the backup
-    bool rights = false;              ///< also permissions, and the settings of existing tables
+    std::string id;                   ///< Empty for the newest backup.
+    std::string cluster;              ///< A cluster name or ID. Empty for the connected cluster.
+    std::vector<std::string> tables;  ///< Empty for all tables.
+    std::string into;                 ///< A new name for the table. Requires that only one is restored.
+    bool overwrite = false;           ///< Replaces the values that the cluster holds.
+    bool keep_existing = false;       ///< Writes only missing keys, even into tables that are in use.
+    bool rights = false;              ///< Also restores permissions and the settings of existing tables.
     bool revocations = true;
     bool dry_run = false;
-    bool allow_missing = false;  ///< what damaged files held, and no other node's
-    bool verify = true;          ///< read everything again afterwards
+    bool allow_missing = false;  ///< Continues even if some writes exist only in damaged or missing files.
+    bool verify = true;          ///< Reads every restored key back.
     bool resume = true;
-    std::string changes_file;  ///< gets a line for each key that is replaced or returns
-    std::string state_file;    ///< how far it got
+    std::string changes_file;  ///< Receives a line for each key whose state differs from the backup.
+    std::string state_file;    ///< Records the progress, so that the restore can resume.
     std::string work_directory;
     std::string daemon;
     thrift::RequestOptions options;

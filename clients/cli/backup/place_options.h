@@ -1,4 +1,4 @@
-// The options of all verbs of `ashlar backup`: where the backups are, and whose.
+// The options that the subcommands of `ashlar backup` share, which select the store and the cluster.
 #pragma once
 
 #include "arguments/verb.h"
@@ -11,16 +11,17 @@ inline constexpr const char* about_commands =
     "Each command handles one file, whose name is in ASHLAR_BACKUP_FILE:\n"
     "  --to-command 'rclone rcat \"store:backup/$ASHLAR_BACKUP_FILE\"'\n";
 
-/// A verb below `ashlar backup`.
+/// Adds a subcommand to `ashlar backup`.
 Verb& verb(Verb& ashlar, const std::string& name, const std::string& about);
-/// Either a directory or commands, and of these `needed`, whose option is `named`.
+/// Requires either a directory or storage commands, but not both. With commands, `needed` must be set, and `named` is
+/// its option for the error message.
 void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed, const char* named);
-/// --from and the commands that read.
+/// Adds --from, --from-command and --list-command.
 void read_options(Verb& verb, BackupPlace& place);
 void read_commands(Verb& verb, BackupPlace& place);
 void delete_command(Verb& verb, BackupPlace& place);
 void cluster_option(Verb& verb, std::string& cluster);
-/// For the verbs that look into the files.
+/// Adds the options of the subcommands that read the entries in a backup's files.
 void reader_options(
     Verb& verb, std::string& work_directory, std::string& daemon,
     const char* about = "With external storage: directory for a local copy of the files (default: under TMPDIR)");

@@ -37,7 +37,7 @@ Result<Done> ReadBack::read(bool all) {
         Waiting& first = waiting_.front();
         const auto age = Clock::now() - first.since;
         if (!all && age < moment && bytes_ < waiting_bytes_max) break;
-        // Only where others write there is something to wait for.
+        // Waiting is worthwhile only if other clients have been seen to write.
         if (all && age < moment && others_write_ && interrupted() == 0) std::this_thread::sleep_for(moment - age);
         if (first.mark) {
             through_(*first.mark);
@@ -61,7 +61,7 @@ Result<Done> ReadBack::check(Waiting& one) {
         others_write_ = true;
         const import::Record& record = one.batch.records[i];
         if (fills && held == Held::beside) {
-            if (auto done = take_away(table, record.key, one.batch.contexts[i]); !done) return done;
+            if (auto done = remove_restored_value(table, record.key, one.batch.contexts[i]); !done) return done;
             --table.tally.stored;
             ++table.withdrawn;
         } else if (fills && held != Held::nothing) {
@@ -73,8 +73,8 @@ Result<Done> ReadBack::check(Waiting& one) {
     return Done{};
 }
 
-Result<Done> ReadBack::take_away(const RestoredTable& table, const std::string& key,
-                                 const std::vector<std::string>& contexts) {
+Result<Done> ReadBack::remove_restored_value(const RestoredTable& table, const std::string& key,
+                                             const std::vector<std::string>& contexts) {
     for (const std::string& context : contexts) {
         thrift::RemoveRequest request;
         request.__set_table(table.name);

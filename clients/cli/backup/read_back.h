@@ -1,8 +1,7 @@
-// What a restore has written is read again a moment later: that it is there, and what others did to it meanwhile.
+// Reads restored keys back after a short delay, to verify them and to detect concurrent writes.
 //
-// Applications may write while gaps are filled. Where one wrote a key in the same moment, both values may stand there
-// as siblings: the backup's is taken away again, and it alone. The moment is long enough for writes that were under
-// way.
+// Applications may write while a restore fills gaps. A concurrent write to a restored key can leave both values as
+// siblings, and then only the backup's value is removed. The delay lets writes that were in flight arrive.
 #pragma once
 
 #include <chrono>
@@ -20,17 +19,17 @@ class ReadBack {
 public:
     using Through = std::function<void(const Position&)>;
 
-    /// `through` is called for each mark once all before it was read. With connections of its own.
+    /// Opens its own connections. Calls `through` for each mark once all records before it have been checked.
     ReadBack(const Session& session, Through through)
         : session_(session), comparison_(session_), through_(std::move(through)) {}
 
-    /// Records of which some were stored.
+    /// Queues the records of the batch that were stored.
     void add(RestoredTable& table, import::Batch batch);
-    /// All records up to here were added.
+    /// Declares that all records up to this position have been added.
     void mark(const Position& at);
-    /// Reads those that are old enough, or all.
+    /// Checks the queued records whose delay has passed, or with `all` every queued record.
     Result<Done> read(bool all);
-    /// For keys that are about to be written.
+    /// Lets the restore look up keys before it writes them.
     Comparison& comparison() { return comparison_; }
 
 private:
@@ -42,9 +41,9 @@ private:
         Clock::time_point since = Clock::now();
     };
     Result<Done> check(Waiting& one);
-    /// Of a key that has other values beside the backup's.
-    Result<Done> take_away(const RestoredTable& table, const std::string& key,
-                           const std::vector<std::string>& contexts);
+    /// Removes the restored value from a key that another client wrote concurrently.
+    Result<Done> remove_restored_value(const RestoredTable& table, const std::string& key,
+                                       const std::vector<std::string>& contexts);
 
     Session session_;
     Comparison comparison_;

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::chrono::seconds note_every{5};
 
-/// For the note: what cannot stand in a file as text.
+/// Encodes a position for the progress file.
 std::string packed(const Position& at) {
     std::string out;
     kit::Writer writer(out);
@@ -41,7 +41,8 @@ Position unpacked(const std::string& bytes) {
     return out;
 }
 
-/// Beside the backup. Where nothing can be written there, among the user's own notes.
+/// Returns the directory for the progress file: the backup's directory if it is writable, and otherwise the user's
+/// state directory.
 std::string note_directory(const std::string& backup) {
     if (!backup.empty() && ::access(backup.c_str(), W_OK | X_OK) == 0) return backup;
     const char* state = std::getenv("XDG_STATE_HOME");
@@ -51,7 +52,7 @@ std::string note_directory(const std::string& backup) {
                                                         : "";
     if (out.empty()) return backup.empty() ? "." : backup;
     out += "/ashlar";
-    std::error_code unknown;  // then the note says why it cannot be written
+    std::error_code unknown;  // Opening the progress file reports any problem later.
     std::filesystem::create_directories(out, unknown);
     return out;
 }
@@ -98,8 +99,8 @@ Result<Done> Restoration::prepare(const kit::Names& revoked) {
     for (const auto& table : tables_)
         if (auto done = table->look(); !done) return done;
     if (std::size_t most = tables_.front()->target().batch_max(); most > 0) batch_max_ = std::min(batch_max_, most);
-    if (auto done = find_place(); !done) return done;
-    if (auto done = judge_entries(); !done) return done;
+    if (auto done = load_progress(); !done) return done;
+    if (auto done = check_existing_entries(); !done) return done;
     if (auto done = plan(revoked); !done) return done;
     if (!after_ && !wanted_.dry_run)
         if (auto room = check_room(session_, manifest_, tables_); !room) return room;
@@ -140,9 +141,9 @@ Result<Done> Restoration::finish() {
     return Done{};
 }
 
-/// Where a table was in use since the backup, keys that are not there may have been removed long ago. In a cluster that
-/// was not backed up, all that is there was written since.
-Result<Done> Restoration::judge_entries() {
+/// Refuses to restore into tables that already have entries, because a key that is absent there may have been removed
+/// on purpose. A cluster other than the backup's source is exempt, since its entries were written later.
+Result<Done> Restoration::check_existing_entries() {
     if (wanted_.overwrite || wanted_.keep_existing || wanted_.dry_run || after_) return Done{};
     const std::vector<std::string>& ring = tables_.front()->target().place().nodes;
     const bool same_cluster = std::ranges::any_of(
@@ -163,7 +164,7 @@ Result<Done> Restoration::judge_entries() {
         "(--keep-existing), or replace the existing values (--overwrite). Add --dry-run to preview the changes");
 }
 
-/// Equal only for the same tables of the same backup, in the same tables of the cluster.
+/// Identifies the restore by its backup, its source tables and its destination tables.
 std::string Restoration::identity() const {
     std::string out = "backup " + manifest_.id + " of " + manifest_.cluster;
     for (const auto& table : tables_)
@@ -172,7 +173,7 @@ std::string Restoration::identity() const {
     return out;
 }
 
-/// Each restore has a note of its own: one of another table, or into another cluster, does not end this one.
+/// Each restore has its own progress file, so that restoring another table or cluster does not overwrite it.
 std::string Restoration::note_path() const {
     if (!wanted_.state_file.empty()) return wanted_.state_file;
     const import::Place& place = tables_.front()->target().place();
@@ -181,7 +182,7 @@ std::string Restoration::note_path() const {
     return note_directory(place_) + "/" + manifest_.id + "-" + kit::hex16(kit::hash64(what)) + ".restore";
 }
 
-Result<Done> Restoration::find_place() {
+Result<Done> Restoration::load_progress() {
     if (wanted_.dry_run) return Done{};
     auto notes = import::NoteFile::open(note_path());
     if (!notes) return notes.failure();
@@ -203,7 +204,7 @@ Result<std::unique_ptr<EntryStream>> Restoration::open_stream() const {
     wanted.program = daemon_program(wanted_.daemon);
     wanted.directory = directory_;
     for (const auto& [id, table] : by_id_) wanted.tables.insert(id);
-    if (after_ && !after_->key.empty()) wanted.after = after_;  // it may have ended before the first was stored
+    if (after_ && !after_->key.empty()) wanted.after = after_;  // The key is empty if the earlier run stored nothing.
     return EntryStream::open(manifest_, wanted);
 }
 
@@ -228,7 +229,8 @@ Result<Done> Restoration::run(const std::string& directory) {
     begun_ = !wanted_.dry_run;
     state_.identity = identity();
     state_.place = tables_.front()->target().place();
-    // Before the first entry: whatever ends this run, the next one knows that what is in the tables is the restore's.
+    // Progress is saved before the first entry, so that a later run knows that the tables' entries came from this
+    // restore.
     counts_.push_back({before_, left_before_});
     if (begun_) save(after_.value_or(Position()));
     if (*first)
@@ -294,7 +296,7 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
     batch.habits = &table.habits;
     const bool there = !wanted_.dry_run || table.exists;
     if (there && !batch.records.empty() && (table.habits.fills_gaps || table.has_entries))
-        if (auto done = look_at(table, batch.records); !done) return done;
+        if (auto done = compare_with_table(table, batch.records); !done) return done;
     if (wanted_.dry_run && table.read_only)
         for (const import::Record& record : batch.records)
             table.tally.refuse("the table is read-only", preview(record.key, import::example_bytes));
@@ -302,11 +304,12 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
     if (!import::Restorer::is_for(batch.records.front())) return pipeline_.send(std::move(batch));
     if (auto done = pipeline_.drain(); !done) return done;
     if (auto done = table.restorer.store(batch); !done) return done;
-    return settled(batch);
+    return on_batch_done(batch);
 }
 
-/// Counts what the table has under these keys. Where gaps are filled, only the records that are to be written are left.
-Result<Done> Restoration::look_at(RestoredTable& table, std::vector<import::Record>& records) {
+/// Compares the records with the table and updates the counts. When filling gaps, leaves in `records` only those that
+/// must be written.
+Result<Done> Restoration::compare_with_table(RestoredTable& table, std::vector<import::Record>& records) {
     auto found = read_back_.comparison().of(table.habits, records, Comparison::Until::once);
     if (!found) return found.failure();
     const bool fills = table.habits.fills_gaps;
@@ -341,7 +344,7 @@ Result<Done> Restoration::look_at(RestoredTable& table, std::vector<import::Reco
     return Done{};
 }
 
-Result<Done> Restoration::settled(import::Batch& batch) {
+Result<Done> Restoration::on_batch_done(import::Batch& batch) {
     RestoredTable& table = *by_habits_.at(batch.habits);
     clean_ = clean_ && import::Tally::total(batch.tally.failed) == 0;
     table.tally.merge(batch.tally);
@@ -350,23 +353,23 @@ Result<Done> Restoration::settled(import::Batch& batch) {
     return read_back_.read(false);
 }
 
-/// All keys up to here are stored, or refused for good; they are noted once they were read again.
+/// Flushes all records up to `at`. The position is saved once they have been read back, unless a record has failed.
 Result<Done> Restoration::note(const Position& at) {
     noted_ = Clock::now();
     if (auto done = flush(); !done) return done;
     if (!clean_) return Done{};
-    counts_.push_back({before_ + done_, left_before_ + looked_later()});
+    counts_.push_back({before_ + done_, left_before_ + conflicts_before_write()});
     read_back_.mark(at);
     return read_back_.read(false);
 }
 
-std::int64_t Restoration::looked_later() const {
+std::int64_t Restoration::conflicts_before_write() const {
     std::int64_t out = 0;
     for (const auto& table : tables_) out += table->kept + table->removed;
     return out;
 }
 
-std::int64_t Restoration::read_later() const {
+std::int64_t Restoration::conflicts_after_write() const {
     std::int64_t out = 0;
     for (const auto& table : tables_) out += table->withdrawn + table->rewritten;
     return out;
@@ -375,7 +378,7 @@ std::int64_t Restoration::read_later() const {
 void Restoration::save(const Position& at) {
     state_.tally = {};
     state_.tally.stored = counts_.front().keys;
-    if (const std::int64_t later = counts_.front().later + read_later(); later > 0)
+    if (const std::int64_t later = counts_.front().later + conflicts_after_write(); later > 0)
         state_.tally.refused["others have written or removed later"].count = later;
     counts_.pop_front();
     if (!notes_.keeps()) return;
@@ -389,7 +392,7 @@ void Restoration::save(const Position& at) {
 
 void Restoration::show(const Position& at) {
     if (!progress_.is_due()) return;
-    // Keys are spread evenly over the ring, and come in its order.
+    // Keys are spread evenly over the ring and arrive in ring order, so the token measures the progress.
     progress_.show({after_ ? static_cast<double>(after_->token) : 0, static_cast<double>(at.token), 0x1p64},
                    grouped(done_) + (wanted_.dry_run ? " keys read" : " keys restored"),
                    grouped(static_cast<std::int64_t>(progress_.per_second(done_))));

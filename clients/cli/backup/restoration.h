@@ -1,8 +1,7 @@
-// Writes the entries of a backup into a cluster, as a client does, and reads them again.
+// Performs one restore: writes the entries of a backup through the client API and reads them back.
 //
-// So it does not matter how many nodes the cluster has, and each write gets a number of its own there. Unless told to
-// overwrite, it fills gaps and replaces values that are older than the backup's. Later writes and removals stay. One
-// run.
+// The cluster may therefore have any number of nodes, and each write gets a new version there. Without --overwrite, a
+// restore fills gaps and replaces values that are older than the backup's, but keeps later writes and removals.
 #pragma once
 
 #include <chrono>
@@ -26,40 +25,42 @@ namespace ashlar::cli::backup {
 
 class Restoration {
 public:
-    /// `place`: the directory of the backup, if it is one; for the note of how far it got.
+    /// `place` is the backup's directory, or empty for external storage. The progress file is kept there if possible.
     Restoration(Session& session, const BackupRestore& wanted, const Manifest& manifest, std::string place)
         : session_(session),
           wanted_(wanted),
           manifest_(manifest),
           place_(std::move(place)),
           read_back_(session, [this](const Position& at) { save(at); }),
-          pipeline_(session, none_, [this](import::Batch& batch) { return settled(batch); }) {}
+          pipeline_(session, none_, [this](import::Batch& batch) { return on_batch_done(batch); }) {}
 
-    /// The backup is of another cluster, and was only taken for want of one of this cluster, which has run since then.
-    void nobody_named_it(std::int64_t since_us) { ran_since_us_ = since_us; }
-    /// Chooses the tables, looks at the cluster, and fails before anything is changed. `revoked`: the revocations to
-    /// restore.
+    /// Declares that the backup comes from another cluster and was chosen only because this cluster has none. This
+    /// cluster has been running since `since_us`.
+    void set_guessed_backup(std::int64_t since_us) { ran_since_us_ = since_us; }
+    /// Chooses the tables and checks that the restore can proceed, without changing the cluster. `revoked` lists the
+    /// revocations to restore.
     Result<Done> prepare(const kit::Names& revoked);
-    /// What run() changes besides keys. Known after prepare().
+    /// The changes that run() makes besides writing keys. Valid after prepare().
     const SettingsPlan& settings() const { return settings_; }
-    /// Everything else, with the files of the backup in this directory.
+    /// Performs the restore, reading the backup's files from `directory`.
     Result<Done> run(const std::string& directory);
 
     const std::vector<std::unique_ptr<RestoredTable>>& tables() const { return tables_; }
     /// Nodes whose files were damaged, and what was found.
     const std::vector<Damage>& damage() const { return damage_; }
-    /// Tables of which writes may be missing because of that.
+    /// The tables that may lack writes because of damaged files or missing nodes.
     std::vector<std::string> incomplete() const;
-    /// Keys that have not the value of the backup, since others wrote or removed them later. Also of earlier runs.
-    std::int64_t left_alone() const { return left_before_ + looked_later() + read_later(); }
-    /// Whether something was written.
+    /// The number of keys that do not have the backup's value because other clients wrote or removed them later.
+    /// Includes the keys of earlier runs that this one resumed.
+    std::int64_t left_alone() const { return left_before_ + conflicts_before_write() + conflicts_after_write(); }
+    /// Whether the restore has begun to change the cluster.
     bool begun() const { return begun_; }
     double seconds() const;
 
 private:
     Result<Done> choose_tables();
-    Result<Done> judge_entries();
-    Result<Done> find_place();
+    Result<Done> check_existing_entries();
+    Result<Done> load_progress();
     Result<Done> plan(const kit::Names& revoked);
     Result<Done> set_up_tables();
     Result<Done> finish();
@@ -69,13 +70,15 @@ private:
     Result<Done> walk(EntryStream& stream);
     Result<Done> add(RestoredTable& table, import::Record record);
     Result<Done> send(RestoredTable& table, std::vector<import::Record>& records);
-    Result<Done> look_at(RestoredTable& table, std::vector<import::Record>& records);
+    Result<Done> compare_with_table(RestoredTable& table, std::vector<import::Record>& records);
     Result<Done> flush();
-    Result<Done> settled(import::Batch& batch);
+    Result<Done> on_batch_done(import::Batch& batch);
     Result<Done> note(const Position& at);
     void save(const Position& at);
-    std::int64_t looked_later() const;  ///< known before keys are written
-    std::int64_t read_later() const;    ///< known once they were read again
+    /// Counts the keys whose later writes or removals were found before restoring them.
+    std::int64_t conflicts_before_write() const;
+    /// Counts the keys whose later writes or removals were found when reading them back.
+    std::int64_t conflicts_after_write() const;
     void show(const Position& at);
 
     Session& session_;
@@ -86,7 +89,7 @@ private:
     ReadBack read_back_;
     import::Pipeline pipeline_;
     std::vector<std::unique_ptr<RestoredTable>> tables_;
-    std::map<std::uint32_t, RestoredTable*> by_id_;  ///< of the backup
+    std::map<std::uint32_t, RestoredTable*> by_id_;  ///< By the table's ID in the backup.
     std::map<const import::Habits*, RestoredTable*> by_habits_;
     SettingsPlan settings_;
     std::unique_ptr<EntryStream> stream_;
@@ -100,10 +103,10 @@ private:
     struct Count {
         std::int64_t keys = 0, later = 0;
     };
-    std::deque<Count> counts_;  ///< for each mark that is not noted yet
+    std::deque<Count> counts_;  ///< One element for each mark that has not been saved yet.
     std::int64_t ran_since_us_ = 0;
     bool begun_ = false;
-    bool clean_ = true;  ///< no record failed so far
+    bool clean_ = true;  ///< No record has failed so far.
     std::size_t batch_max_ = 512;
     using Clock = std::chrono::steady_clock;
     Progress progress_{session_.out};

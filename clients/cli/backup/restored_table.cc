@@ -44,7 +44,7 @@ Result<Done> RestoredTable::look() {
 Result<Done> RestoredTable::create() {
     if (!exists) {
         boost::json::object settings = from.settings;
-        settings.erase("quota_bytes");  // The plan sets it after the keys.
+        settings.erase("quota_bytes");  // The settings plan sets the quota after the keys.
         if (auto prepared = target_.prepare(boost::json::serialize(settings)); !prepared) return prepared;
     }
     restorer.know(target_.merges());

@@ -1,4 +1,4 @@
-// One table of a backup on its way into the cluster: its name there, its settings, and what becomes of its records.
+// The state of one table during a restore: its name in the cluster, its settings and the counts of its records.
 #pragma once
 
 #include <cstdint>
@@ -22,9 +22,9 @@ public:
     RestoredTable(Session& session, const BackupTable& from, const std::string& name,
                   const thrift::RequestOptions& options);
 
-    /// Asks whether the table is there, and whether it has entries.
+    /// Finds out whether the table exists and whether it has entries.
     Result<Done> look();
-    /// Creates it where it is missing.
+    /// Creates the table if it does not exist.
     Result<Done> create();
     Target& target() { return target_; }
 
@@ -33,26 +33,26 @@ public:
     bool exists = false;
     bool has_entries = false;
     bool is_serial = false;
-    bool read_only = false;  ///< while its keys are restored
+    bool read_only = false;  ///< The table rejects writes during the restore.
     Habits habits;
     Restorer restorer;
 
-    /// Until there are enough of them.
+    /// Records that wait until a batch is full. Those in `slow` need the Restorer.
     Records plain, slow;
     std::size_t bytes = 0;
 
-    std::int64_t records = 0;    ///< read from the backup
-    std::int64_t unchanged = 0;  ///< had the backup's value already
-    // Without --overwrite.
-    std::int64_t updated = 0;     ///< had an older value, which the backup's replaces
-    std::int64_t kept = 0;        ///< had another value
-    std::int64_t kept_older = 0;  ///< of these: the value is older than the backup's
-    std::int64_t withdrawn = 0;   ///< got one, or were removed, in the moment they were restored
-    std::int64_t removed = 0;     ///< had been removed
-    std::int64_t rewritten = 0;   ///< were written or removed by others after they had been restored
-    // With --overwrite.
+    std::int64_t records = 0;    ///< Records read from the backup.
+    std::int64_t unchanged = 0;  ///< Keys that already had the backup's value.
+    // The following counts of keys apply without --overwrite.
+    std::int64_t updated = 0;     ///< The backup's value replaced an older one.
+    std::int64_t kept = 0;        ///< The key had a different value, which was kept.
+    std::int64_t kept_older = 0;  ///< Those of `kept` whose value is older than the backup's.
+    std::int64_t withdrawn = 0;   ///< Another client wrote or removed the key concurrently with the restore.
+    std::int64_t removed = 0;     ///< The key had been removed, and was not restored.
+    std::int64_t rewritten = 0;   ///< Another client wrote or removed the key after it was restored.
+    // With --overwrite, the keys that had a different value and the keys that had been removed.
     std::int64_t replaced = 0, returned = 0;
-    std::int64_t differing = 0;  ///< did not have the value when read again
+    std::int64_t differing = 0;  ///< Keys that did not have the backup's value when they were read back.
     std::string differing_example;
     Tally tally;
 

@@ -8,7 +8,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// Of an id such as 20260131-235959.
+/// Returns the date of a backup ID such as 20260131-235959.
 std::chrono::year_month_day date_of(const std::string& id) {
     int year = 0;
     unsigned month = 0, day = 0;

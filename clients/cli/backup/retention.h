@@ -1,4 +1,4 @@
-// Which backups are kept: the last ones, and the newest of some days, weeks and months. Pure.
+// The retention policy, which keeps the latest backups and the newest of each day, week and month. Performs no I/O.
 #pragma once
 
 #include <set>
@@ -9,10 +9,11 @@
 
 namespace ashlar::cli::backup {
 
-/// Ids of one cluster's backups that stay. Only days, weeks (from Monday) and months that have a backup count, in UTC.
+/// Returns the IDs to keep from one cluster's backups. Only days, weeks and months that have a backup are counted. They
+/// are in UTC, and weeks begin on Monday.
 std::set<std::string> kept(std::vector<std::string> ids, const BackupPrune& rule);
-/// Of `ids` those in `whole` lack nothing. They are counted as if there were no others, so that a node which is away
-/// for weeks pushes none of them out.
+/// `whole` is the subset of `ids` that lacks no writes. The policy is also applied to that subset alone, so that
+/// partial backups never displace complete ones while a node is down for weeks.
 std::set<std::string> kept(const std::vector<std::string>& ids, const std::vector<std::string>& whole,
                            const BackupPrune& rule);
 

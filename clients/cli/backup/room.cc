@@ -10,7 +10,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// For the log, and for files that are being merged.
+/// Extra space for the write-ahead log and for compaction.
 constexpr std::uint64_t slack_percent = 10;
 
 std::int32_t replicas_of(const BackupTable& table, const RingNodes& ring) {
@@ -61,12 +61,13 @@ Result<Done> check_room(Session& session, const Manifest& manifest,
     std::uint64_t bytes = 0;
     bool known = true;
     for (const auto& table : tables) {
-        if (table->has_entries) return Done{};  // some of it is there
+        if (table->has_entries) return Done{};  // Part of the data is already there, so the need is unknown.
         known = known && table->from.bytes_once;
         bytes += table->from.bytes_once.value_or(0) * static_cast<std::uint64_t>(replicas_of(table->from, *ring));
     }
     if (!known) {
-        // A backup of an earlier release: what its nodes had, at most once for each node here.
+        // Older backups record no table sizes, so assume their average size per node, for at most as many nodes as this
+        // cluster has.
         if (tables.size() < manifest.tables.size() || manifest.nodes.empty()) return Done{};
         bytes = manifest.bytes() / manifest.nodes.size() * std::min(nodes.size(), manifest.nodes.size());
     }

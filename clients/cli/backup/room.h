@@ -1,4 +1,4 @@
-// Whether the disks of a cluster have room for tables of a backup.
+// Checks that a cluster has enough disk space for the tables of a backup.
 #pragma once
 
 #include <memory>
@@ -10,20 +10,21 @@
 
 namespace ashlar::cli::backup {
 
-/// A node of the ring. Pure.
+/// The disk space of one ring member.
 struct NodeRoom {
     std::string name;
-    std::int64_t capacity = 1;  ///< its share of the data, beside those of the others
-    std::uint64_t free = 0;     ///< without what it keeps in reserve
+    std::int64_t capacity = 1;  ///< The node's share of the data, relative to the other nodes.
+    std::uint64_t free = 0;     ///< Free bytes above the node's disk reserve.
 };
-/// Nothing, or the node that has too little for its share of so many bytes, and that share.
+/// The node that falls furthest short of space for its share of the data, and that share in bytes. `node` is null if
+/// the data fits.
 struct Shortage {
     const NodeRoom* node = nullptr;
     std::uint64_t needed = 0;
 };
 Shortage shortage_of(const std::vector<NodeRoom>& nodes, std::uint64_t bytes);
 
-/// Fails, with the numbers, if they do not fit. Where a node does not say how much is free, yes is assumed.
+/// Fails if the tables do not fit. Succeeds if a node does not report its free space.
 Result<Done> check_room(Session& session, const Manifest& manifest,
                         const std::vector<std::unique_ptr<RestoredTable>>& tables);
 

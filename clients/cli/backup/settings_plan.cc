@@ -73,11 +73,11 @@ public:
         if (wanted_.rights && manifest_.rights.empty())
             out_.notes.emplace_back(
                 "the backup contains no permissions, because none had been granted when it was taken");
-        if (auto done = take_cluster(); !done) return done.failure();
-        if (auto done = take_revocations(revoked, now_s); !done) return done.failure();
+        if (auto done = plan_cluster_settings(); !done) return done.failure();
+        if (auto done = plan_revocations(revoked, now_s); !done) return done.failure();
         for (const Destination::Table& table : here_.tables)
-            if (auto done = take_table(table); !done) return done.failure();
-        if (auto done = keep_user_in(); !done) return done.failure();
+            if (auto done = plan_table(table); !done) return done.failure();
+        if (auto done = prevent_lock_out(); !done) return done.failure();
         for (const auto& row : kit::cluster_settings)
             compare(row.name == "revoked" ? Step::revoke : Step::access, "", row, before_, next_);
         std::ranges::stable_sort(out_.changes, {}, &SettingChange::step);
@@ -100,7 +100,7 @@ private:
         out_.changes.push_back(std::move(change));
     }
 
-    Result<Done> take_cluster() {
+    Result<Done> plan_cluster_settings() {
         if (!restores_cluster()) return Done{};
         auto recorded = cluster_settings_in(manifest_);
         if (!recorded) return recorded.failure();
@@ -109,7 +109,7 @@ private:
         return Done{};
     }
 
-    Result<Done> take_revocations(kit::Names revoked, std::int64_t now_s) {
+    Result<Done> plan_revocations(kit::Names revoked, std::int64_t now_s) {
         std::erase_if(revoked, [&](const std::string& entry) {
             const auto one = kit::Revocation::read(entry);
             return has_name(before_.revoked, entry) ||
@@ -137,7 +137,7 @@ private:
     }
 
     /// Sets the grants of a table, and whether it is restricted.
-    Result<Done> take_grants(const BackupTable& from, const kit::TableSettings& recorded,
+    Result<Done> plan_grants(const BackupTable& from, const kit::TableSettings& recorded,
                              kit::TableSettings& next) const {
         const boost::json::object* tables = object_in(manifest_.rights, "tables");
         const boost::json::object* grants = tables == nullptr ? nullptr : object_in(*tables, from.name);
@@ -148,7 +148,7 @@ private:
         return Done{};
     }
 
-    Result<Done> take_table(const Destination::Table& table) {
+    Result<Done> plan_table(const Destination::Table& table) {
         kit::TableSettings recorded;
         if (auto read = read_settings(table.from->settings, kit::table_settings, recorded); !read) return read;
         // Earlier releases let a CRDT table have a default TTL, which can no longer be set.
@@ -165,7 +165,8 @@ private:
             if (row.since == 100 || !row.is_usual(recorded))
                 created += (created.empty() ? "" : ", ") + name + " " + was;
             if (was == is || (wanted_.rights && is_access_setting(name) && !manifest_.rights.empty())) continue;
-            // Another number of replicas would move data, and may not fit this cluster.
+            // The number of replicas is not restored, because changing it would move data and may not suit this
+            // cluster.
             if (wanted_.rights && !row.is_fixed() && name != "replicas" && !is_access_setting(name))
                 static_cast<void>(kit::apply_texts(kit::table_settings, {{name, was}}, next));
             else
@@ -185,7 +186,7 @@ private:
                               kit::Form<kit::ByteCount>::write(quota));
         const bool tightens_quota =
             next.quota_bytes != 0 && (before.quota_bytes == 0 || next.quota_bytes < before.quota_bytes);
-        if (auto done = take_grants(*table.from, recorded, next); !done) return done;
+        if (auto done = plan_grants(*table.from, recorded, next); !done) return done;
         if (!table.settings) out_.changes.push_back({Step::create, table.name, "", "", created, ""});
         for (const auto& row : kit::table_settings) {
             const bool freezes =
@@ -214,7 +215,7 @@ private:
                (has_name(table.writers, user) || has_name(next_.writers, user));
     }
 
-    Result<Done> keep_user_in() {
+    Result<Done> prevent_lock_out() {
         const std::string& user = here_.user.name;
         if (here_.user_is_node || !here_.cluster || has_name(next_.admin, user)) return Done{};
         const bool loses_cluster = restores_cluster() && (next_.named_only || has_name(before_.admin, user));
@@ -240,7 +241,7 @@ private:
     const Destination& here_;
     const kit::ClusterSettings before_;
     kit::ClusterSettings next_;
-    std::string closed_to_user_;  ///< a table that the user could not read and write
+    std::string closed_to_user_;  ///< The first table that the user would be unable to read and write.
     SettingsPlan out_;
 };
 

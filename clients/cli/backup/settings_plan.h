@@ -1,4 +1,4 @@
-// What a restore changes besides keys: tables, their settings, permissions and revocations. Pure.
+// Plans what a restore changes besides keys: tables, their settings, permissions and revocations. Performs no I/O.
 //
 // The plan is worked out before anything is changed, so that it can be shown first, and so that a restore which would
 // lock out the user who runs it is refused while the cluster is still untouched.
@@ -16,42 +16,42 @@
 
 namespace ashlar::cli::backup {
 
-/// The cluster that is restored into, and the user who does it.
+/// The target cluster of a restore, and the user who runs the restore.
 struct Destination {
     struct Table {
         const BackupTable* from = nullptr;
         std::string name;
-        std::optional<kit::TableSettings> settings;  ///< empty: the restore creates the table
-        bool is_unused = false;                      ///< it holds nothing but what this restore has written
+        std::optional<kit::TableSettings> settings;  ///< Empty if the restore creates the table.
+        bool is_unused = false;                      ///< The table holds nothing but what this restore has written.
     };
     std::vector<Table> tables;
-    std::optional<kit::ClusterSettings> cluster;  ///< empty: the user may not see them, or the nodes have none
+    std::optional<kit::ClusterSettings> cluster;  ///< Empty if the user may not read them or the nodes are too old.
     bool is_backed_up_cluster = false;
-    kit::CertificateId user;  ///< all empty without TLS
+    kit::CertificateId user;  ///< All fields are empty without TLS.
     bool user_is_node = false;
 };
 
 struct SettingChange {
     enum class Step {
-        revoke,  ///< first, so that no revoked certificate ever reads restored data
-        create,  ///< `to` lists the settings of the new table
-        access,  ///< all in one call, before the keys, so that applications may write meanwhile
+        revoke,  ///< Comes first, so that no revoked certificate ever reads restored data.
+        create,  ///< Creates a table, whose settings are listed in `to`.
+        access,  ///< Sets all permissions in one call before the keys, so that applications may write meanwhile.
         alter,
-        freeze,  ///< makes the table read-only or limits its size, after its keys
+        freeze,  ///< Makes a table read-only or tightens its quota, after its keys are restored.
     };
     Step step = Step::alter;
-    std::string table;  ///< empty: the cluster
+    std::string table;  ///< Empty for a cluster setting.
     std::string setting;
-    std::string from, to;  ///< as on a command line
-    std::string edit;      ///< what to send: `to`, or "+ann,-bob" for a list
+    std::string from, to;  ///< The old and new values, spelt as on a command line.
+    std::string edit;      ///< The text to send: `to`, or an edit such as "+ann,-bob" for a list.
 
-    /// "table carts: readers: add web, remove report"
+    /// Describes the change, for example "table carts: readers: add web, remove report".
     std::string text() const;
 };
 
 struct SettingsPlan {
     std::vector<SettingChange> changes;
-    std::vector<std::string> notes;  ///< sentences about what is not as in the backup, and why
+    std::vector<std::string> notes;  ///< Sentences that explain what will differ from the backup, and why.
 
     /// Whether the table refuses writes while its keys are restored.
     bool stays_read_only(const Destination::Table& table) const;

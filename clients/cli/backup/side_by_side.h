@@ -1,4 +1,4 @@
-// Several transfers at a time, each on a thread of its own.
+// Runs several transfers in parallel, each on its own thread.
 #pragma once
 
 #include <cstddef>
@@ -8,9 +8,9 @@
 
 namespace ashlar::cli::backup {
 
-/// Calls act(i, lane) for each i below `count`, up to `lanes` at a time; no two calls at a time have the same lane.
-/// Gives the first failure, after which no other call begins. `meanwhile` is called now and then on the caller's
-/// thread; its failure counts, too.
+/// Calls act(i, lane) for each i below `count` on up to `lanes` threads, where `lane` identifies the thread. The
+/// caller's thread calls `meanwhile` about once a second. Returns the first failure of either function, after which no
+/// further call begins.
 Result<Done> side_by_side(std::size_t count, std::size_t lanes,
                           const std::function<Result<Done>(std::size_t i, std::size_t lane)>& act,
                           const std::function<Result<Done>()>& meanwhile = {});

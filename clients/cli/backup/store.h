@@ -1,7 +1,7 @@
-// Where the files of backups are: a directory, or what the operator's commands reach, such as an object store.
+// A store holds the files of backups, either in a directory or in external storage such as an object store.
 //
-// A file is written once, whole, and never changed. Names are flat and plain. Files may be written and read by several
-// threads.
+// Files are always written whole, and data files are never changed afterwards. There are no subdirectories. Several
+// threads may read and write files at once.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace ashlar::cli::backup {
 
-/// Without finish() nothing remains, as far as the place allows.
+/// A file that is being written. Unless finish() is called, the file is discarded if the store allows that.
 class StoredFile {
 public:
     virtual ~StoredFile() = default;
@@ -27,7 +27,7 @@ public:
 
 struct StoredName {
     std::string name;
-    std::optional<std::uint64_t> bytes;  ///< as they are stored, which a command may have changed; nothing: unknown
+    std::optional<std::uint64_t> bytes;  ///< The stored size, if known. A storage command may have changed it.
 };
 
 using Take = std::function<Result<Done>(std::string_view)>;
@@ -35,29 +35,30 @@ using Take = std::function<Result<Done>(std::string_view)>;
 class Store {
 public:
     virtual ~Store() = default;
-    /// Nothing: there is no command that lists.
+    /// Lists all files, or returns nothing if there is no --list-command.
     virtual Result<std::optional<std::vector<StoredName>>> names() = 0;
     virtual Result<std::unique_ptr<StoredFile>> write(const std::string& name) = 0;
-    /// Gives the file to `take`, piece by piece, until that fails. Fails with not_found (exit code) if it is missing,
-    /// and with unreachable if another try may read it.
+    /// Passes the file to `take` in chunks, and stops if `take` fails. Fails with Exit::not_found if the file is
+    /// missing, and with Exit::unreachable if a retry may succeed.
     virtual Result<Done> read(const std::string& name, const Take& take) = 0;
     virtual bool can_read() const { return true; }
     virtual bool can_remove() const { return true; }
     virtual Result<Done> remove(const std::string& name) = 0;
-    /// Whether so many bytes have room there; unknown counts as yes.
+    /// Fails if the store is known to lack space for this many bytes.
     virtual Result<Done> check_room(std::uint64_t) { return Done{}; }
-    /// The directory that has the files; empty: they must be copied to one.
+    /// The local directory that holds the files, or an empty string for external storage.
     virtual std::string directory() const { return ""; }
     virtual std::string text() const = 0;
 
-    /// The whole file, of at most so many bytes.
+    /// Returns the whole file, or fails if it is larger than `most` bytes.
     Result<std::string> read_whole(const std::string& name, std::size_t most);
 };
 
-/// `writes`: files will be made; the directory is then made, too.
+/// If `writes` is set, the directory must be writable and is created if necessary.
 Result<std::unique_ptr<Store>> open_store(const BackupPlace& place, bool writes);
 
-/// Letters, digits, '.', '_' and '-', not beginning with '.': leads to no other place, also in a shell.
+/// Whether a name is safe in a path and in a shell: it has only letters, digits, '.', '_' and '-', and does not begin
+/// with '.'.
 bool is_plain_name(std::string_view name);
 
 /// Eight random hex digits. An object store cannot reserve a name, so every new name contains them.

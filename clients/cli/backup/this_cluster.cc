@@ -8,7 +8,7 @@ namespace ashlar::cli::backup {
 std::optional<ThisCluster> this_cluster(Session& session, bool restores) {
     ThisCluster out;
     Result<thrift::HelloResponse> hello = failed("not asked");
-    // `backup create` needs --admin alone, and the usual endpoint may be a node of another cluster.
+    // `backup create` needs only --admin, and the default client endpoint may belong to another cluster.
     if (restores || !session.data_route.is_usual || session.admin_route.is_usual)
         hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (hello) {
@@ -17,7 +17,7 @@ std::optional<ThisCluster> this_cluster(Session& session, bool restores) {
         for (std::string& node : ring_nodes(session)) out.nodes.insert(std::move(node));
     }
     const auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
-    // The two ports are named apart from each other: they may belong to two clusters.
+    // The client and admin addresses are given separately, so they may belong to different clusters.
     if (status && status->epoch > 0 && (!hello || out.nodes.contains(status->node))) {
         out.name = status->cluster;
         if (out.id.empty()) out.id = status->cluster_id;

@@ -1,4 +1,4 @@
-// Which cluster the command speaks to, so that it finds its backups among those of others.
+// Identifies the connected cluster, so that a command can tell its backups from those of other clusters.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,9 @@
 
 namespace ashlar::cli::backup {
 
-/// By the nodes that --endpoints name; if none of them answers, or only --admin is given, by those of --admin. Nothing:
-/// nobody answers, or there is no ring yet. `restores`: in any case that to which data goes.
+/// Asks the nodes in --endpoints, or those in --admin if none of them answers or only --admin was given. With
+/// `restores`, --endpoints is always asked first, because the data goes there. Returns nothing if no node answers or
+/// the cluster has no ring yet.
 std::optional<ThisCluster> this_cluster(Session& session, bool restores = false);
 
 }  // namespace ashlar::cli::backup

@@ -17,7 +17,7 @@ namespace {
 constexpr int upload_tries = 4;
 constexpr std::chrono::seconds upload_pause{1};
 
-/// Calls act(again) until it succeeds or leaves `again` false, which says that another try would not help.
+/// Calls act(again) until it succeeds or the attempts run out. `act` clears `again` if a retry would not help.
 Result<Done> with_tries(const Store& store, const std::function<Result<Done>(bool& again)>& act) {
     auto pause = upload_pause;
     for (int tries = 1;; ++tries) {
@@ -55,7 +55,7 @@ Result<Done> Transfer::copy_one(Job& job, NodeCheckpoint::Link& link, ByteProgre
             stored = static_cast<bool>(written);
             return written;
         });
-        again = again && (done || !stored);  // what the node refused was tried often enough
+        again = again && (done || !stored);  // Reads from the node have already been retried.
         if (done) done = (*file)->finish();
         job.file.checksum = hash.value();
         job.copied = static_cast<bool>(done);

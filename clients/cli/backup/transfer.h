@@ -1,7 +1,7 @@
-// Files of checkpoints on their way into a backup's place, several at a time, and the proof that they are there.
+// Copies checkpoint files to a store in parallel, and verifies stored files.
 //
-// Each file gets a name that was never used: what becomes of a copy that failed concerns no backup. A file that fails
-// is tried again where a command stores it, for networks fail now and then.
+// Each attempt writes under a new name, so the remains of a failed copy never affect a backup. Writes to external
+// storage are retried, because networks fail now and then.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +15,15 @@
 
 namespace ashlar::cli::backup {
 
-/// One file that a checkpoint has, and what becomes of it.
+/// One file of a checkpoint, and its entry in the manifest.
 struct Job {
-    std::size_t node = 0;  ///< which of the checkpoints
+    std::size_t node = 0;  ///< The index of the checkpoint.
     thrift::CheckpointFile from;
     BackupFile file;
-    bool copied = false;  ///< it is new in the place
+    bool copied = false;  ///< This run copied the file instead of reusing it.
 };
 
-/// A list of a backup, tried as often as a file.
+/// Stores a manifest, with the same retries as a data file.
 Result<Done> store_text(Store& store, const std::string& name, const std::string& text);
 
 class Transfer {
@@ -31,11 +31,12 @@ public:
     Transfer(Store& store, Session& session, const std::vector<NodeCheckpoint>& checkpoints, std::size_t lanes)
         : store_(store), session_(session), checkpoints_(checkpoints), lanes_(lanes) {}
 
-    /// Copies each, and calls `copied` after it, one call at a time; `meanwhile` on the caller's thread.
+    /// Copies the files and calls `copied` after each, one call at a time. `meanwhile` is called regularly on the
+    /// caller's thread.
     Result<Done> copy(std::vector<Job*>& jobs, ByteProgress& progress, const std::function<Result<Done>(Job&)>& copied,
                       const std::function<Result<Done>()>& meanwhile);
-    /// Reads files in the place again, those first that were read longest ago, up to so many bytes and one more file.
-    /// Gives those that are not what was stored, or cannot be read, with the reason.
+    /// A stored file that is damaged or unreadable. check() finds such files by reading back the least recently checked
+    /// ones until it has read at least `bytes_most` bytes.
     struct Bad {
         Job* job = nullptr;
         std::string why;

@@ -7,10 +7,10 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// For a run that goes on after a crash.
+/// Frequent writes let the next run reuse most files after a crash.
 constexpr std::chrono::seconds write_every{5};
-/// A list that nobody writes for an hour is one that was given up.
-constexpr std::chrono::seconds sign_of_life_every{600};
+/// A manifest that has not been rewritten for an hour counts as abandoned.
+constexpr std::chrono::seconds manifest_refresh_every{600};
 
 }  // namespace
 
@@ -19,11 +19,11 @@ std::string UnfinishedList::name() const {
 }
 
 Result<Done> UnfinishedList::begin() {
-    if (auto done = take_name(); !done) return done;
+    if (auto done = choose_id(); !done) return done;
     return write();
 }
 
-Result<Done> UnfinishedList::take_name() {
+Result<Done> UnfinishedList::choose_id() {
     const auto there = contents_of(store_);
     if (!there) return there.failure();
     // Names sort in the order in which backups were made, also within one second.
@@ -44,9 +44,9 @@ Result<Done> UnfinishedList::add(std::size_t node, const BackupFile& file) {
     return write_unless_done(write_every);
 }
 
-Result<Done> UnfinishedList::show_life() {
+Result<Done> UnfinishedList::refresh_if_due() {
     const std::scoped_lock lock(mutex_);
-    return write_unless_done(sign_of_life_every);
+    return write_unless_done(manifest_refresh_every);
 }
 
 Result<Done> UnfinishedList::write_unless_done(std::chrono::seconds since) {
@@ -67,7 +67,7 @@ void UnfinishedList::give_up() {
     if (!has_name_) return;
     manifest_.given_up = true;
     if (write() || !store_.can_remove()) return;
-    // A full disk may have room for it once the last one is gone.
+    // A full disk may have room for the new manifest once the previous one is removed.
     if (store_.remove(name()) && !write()) static_cast<void>(store_.remove(name()));
 }
 

@@ -1,4 +1,5 @@
-// The list of a backup while it is made: what it needs is safe from `backup prune`, and a later run goes on from it.
+// The manifest of a running backup. It protects the backup's files from `backup prune`, and lets a later run reuse them
+// after an interruption.
 #pragma once
 
 #include <chrono>
@@ -11,28 +12,30 @@ namespace ashlar::cli::backup {
 
 class UnfinishedList {
 public:
-    /// Both must outlive it.
+    /// The store and the manifest must outlive this object.
     UnfinishedList(Store& store, Manifest& manifest) : store_(store), manifest_(manifest) {}
 
-    /// Writes it under a name that no other backup has: two clusters may be backed up in the same second.
+    /// Chooses a unique backup ID and writes the manifest. Two clusters may be backed up in the same second.
     Result<Done> begin();
-    /// A file of that node is in the place now.
+    /// Records that a file of the given node has been stored.
     Result<Done> add(std::size_t node, const BackupFile& file);
-    /// To be called now and then while one large file is copied.
-    Result<Done> show_life();
-    /// For a run that goes on where this one was interrupted: `backup prune` leaves it alone for an hour.
+    /// Rewrites the manifest if that is due, to show that the backup is still running. Call this regularly during long
+    /// copies.
+    Result<Done> refresh_if_due();
+    /// Saves the manifest after an interruption. `backup prune` then keeps the backup for an hour, so that it can be
+    /// resumed.
     void pause();
-    /// So that `backup prune` need not wait to see whether this one goes on.
+    /// Marks the backup as abandoned, so that `backup prune` may delete it at once.
     void give_up();
 
 private:
-    Result<Done> take_name();
+    Result<Done> choose_id();
     std::string name() const;
     Result<Done> write();
     Result<Done> write_unless_done(std::chrono::seconds since);
 
     Store& store_;
-    std::mutex mutex_;  ///< over the files of manifest_, while several are copied
+    std::mutex mutex_;  ///< Guards the file lists of manifest_ during parallel copies.
     Manifest& manifest_;
     bool has_name_ = false;
     std::chrono::steady_clock::time_point written_at_;

@@ -13,7 +13,7 @@ using apache::thrift::protocol::TBinaryProtocol;
 using apache::thrift::transport::TMemoryBuffer;
 
 constexpr std::size_t length_bytes = 4;
-/// Of the method in an answer: behind the version, and its length.
+/// The offset of the method name in a response, after the version and the name's length.
 constexpr std::size_t name_at = 8;
 constexpr std::size_t answer_bytes_max = 64 * 1024 * 1024;
 
@@ -77,14 +77,14 @@ public:
     Answer read(Call call, std::string_view answer) override {
         Answer out;
         answer.remove_prefix(length_bytes);
-        // It only reads from them, though its pointer says otherwise.
-        heard_->resetBuffer(reinterpret_cast<std::uint8_t*>(const_cast<char*>(answer.data())),  // NOLINT
-                            static_cast<std::uint32_t>(answer.size()));
+        // The buffer only reads these bytes, although it takes a non-const pointer.
+        response_buffer_->resetBuffer(reinterpret_cast<std::uint8_t*>(const_cast<char*>(answer.data())),  // NOLINT
+                                      static_cast<std::uint32_t>(answer.size()));
         try {
             if (call == Call::put && answer.substr(std::min(answer.size(), name_at)).starts_with("put_if"))
-                take_put_if(out);
+                decode_put_if(out);
             else
-                take(call, out);
+                decode_response(call, out);
             out.is_done = true;
         } catch (const thrift::StoreError& error) {
             out.refusal = error.detail;
@@ -99,13 +99,13 @@ public:
     }
 
 private:
-    void take_put_if(Answer& out) {
+    void decode_put_if(Answer& out) {
         thrift::PutIfResponse response;
         client_.recv_put_if(response);
         out.is_stale = !response.stored;
         out.context = std::move(response.context);
     }
-    void take(Call call, Answer& out) {
+    void decode_response(Call call, Answer& out) {
         if (call == Call::put) {
             thrift::PutResponse response;
             client_.recv_put(response);
@@ -124,15 +124,15 @@ private:
         }
     }
 
-    /// With its length before it.
+    /// Returns the request that `send` writes, prefixed with its length.
     template <class Send>
     std::string_view framed(Send send) {
-        said_->resetBuffer();
-        said_->write(std::array<std::uint8_t, length_bytes>{}.data(), length_bytes);
+        request_buffer_->resetBuffer();
+        request_buffer_->write(std::array<std::uint8_t, length_bytes>{}.data(), length_bytes);
         send();
         std::uint8_t* bytes = nullptr;
         std::uint32_t size = 0;
-        said_->getBuffer(&bytes, &size);
+        request_buffer_->getBuffer(&bytes, &size);
         for (std::size_t i = 0; i < length_bytes; ++i)
             bytes[i] = static_cast<std::uint8_t>((size - length_bytes) >> (24 - 8 * i));
         return {reinterpret_cast<const char*>(bytes), size};
@@ -143,9 +143,10 @@ private:
     thrift::GetRequest get_;
     thrift::PutRequest put_;
     thrift::ScanRequest scan_;
-    std::shared_ptr<TMemoryBuffer> said_ = std::make_shared<TMemoryBuffer>();
-    std::shared_ptr<TMemoryBuffer> heard_ = std::make_shared<TMemoryBuffer>();
-    thrift::AshlarClient client_{std::make_shared<TBinaryProtocol>(heard_), std::make_shared<TBinaryProtocol>(said_)};
+    std::shared_ptr<TMemoryBuffer> request_buffer_ = std::make_shared<TMemoryBuffer>();
+    std::shared_ptr<TMemoryBuffer> response_buffer_ = std::make_shared<TMemoryBuffer>();
+    thrift::AshlarClient client_{std::make_shared<TBinaryProtocol>(response_buffer_),
+                                 std::make_shared<TBinaryProtocol>(request_buffer_)};
 };
 
 }  // namespace

@@ -19,20 +19,20 @@ using namespace std::chrono_literals;
 using Clock = Driver::Clock;
 
 constexpr auto tick = 100ms;
-/// After a refusal, unless the server names a time.
+/// The pause after a refusal, unless the server asks for a longer one.
 constexpr auto pause_after_refusal = 20ms;
-/// A server says itself that time is up; then comes the time for its answer.
+/// Extra time after the timeout, so that the server's own timeout error can arrive.
 constexpr auto grace = 1s;
 constexpr int reach_ms = 2000;
 
-/// Applications ask again for so long.
-constexpr auto insist_for = 15s;
+/// Applications retry a request for this long.
+constexpr auto retry_for = 15s;
 
 Clock::duration length(double seconds) {
     return std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds));
 }
 
-/// Nothing: another application's key.
+/// Returns the key's number, or nothing if the key does not belong to the benchmark.
 std::optional<std::int64_t> number_of(std::string_view key, std::string_view key_begins) {
     if (!key.starts_with(key_begins)) return std::nullopt;
     key.remove_prefix(key_begins.size());
@@ -62,7 +62,7 @@ Driver::~Driver() {
     ::close(poll_);
 }
 
-/// A server that cannot be reached is passed over, as applications pass it over.
+/// Skips servers that cannot be reached, as an application would.
 Result<Done> Driver::connect() {
     std::vector<std::size_t> servers(target_.endpoints.size());
     std::iota(servers.begin(), servers.end(), 0);
@@ -122,7 +122,7 @@ Tally Driver::work(Work kind, double rate, double seconds, const EachSecond& eac
             next_due += distance;
         }
         if (now >= next_look) {
-            look_after(now);
+            check_connections(now);
             next_look = now + tick;
         }
         if (now >= next_second) {
@@ -152,8 +152,8 @@ void Driver::apply(const Steer& steer) {
     for (std::size_t at = 0;;) {
         const auto now = Clock::now();
         if (now >= next_look) {
-            look_after(now);
-            idle_.clear();  // a request that finds no link waits for one here, or it could never fail
+            check_connections(now);
+            idle_.clear();  // Applications use connections without a link too, so that requests can fail in an outage.
             const std::optional<double> rate = steer(std::exchange(tally_, {}));
             if (!rate || (busy_ == 0 && turns_.empty())) return;
             if (*rate == 0) kind_ = Work::reads_back;
@@ -178,12 +178,12 @@ void Driver::apply(const Steer& steer) {
 void Driver::wait(Clock::time_point until) {
     const auto waits = std::max(std::chrono::duration_cast<std::chrono::nanoseconds>(until - Clock::now()), 0ns);
     const timespec pause{static_cast<time_t>(waits / 1s), static_cast<long>((waits % 1s).count())};
-    // epoll_wait counts in milliseconds, too coarse for requests that are due.
+    // epoll_wait() has a resolution of milliseconds, which is too coarse for scheduled requests.
     pollfd ready{poll_, POLLIN, 0};
     if (::ppoll(&ready, 1, &pause, nullptr) <= 0) return;
     std::array<epoll_event, 256> events{};
     const int count = ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), 0);
-    for (int i = 0; i < count; ++i) hear(events.at(static_cast<std::size_t>(i)).data.u64);
+    for (int i = 0; i < count; ++i) on_ready(events.at(static_cast<std::size_t>(i)).data.u64);
 }
 
 std::string Driver::key_of(std::int64_t number) const {
@@ -195,7 +195,7 @@ std::string Driver::key_of(std::int64_t number) const {
 }
 
 void Driver::choose(Request& request) {
-    if (insists()) {
+    if (is_application()) {
         request.step = kind_ == Work::applies ? Step::modify : Step::read;
         request.key = turns_.front();
         turns_.pop_front();
@@ -237,7 +237,7 @@ void Driver::write(std::size_t at, const std::string& context) {
     request.call = Call::put;
     request.version = history_.begin(request.key);
     request.context = context;
-    if (insists()) request.id = new_request_id();
+    if (is_application()) request.id = new_request_id();
     send(at);
 }
 
@@ -253,32 +253,32 @@ void Driver::send(std::size_t at) {
                                        ? protocol_.get(key_of(request.key))
                                        : protocol_.put(key_of(request.key), value_, request.context, request.id);
     std::string prefix = std::exchange(connection.prefix, {});
-    if (!connection.link->send(prefix.empty() ? bytes : prefix.append(bytes))) lose(at, "the connection broke");
+    if (!connection.link->send(prefix.empty() ? bytes : prefix.append(bytes))) drop_link(at, "the connection broke");
 }
 
-void Driver::hear(std::size_t at) {
+void Driver::on_ready(std::size_t at) {
     Connection& connection = connections_[at];
     if (!connection.link) return;
-    if (!connection.link->flush() || !connection.link->receive()) return lose(at, "the connection broke");
-    std::string& heard = connection.link->heard;
-    if (heard.empty()) return;
-    const auto size = protocol_.size_of(heard);
+    if (!connection.link->flush() || !connection.link->receive()) return drop_link(at, "the connection broke");
+    std::string& received = connection.link->received;
+    if (received.empty()) return;
+    const auto size = protocol_.size_of(received);
     // An idle connection may receive bytes that are not an answer, such as the control frames of HTTP/2.
-    if (!size || (*size != 0 && !connection.is_busy)) return lose(at, "the server does not speak this protocol");
-    if (*size == 0 || heard.size() < *size) return;
-    const Answer answer = protocol_.read(connection.request.call, std::string_view(heard).substr(0, *size));
-    heard.erase(0, *size);
+    if (!size || (*size != 0 && !connection.is_busy)) return drop_link(at, "the server does not speak this protocol");
+    if (*size == 0 || received.size() < *size) return;
+    const Answer answer = protocol_.read(connection.request.call, std::string_view(received).substr(0, *size));
+    received.erase(0, *size);
     connection.prefix = answer.acknowledgement;
-    take(at, answer);
+    handle_answer(at, answer);
 }
 
-void Driver::take(std::size_t at, const Answer& answer) {
+void Driver::handle_answer(std::size_t at, const Answer& answer) {
     using Outcome = History::Outcome;
     Connection& connection = connections_[at];
     Request& request = connection.request;
-    if (!answer.is_done && insists() && is_transient(answer.error_code)) return lose(at, answer.refusal);
+    if (!answer.is_done && is_application() && is_transient(answer.error_code)) return drop_link(at, answer.refusal);
     if (answer.is_done && workload_.conditional && request.call != Call::scan) contexts_[request.key] = answer.context;
-    // A serial table has refused it, since another connection was faster.
+    // A serial table refuses the write if another connection has changed the key first.
     const bool has_lost = answer.error_code == thrift::g_ashlar_constants.ERROR_CONFLICT && !request.context.empty();
     if (answer.is_stale || has_lost) {
         request.context = answer.context;
@@ -296,13 +296,14 @@ void Driver::take(std::size_t at, const Answer& answer) {
         connection.page = answer.page;
     }
     if (request.call == Call::get && request.step == Step::modify) {
-        if (insists()) tally_.add_answer(Step::read, microseconds_since(std::exchange(request.due, Clock::now())));
+        if (is_application())
+            tally_.add_answer(Step::read, microseconds_since(std::exchange(request.due, Clock::now())));
         return write(at, answer.context);
     }
     finish(at, Outcome::written, {});
 }
 
-/// Of the writes that made these values. Nothing: one of them is nobody's.
+/// Returns the newest version among the values, or nothing if one of them was never written.
 std::optional<std::uint32_t> Driver::newest_of(std::int64_t key, const std::vector<std::string>& values) {
     std::uint32_t newest = 0;
     for (const std::string& value : values) {
@@ -317,7 +318,7 @@ std::optional<std::uint32_t> Driver::newest_of(std::int64_t key, const std::vect
     return newest;
 }
 
-/// Of a scan. Which write is the newest that it may find is known only of single keys.
+/// Checks the entries of a scan for corruption only. Staleness is checked only for reads of single keys.
 void Driver::check(const std::vector<Found>& entries) {
     for (const Found& entry : entries) {
         const auto number = number_of(entry.key, workload_.key_begins);
@@ -330,7 +331,7 @@ void Driver::check(const Request& request, const std::vector<std::string>& value
     const auto newest = newest_of(request.key, values);
     const bool is_right = newest && *newest >= request.oldest;
     if (!is_right) checks.bad_key = key_of(request.key);
-    if (insists()) {
+    if (is_application()) {
         const auto key = static_cast<std::size_t>(request.key);
         if (unread_[key] && is_right) ++checks.proven;
         unread_[key] = false;
@@ -345,10 +346,10 @@ void Driver::check(const Request& request, const std::vector<std::string>& value
 void Driver::finish(std::size_t at, History::Outcome outcome, const std::string& why) {
     Connection& connection = connections_[at];
     const Request& request = connection.request;
-    // A write of an application that comes late replaces only what its context has seen, and so hides no later one.
-    const bool is_harmless = insists() && outcome == History::Outcome::unknown;
+    // A delayed write of an application replaces only what its context covers, so it cannot hide a later write.
+    const bool is_harmless = is_application() && outcome == History::Outcome::unknown;
     if (request.version != 0) history_.end(request.key, is_harmless ? History::Outcome::refused : outcome);
-    if (insists() && request.step == Step::modify) {
+    if (is_application() && request.step == Step::modify) {
         if (outcome == History::Outcome::written) unread_[static_cast<std::size_t>(request.key)] = true;
         turns_.push_back(request.key);
     }
@@ -362,29 +363,29 @@ void Driver::finish(std::size_t at, History::Outcome outcome, const std::string&
     if (connection.link && outcome == History::Outcome::written) idle_.push_back(at);
 }
 
-/// Its request may have been carried out. The next connection goes to another server.
-void Driver::lose(std::size_t at, const std::string& why) {
+/// Drops a connection, whose request may or may not have been applied. The next link goes to another server.
+void Driver::drop_link(std::size_t at, const std::string& why) {
     Connection& connection = connections_[at];
     connection.link.reset();
     connection.endpoint = (connection.endpoint + 1) % target_.endpoints.size();
-    if (connection.is_busy && insists())
+    if (connection.is_busy && is_application())
         connection.request.waits_for = why.empty() ? "refused" : why;
     else if (connection.is_busy)
         finish(at, History::Outcome::unknown, why);
     connection.rests_until = Clock::now() + pause_after_refusal;
 }
 
-/// Takes up connections that had to rest, gives up requests that nobody answers, and connects anew.
-void Driver::look_after(Clock::time_point now) {
+/// Resumes connections whose pause is over, abandons unanswered requests, and reconnects.
+void Driver::check_connections(Clock::time_point now) {
     const auto patience = std::chrono::milliseconds(target_.timeout_ms) + grace;
     for (std::size_t i = 0; i < connections_.size(); ++i) {
         Connection& connection = connections_[i];
         const Request& request = connection.request;
         if (connection.is_busy && request.waits_for.empty()) {
-            if (now - request.sent > patience) lose(i, "no answer");
+            if (now - request.sent > patience) drop_link(i, "no answer");
             continue;
         }
-        if (connection.is_busy && now - request.due > insist_for)
+        if (connection.is_busy && now - request.due > retry_for)
             finish(i, History::Outcome::unknown, request.waits_for);
         if (connection.link || now < connection.rests_until) {
             if (now >= connection.rests_until && std::exchange(connection.rests_until, {}) != Clock::time_point())
@@ -392,7 +393,7 @@ void Driver::look_after(Clock::time_point now) {
             continue;
         }
         if (!connection.opening.valid()) {
-            // Elsewhere, since a server that hangs takes its time.
+            // Connect on another thread, because a server that hangs would block this one.
             connection.opening = std::async(std::launch::async, Link::open, target_.endpoints[connection.endpoint],
                                             target_.keys, std::min(target_.timeout_ms, reach_ms));
         } else if (connection.opening.wait_for(0s) == std::future_status::ready) {

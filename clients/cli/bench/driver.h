@@ -1,12 +1,12 @@
-// The load itself: connections that ask, wait for their answers, and check what they read. One thread, which never
-// waits for a server while others have something to say.
+// Generates the load of a benchmark: sends requests on many connections and checks the values that it reads. It runs on
+// one thread with non-blocking I/O.
 //
-// Without a rate each connection asks again as soon as it is answered (a closed loop). With one, requests are due at
-// even distances, whether or not a connection is free by then, and a request's time counts from there: otherwise a
-// server that stands still would slow down whoever measures it, and look well (an open loop).
+// Without a rate, each connection sends its next request as soon as it has a response (a closed loop). With a rate,
+// requests are scheduled at even intervals, and latency is measured from the scheduled time even if no connection was
+// free (an open loop). Otherwise a stalled server would slow down the benchmark and hide its own latency.
 //
-// A measurement counts each refusal as a failure. Applications, as a playground has them, ask again as
-// docs/client_author.md says.
+// A benchmark counts every refusal as a failure. The playground's applications retry as docs/client_author.md
+// describes.
 #pragma once
 
 #include <chrono>
@@ -29,19 +29,19 @@
 namespace ashlar::cli::bench {
 
 struct Target {
-    std::vector<Endpoint> endpoints;  ///< connections are spread over them
+    std::vector<Endpoint> endpoints;  ///< The connections are spread over these.
     std::shared_ptr<const TlsKeys> keys;
-    int timeout_ms = 5000;  ///< of one request
+    int timeout_ms = 5000;  ///< The timeout of one request.
     int connections = 16;
 };
 
 class Driver {
 public:
     using Clock = std::chrono::steady_clock;
-    /// Told the last second; false: end now.
+    /// Called once a second with the tally so far. Returns false to end the run.
     using EachSecond = std::function<bool(const Tally&)>;
-    /// Told ten times a second what happened since. Gives requests a second; 0: write no more, and end when each key is
-    /// read once more; nothing: end now.
+    /// Called ten times a second with the results since the last call. Returns the new rate in requests per second, 0
+    /// to stop writing and end once all writes have been read back, or nothing to end at once.
     using Steer = std::function<std::optional<double>(const Tally&)>;
 
     Driver(Protocol& protocol, const Workload& workload, Target target, std::uint32_t run);
@@ -52,10 +52,10 @@ public:
     Result<Done> connect();
     /// Writes each key once.
     Tally fill(const EachSecond& each_second);
-    /// `rate`: requests a second; 0: a closed loop.
+    /// Runs the workload at `rate` requests per second, or in a closed loop if that is 0.
     Tally run(double rate, double seconds, const EachSecond& each_second);
-    /// As applications: each key in its turn is read (Step::read) and replaced (Step::modify), so that every write is
-    /// read back.
+    /// Simulates applications: each key in turn is read (Step::read) and replaced (Step::modify), so that every write
+    /// is read back.
     void apply(const Steer& steer);
 
 private:
@@ -63,10 +63,10 @@ private:
         Step step = Step::read;
         Call call = Call::get;
         std::int64_t key = 0;
-        std::uint32_t oldest = 0;   ///< that a read may find
-        std::uint32_t version = 0;  ///< of its write; 0: none has begun
-        std::string context, id;    ///< of its write
-        std::string waits_for;      ///< not empty: it is sent again on the next link, and this is why
+        std::uint32_t oldest = 0;   ///< The oldest version that the read may return.
+        std::uint32_t version = 0;  ///< The version being written, or 0 if no write has begun.
+        std::string context, id;    ///< The causal context and the request ID of the write.
+        std::string waits_for;      ///< If not empty, the reason why the request waits to be retried on a new link.
         Clock::time_point due, sent;
     };
     struct Connection {
@@ -74,9 +74,9 @@ private:
         std::future<Result<std::unique_ptr<Link>>> opening;
         std::size_t endpoint = 0;
         bool is_busy = false;
-        Clock::time_point rests_until;  ///< not at all: it does not rest
-        std::string page;               ///< where its next scan begins
-        std::string prefix;             ///< sent together with its next request
+        Clock::time_point rests_until;  ///< The end of a pause after an error. Zero if there is no pause.
+        std::string page;               ///< The page token for the next scan.
+        std::string prefix;             ///< Bytes to send before the next request.
         Request request;
     };
     enum class Work : std::uint8_t { fills, runs, applies, reads_back };
@@ -86,18 +86,18 @@ private:
     void begin(std::size_t at, Clock::time_point due);
     void write(std::size_t at, const std::string& context);
     void send(std::size_t at);
-    /// Hears what has come until then.
+    /// Waits for responses until the given time, and handles those that have arrived.
     void wait(Clock::time_point until);
-    bool insists() const { return kind_ == Work::applies || kind_ == Work::reads_back; }
+    bool is_application() const { return kind_ == Work::applies || kind_ == Work::reads_back; }
     std::string key_of(std::int64_t number) const;
-    void hear(std::size_t at);
-    void take(std::size_t at, const Answer& answer);
+    void on_ready(std::size_t at);
+    void handle_answer(std::size_t at, const Answer& answer);
     std::optional<std::uint32_t> newest_of(std::int64_t key, const std::vector<std::string>& values);
     void check(const Request& request, const std::vector<std::string>& values);
     void check(const std::vector<Found>& entries);
     void finish(std::size_t at, History::Outcome outcome, const std::string& why);
-    void lose(std::size_t at, const std::string& why);
-    void look_after(Clock::time_point now);
+    void drop_link(std::size_t at, const std::string& why);
+    void check_connections(Clock::time_point now);
     void watch(std::size_t at);
 
     Protocol& protocol_;
@@ -111,10 +111,11 @@ private:
     int poll_ = -1;
     Work kind_ = Work::runs;
     std::int64_t filled_ = 0;
-    std::vector<std::int64_t> again_;  ///< keys of the fill that were refused
-    std::deque<std::int64_t> turns_;   ///< of applications: keys that no request is about, the next one first
-    std::vector<bool> unread_;         ///< of applications, by key: its last write was not read back yet
-    std::unordered_map<std::int64_t, std::string> contexts_;  ///< with Workload::conditional: the last of each key
+    std::vector<std::int64_t> again_;  ///< Keys whose initial write failed and must be retried.
+    std::deque<std::int64_t> turns_;   ///< For applications, the queue of keys without a request in flight.
+    std::vector<bool> unread_;         ///< For applications, whether each key's last write has yet to be read back.
+    /// With Workload::conditional, each key's latest context.
+    std::unordered_map<std::int64_t, std::string> contexts_;
     std::size_t busy_ = 0;
     Tally tally_;
     std::string value_;

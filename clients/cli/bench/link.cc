@@ -15,7 +15,7 @@ Result<std::unique_ptr<Link>> Link::open(const Endpoint& to, std::shared_ptr<con
 }
 
 long Link::write(std::string_view bytes) {
-    // With TLS, one call sends one record, and no event tells that there is room for the next.
+    // With TLS, each call sends only one record, and epoll will not report that there is room for the next.
     std::size_t sent = 0;
     while (sent < bytes.size()) {
         const long done = socket_.write_some(bytes.substr(sent));
@@ -46,12 +46,12 @@ bool Link::flush() {
 }
 
 bool Link::receive() {
-    std::array<char, 64 * 1024> piece;  // NOLINT: filled by what comes
+    std::array<char, 64 * 1024> piece;  // NOLINT: read_some() fills it
     while (true) {
         const long got = socket_.read_some(piece);
         if (got <= 0) return got == 0;
-        heard.append(piece.data(), static_cast<std::size_t>(got));
-        // TLS may hold more that no event will tell of.
+        received.append(piece.data(), static_cast<std::size_t>(got));
+        // TLS may have buffered more data, which epoll will not report.
         if (socket_.tls() == nullptr && got < std::ssize(piece)) return true;
     }
 }

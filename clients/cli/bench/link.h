@@ -1,4 +1,4 @@
-// A connection that never waits, once it is open. One thread.
+// A connection that is non-blocking once it is open. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -11,22 +11,22 @@ namespace ashlar::cli::bench {
 
 class Link {
 public:
-    /// Waits until it is open, or `timeout_ms`.
+    /// Blocks until the connection is open, for at most `timeout_ms`.
     static Result<std::unique_ptr<Link>> open(const Endpoint& to, std::shared_ptr<const TlsKeys> keys, int timeout_ms);
 
     int descriptor() const { return socket_.descriptor(); }
-    /// Sends what it can, and the rest with the next flush(). False: the connection is gone.
+    /// Sends as much as possible, and keeps the rest for flush(). Returns false if the connection is lost.
     bool send(std::string_view bytes);
     bool flush();
-    /// Appends what has come to `heard`. False: the connection is gone.
+    /// Appends the available bytes to `received`. Returns false if the connection is lost.
     bool receive();
 
-    std::string heard;
+    std::string received;
 
 private:
     Link(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, int timeout_ms)
         : socket_(to, keys, {timeout_ms}) {}
-    /// How many of the bytes were sent; below 0: the connection is gone.
+    /// Returns the number of bytes sent, or a negative number if the connection is lost.
     long write(std::string_view bytes);
 
     client::Socket socket_;

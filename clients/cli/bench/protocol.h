@@ -1,6 +1,6 @@
-// The bytes of requests and answers: Ashlar's own protocol, by the generated client, and those of Redis and etcd.
+// Encodes requests and decodes responses for Ashlar, Redis and etcd. Performs no I/O.
 //
-// A connection has one request under way, so an answer belongs to the last one. Sends nothing itself.
+// A connection has one request in flight, so a response always belongs to the last request.
 #pragma once
 
 #include <cstdint>
@@ -23,16 +23,16 @@ struct Found {
 
 struct Answer {
     bool is_done = false;
-    std::vector<std::string> values;  ///< of a get: several are siblings
-    std::string context;              ///< for the put that builds on a get, or on a put
-    bool is_stale = false;            ///< a conditional put found something else, of which that is the context
-    std::vector<Found> entries;       ///< of a scan
-    std::string page;                 ///< of a scan: where it goes on; empty: it was the last
-    std::string refusal;              ///< why it is not done
-    bool may_have_landed = false;     ///< it is not done, and a write may be there all the same
+    std::vector<std::string> values;  ///< The result of a get. Several values are siblings.
+    std::string context;              ///< The causal context for a following put.
+    bool is_stale = false;            ///< A conditional put found a different value, whose context is in `context`.
+    std::vector<Found> entries;       ///< The result of a scan.
+    std::string page;                 ///< The token for a scan's next page. Empty after the last page.
+    std::string refusal;              ///< Why the request failed.
+    bool may_have_landed = false;     ///< The request failed, but a write may have been applied anyway.
     int retry_after_ms = 0;
-    std::int32_t error_code = 0;  ///< ERROR_*; 0: the server has none
-    std::string acknowledgement;  ///< for flow control: bytes that must precede the connection's next request
+    std::int32_t error_code = 0;  ///< One of ERROR_*, or 0 if the server has no such codes.
+    std::string acknowledgement;  ///< Flow-control bytes that must precede the connection's next request.
 };
 
 class Protocol {
@@ -42,21 +42,22 @@ public:
     /// The bytes that must precede the first request of a connection.
     virtual std::string preface() const { return {}; }
 
-    // Each gives the bytes of a whole request, valid until the next call.
+    // get(), put() and scan() return the bytes of a whole request, which stay valid until the next call.
     virtual std::string_view get(const std::string& key) = 0;
-    /// Without a context it replaces what is there. `id`: by which a write that is sent again is known; may be empty.
+    /// A put without a context overwrites the key. `id` is the request ID that identifies retries, and may be empty.
     virtual std::string_view put(const std::string& key, const std::string& value, const std::string& context,
                                  const std::string& id) = 0;
     virtual std::string_view scan(const std::string& page, int entries) = 0;
     virtual bool can_scan() const { return true; }
 
-    /// How long the answer is that these bytes begin with; 0: not known yet. Nothing: it is none.
+    /// Returns the length of the response at the start of `bytes`, 0 if that is not known yet, or nothing if the bytes
+    /// are not a response.
     virtual std::optional<std::size_t> size_of(std::string_view bytes) const = 0;
-    /// Takes a whole answer.
+    /// Decodes a complete response.
     virtual Answer read(Call call, std::string_view answer) = 0;
 };
 
-/// `conditional`: a put with a context is a put_if.
+/// With `conditional`, a put that has a context is sent as put_if.
 std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options,
                                           bool conditional = false);
 std::unique_ptr<Protocol> redis_protocol();

@@ -1,5 +1,4 @@
-// RESP, the protocol of Redis and of those that speak it (redis.io, "Redis serialization protocol specification"): GET
-// and SET.
+// GET and SET in RESP, the protocol of Redis (redis.io, "Redis serialization protocol specification").
 #include <charconv>
 
 #include "bench/protocol.h"
@@ -12,16 +11,16 @@ constexpr std::string_view line_end = "\r\n";
 class RedisProtocol final : public Protocol {
 public:
     std::string_view get(const std::string& key) override {
-        said_ = "*2\r\n$3\r\nGET\r\n";
+        request_ = "*2\r\n$3\r\nGET\r\n";
         add(key);
-        return said_;
+        return request_;
     }
     std::string_view put(const std::string& key, const std::string& value, const std::string&,
                          const std::string&) override {
-        said_ = "*3\r\n$3\r\nSET\r\n";
+        request_ = "*3\r\n$3\r\nSET\r\n";
         add(key);
         add(value);
-        return said_;
+        return request_;
     }
     std::string_view scan(const std::string&, int) override { return {}; }
     bool can_scan() const override { return false; }
@@ -53,13 +52,13 @@ private:
     static constexpr std::size_t line_max = 1024;
 
     void add(const std::string& bytes) {
-        said_ += '$' + std::to_string(bytes.size());
-        said_ += line_end;
-        said_ += bytes;
-        said_ += line_end;
+        request_ += '$' + std::to_string(bytes.size());
+        request_ += line_end;
+        request_ += bytes;
+        request_ += line_end;
     }
 
-    std::string said_;
+    std::string request_;
 };
 
 }  // namespace

@@ -43,7 +43,7 @@ json::object json_of(const StepTally& step, double lasted_s) {
     return out;
 }
 
-/// Several seconds as one: the middle of them, the worst of the rest.
+/// Merges several seconds into one, with the median of their p50 values and the maximum of their p99 values.
 Second together(const Second* first, const Second* last) {
     Second out;
     std::vector<std::int64_t> middles;
@@ -59,7 +59,7 @@ Second together(const Second* first, const Second* last) {
     return out;
 }
 
-/// 1, 3, 10, 30 ... us: the step that the time lies in, counted from the lowest.
+/// Returns the index of the latency's bucket on the scale 1, 3, 10, 30, ... microseconds.
 int step_of(std::int64_t us) {
     int out = 0;
     for (std::int64_t high = 3; us > high; ++out) high = high * (out % 2 == 0 ? 10 : 3) / (out % 2 == 0 ? 3 : 1);

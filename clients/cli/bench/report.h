@@ -1,4 +1,4 @@
-// What `ashlar bench` tells of its figures. Pure.
+// Formats the results of `ashlar bench`.
 #pragma once
 
 #include <string>
@@ -11,19 +11,20 @@
 
 namespace ashlar::cli::bench {
 
-/// "480 us", "12.5 ms" or "3.2 s"
+/// Returns a text such as "480 us", "12.5 ms" or "3.2 s".
 std::string duration_text(std::int64_t us);
 
-/// The line while it runs.
+/// Returns the progress line for the last second.
 std::string second_text(const Tally& tally);
 
-/// A table of the steps: head and rows.
+/// Returns the table of results: a header, and a row for each kind of operation.
 std::vector<std::vector<std::string>> rows_of(const Tally& tally);
 
-/// How latency went: a column for one or more seconds, a row for each step of 1, 3, 10, 30 ..., the highest first.
+/// Draws a chart of latency over time. Each column covers one or more seconds, and the rows are a logarithmic scale (1,
+/// 3, 10, 30, ...) with the highest latency at the top.
 std::vector<std::string> picture(const std::vector<Second>& seconds, std::size_t width);
 
-/// What was read, what failed, and what the figures cost, in sentences.
+/// Returns sentences about the value checks, the failures and the CPU time used.
 std::vector<std::string> remarks(const Tally& tally, const std::vector<Server>& servers, double own_cpu_s);
 
 void add_figures(boost::json::object& document, const Tally& tally, const std::vector<Server>& servers);

@@ -18,10 +18,10 @@ std::string proc_line(int process, const char* file) {
     return out;
 }
 
-/// In user and system mode, of all its threads.
+/// Returns the user and system time of all threads of a process.
 double cpu_seconds(int process) {
     const std::string line = proc_line(process, "stat");
-    // Its name stands in brackets and may have blanks.
+    // Skip the program's name, which is in parentheses and may contain spaces.
     std::istringstream words(line.substr(std::min(line.size(), line.rfind(')') + 1)));
     constexpr int words_before = 11;
     std::string skipped;
@@ -51,7 +51,7 @@ Servers::Servers(const std::vector<Endpoint>& endpoints) {
     const auto is_here = [&](const std::string& address, std::uint16_t port) -> const Socket* {
         for (const Socket& socket : sockets) {
             const bool is_any = socket.local == "0.0.0.0" || socket.local == "::";
-            // What listens on all addresses is only this machine's if the address is.
+            // A socket on the wildcard address matches only if the endpoint's address belongs to this machine.
             const bool is_own = address.starts_with("127.") || address == "::1" ||
                                 std::ranges::any_of(sockets, [&](const auto& s) { return s.local == address; });
             if (socket.state == Socket::State::listening && socket.local_port == port &&
@@ -78,7 +78,7 @@ std::vector<Server> Servers::used() const {
     std::vector<Server> out;
     for (const Process& process : processes_) {
         const std::string name = proc_line(process.number, "comm");
-        if (name.empty()) continue;  // it has ended, and took its figures along
+        if (name.empty()) continue;  // The process has exited, so its CPU time is unknown.
         out.push_back({name + " " + std::to_string(process.number), cpu_seconds(process.number) - process.began_s});
     }
     return out;

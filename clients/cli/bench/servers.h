@@ -1,4 +1,4 @@
-// The processor time of the servers that run on this machine, found by the ports that they listen on.
+// Measures the CPU time of the servers on this machine, which are found by the ports that they listen on.
 #pragma once
 
 #include <string>
@@ -9,13 +9,13 @@
 namespace ashlar::cli::bench {
 
 struct Server {
-    std::string name;  ///< "ashlard 4711"
-    double cpu_s = 0;  ///< since begin()
+    std::string name;  ///< The program's name and process ID, such as "ashlard 4711".
+    double cpu_s = 0;  ///< The CPU time since begin().
 };
 
 class Servers {
 public:
-    /// Which of these listen here, and belong to processes that we may look at.
+    /// Finds the local processes that listen on these endpoints, as far as this user may inspect them.
     explicit Servers(const std::vector<Endpoint>& endpoints);
 
     void begin();

@@ -6,7 +6,7 @@
 namespace ashlar::cli::bench {
 namespace {
 
-/// More different ones help nobody.
+/// Further reasons are counted together as "other reasons".
 constexpr std::size_t reasons_max = 8;
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What `ashlar bench` has measured: each request, and how it was from second to second. Pure.
+// Collects the results of `ashlar bench`, by kind of operation and by second.
 #pragma once
 
 #include <array>
@@ -20,22 +20,22 @@ struct StepTally {
     std::int64_t failed = 0;
 };
 
-/// All steps in one second.
+/// The results of all operations in one second.
 struct Second {
     std::int64_t answered = 0, failed = 0;
     std::int64_t p50_us = 0, p99_us = 0, slowest_us = 0;
 };
 
-/// Of the values that were read.
+/// The results of checking the values that were read.
 struct Checks {
     std::int64_t right = 0;
-    std::int64_t wrong = 0;     ///< bytes that nobody wrote there
-    std::int64_t outdated = 0;  ///< replaced before the read began
-    std::int64_t missing = 0;   ///< nothing, where something was written before the read began
-    std::int64_t absent = 0;    ///< nothing, where this run had written nothing
-    std::int64_t siblings = 0;  ///< reads that found several values
-    std::int64_t proven = 0;    ///< of applications: writes that were read back
-    std::string bad_key;        ///< the last one with a value that was wrong, outdated or missing
+    std::int64_t wrong = 0;     ///< Values that were never written to the key.
+    std::int64_t outdated = 0;  ///< Values that had been replaced before the read began.
+    std::int64_t missing = 0;   ///< Reads that found nothing, although the key had been written.
+    std::int64_t absent = 0;    ///< Reads that found nothing under a key that this run had not written.
+    std::int64_t siblings = 0;  ///< Reads that found several values.
+    std::int64_t proven = 0;    ///< For applications, the writes that were read back.
+    std::string bad_key;        ///< The last key whose value was wrong, outdated or missing.
 };
 
 class Tally {
@@ -44,17 +44,17 @@ public:
     void add_failure(Step step, const std::string& why);
     /// Call once a second.
     void end_second();
-    /// What came since belongs to the last second.
+    /// Ends the run, and adds the final fraction of a second to the last full second.
     void end();
 
     const StepTally& of(Step step) const { return steps_[static_cast<std::size_t>(step)]; }
     StepTally all() const;
     const std::vector<Second>& seconds() const { return seconds_; }
-    /// The reasons of failures, each with its number.
+    /// The reasons for failures, each with its count.
     const std::map<std::string, std::int64_t>& reasons() const { return reasons_; }
 
     Checks checks;
-    std::int64_t unsent = 0;  ///< requests that were due, and for which no connection was free before the end
+    std::int64_t unsent = 0;  ///< Scheduled requests for which no connection became free before the end.
     double lasted_s = 0;
 
 private:

@@ -19,7 +19,7 @@ static_assert(sizeof(Head) == Values::bytes_min);
 }  // namespace
 
 Values::Values(std::uint32_t run, int bytes) : run_(run), bytes_(static_cast<std::size_t>(bytes)) {
-    Random random(1);  // the same in every run, which can check the values of another
+    Random random(1);  // The seed is fixed, so that a run can check the values of another.
     pool_.reserve(pool_bytes);
     while (pool_.size() < pool_bytes) {
         const std::size_t piece = pool_.size();

@@ -1,7 +1,7 @@
-// The values that `ashlar bench` writes, and whether what it reads is right. Pure.
+// Generates the values that `ashlar bench` writes, and verifies those that it reads.
 //
-// A value begins with its key's number, a number of the run and one of the write. The rest follows from these, so that
-// each byte is checked, and compresses by about half, as texts do. Nobody keeps the values.
+// A value begins with the numbers of its key, its run and its version. The rest is derived from these, so that every
+// byte can be checked without storing the value. It compresses by about half, as text does.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ public:
     void make(std::int64_t key, std::uint32_t version, std::string& out) const;
 
     struct Stamp {
-        bool is_right = false;      ///< the bytes of some write of this key
-        std::uint32_t version = 0;  ///< of this run; 0: an earlier one wrote it
+        bool is_right = false;      ///< The value is one that was written to this key.
+        std::uint32_t version = 0;  ///< The version in this run, or 0 if an earlier run wrote the value.
     };
     Stamp read(std::int64_t key, std::string_view value) const;
 
@@ -30,10 +30,10 @@ private:
 
     std::uint32_t run_;
     std::size_t bytes_;
-    std::string pool_;  ///< what values are cut from, around its end
+    std::string pool_;  ///< The text that values are cut from, wrapping around at its end.
 };
 
-/// Which writes of a key a read may find: not one that another write had replaced before the read began.
+/// Tracks which versions of each key a read may return. A version is stale if it was replaced before the read began.
 class History {
 public:
     explicit History(std::int64_t keys) : keys_(static_cast<std::size_t>(keys)) {}
@@ -45,19 +45,19 @@ public:
     }
 
     enum class Outcome : std::uint8_t { written, refused, unknown };
-    /// The write's number.
+    /// Records the start of a write, and returns its version.
     std::uint32_t begin(std::int64_t key);
     void end(std::int64_t key, Outcome outcome);
-    /// The oldest write that a read that begins now may find; 0: any, and nothing.
+    /// The oldest version that a read starting now may return. 0 allows any version, and also a missing key.
     std::uint32_t oldest(std::int64_t key) const { return of(key).oldest; }
 
 private:
-    /// Of writes at the same time each may be the one that stays.
+    /// Overlapping writes form a group, of which any may win. `group` is the first version of the current group.
     struct Key {
         std::uint32_t last = 0, oldest = 0, group = 0;
         std::uint16_t under_way = 0;
-        bool is_written = false;  ///< one of the group
-        bool is_open = false;     ///< the outcome of a write was never known: it may come at any time
+        bool is_written = false;  ///< A write of the current group has succeeded.
+        bool is_open = false;     ///< A write had an unknown outcome, so it may still be applied at any time.
     };
     const Key& of(std::int64_t key) const { return keys_[static_cast<std::size_t>(key)]; }
 

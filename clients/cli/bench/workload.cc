@@ -22,11 +22,12 @@ double weight(double rank) {
     return std::pow(rank, -exponent);
 }
 
-/// YCSB draws from so many ranks, however many keys there are. So each key has a share, and the first one 3.8 %.
+/// YCSB draws from this many ranks, however many keys there are. Every key therefore gets requests, and the most
+/// popular gets 3.8%.
 constexpr std::int64_t zipf_ranks = 10'000'000'000;
 
-/// The key of this rank. Popular keys are no neighbours, and stay nearly all the same while keys are added, which get
-/// their share of the ranks (jump consistent hash: Lamping and Veach, 2014).
+/// Maps a rank to a key with a jump consistent hash (Lamping and Veach, 2014). Popular keys are thus scattered, and
+/// mostly stay the same while keys are added.
 std::int64_t scattered(std::int64_t rank, std::int64_t keys) {
     std::uint64_t state = mixed(static_cast<std::uint64_t>(rank));
     std::int64_t at = 0;

@@ -1,4 +1,5 @@
-// What `ashlar bench` asks for: how many of each request, and which keys. Pure: the same seed draws the same keys.
+// The workload of `ashlar bench`: the mix of operations and the distribution of keys. The same seed draws the same
+// keys.
 #pragma once
 
 #include <array>
@@ -11,31 +12,31 @@ namespace ashlar::cli::bench {
 
 enum class Step : std::uint8_t {
     read,
-    update,  ///< replaces what is there
-    insert,  ///< of a new key
+    update,  ///< Overwrites a key.
+    insert,  ///< Writes a new key.
     scan,
-    modify  ///< reads, and replaces exactly what was read
+    modify  ///< Reads a key, and replaces exactly the value that was read.
 };
 inline constexpr std::size_t step_count = 5;
 inline constexpr std::array<const char*, step_count> step_names = {"read", "update", "insert", "scan", "modify"};
 
 enum class Spread : std::uint8_t {
     uniform,
-    zipf,    ///< as YCSB: few keys get many requests (exponent 0.99), and lie anywhere; all others get some
-    latest,  ///< the newest keys get most
-    hot      ///< a few keys get a share of all requests, the others the rest
+    zipf,    ///< As in YCSB, a few scattered keys get many requests (exponent 0.99).
+    latest,  ///< The newest keys get the most requests.
+    hot      ///< A few keys get a fixed share of the requests, and the others get the rest.
 };
 inline constexpr std::array<const char*, 4> spread_names = {"uniform", "zipf", "latest", "hot"};
 
 struct Workload {
-    std::array<int, step_count> share{};  ///< of each step; any sum
+    std::array<int, step_count> share{};  ///< The relative weight of each step.
     Spread spread = Spread::uniform;
-    std::int64_t keys = 100'000;  ///< that are there at the beginning
+    std::int64_t keys = 100'000;  ///< The initial number of keys.
     std::int64_t hot_keys = 10;
     int hot_percent = 90;
     int value_bytes = 1'000;
-    int scan_max = 100;        ///< entries of a scan: 1 to so many
-    bool conditional = false;  ///< a write expects what was last seen of its key, and tries until it is stored
+    int scan_max = 100;        ///< A scan asks for between 1 and this many entries.
+    bool conditional = false;  ///< Writes use compare-and-set, and are retried until they succeed.
     std::string key_begins = "bench:";
 
     int share_of_all() const;
@@ -45,14 +46,14 @@ struct Workload {
 /// The core workloads A to F of YCSB (Cooper et al., "Benchmarking cloud serving systems with YCSB", 2010).
 std::optional<Workload> ycsb(std::string_view letter);
 
-/// Each bit of the number changes half of the others (the end of SplitMix64, by Steele, Lea and Flood, 2014).
+/// Scrambles the bits of a number with the finaliser of SplitMix64 (Steele, Lea and Flood, 2014).
 std::uint64_t mixed(std::uint64_t number);
 
 class Random {
 public:
     explicit Random(std::uint64_t seed) : state_(seed * 2 + 1) {}
     std::uint64_t next();
-    /// 0 <= x < 1
+    /// Returns a number x with 0 <= x < 1.
     double fraction() { return static_cast<double>(next() >> 11) * 0x1p-53; }
     std::int64_t below(std::int64_t end) { return static_cast<std::int64_t>(next() % static_cast<std::uint64_t>(end)); }
 
@@ -60,8 +61,8 @@ private:
     std::uint64_t state_;
 };
 
-/// Ranks from 0, of which the first is drawn most often: rank r in proportion to 1 / (r + 1)^0.99. By
-/// rejection-inversion (Hörmann and Derflinger, 1996), which takes the same short time for any number of ranks.
+/// Draws ranks from 0, where rank r has a probability proportional to 1 / (r + 1)^0.99. It uses rejection-inversion
+/// (Hörmann and Derflinger, 1996), which takes constant time for any number of ranks.
 class Zipf {
 public:
     std::int64_t draw(std::int64_t ranks, Random& random);
@@ -76,7 +77,7 @@ public:
     Chooser(const Workload& workload, std::uint64_t seed) : workload_(workload), random_(seed) {}
 
     Step step();
-    /// One of so many keys.
+    /// Draws a key number below `keys`.
     std::int64_t key(std::int64_t keys);
     int scan_entries() { return 1 + static_cast<int>(random_.below(workload_.scan_max)); }
 

@@ -1,4 +1,4 @@
-// backup list and delete.
+// The commands `backup list` and `backup delete`.
 #include <algorithm>
 
 #include "backup/choice.h"

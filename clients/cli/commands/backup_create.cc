@@ -1,4 +1,4 @@
-// backup create: a checkpoint of every node, of which only the files are copied that no earlier backup has.
+// The command `backup create` takes a checkpoint of every node and copies the files that no earlier backup has.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -27,14 +27,14 @@ namespace {
 using namespace backup;
 using Client = thrift::AshlarAdminClient;
 
-/// The ring may change while checkpoints are made; not again and again.
+/// How often to try creating the checkpoints, which must be repeated if the ring changes meanwhile.
 constexpr int attempts = 5;
 
 std::string called(const thrift::StatusResponse& node) {
     return escape(node.cluster + (node.cluster_id.empty() ? "" : " (" + node.cluster_id + ")"));
 }
 
-/// A name is none of one cluster alone; nodes of 0.6.0 and older tell no more.
+/// Cluster names are not unique, so IDs are compared too. Nodes of 0.6.0 and earlier report no ID.
 bool is_other_cluster(const thrift::StatusResponse& node, const thrift::StatusResponse& than) {
     return node.cluster != than.cluster ||
            (!node.cluster_id.empty() && !than.cluster_id.empty() && node.cluster_id != than.cluster_id);
@@ -49,14 +49,14 @@ public:
 private:
     Result<Done> prepare();
     Result<Done> look_at_tables();
-    Result<Done> judge_missing();
+    Result<Done> check_missing_nodes();
     Result<Done> make_checkpoints();
     Result<Done> same_epoch(bool& same);
     Result<Done> list_files();
     Result<Done> look_at_nodes();
     Result<Done> check_shared(Transfer& transfer);
     Result<Done> copy_all();
-    Result<Done> prove_new(Transfer& transfer);
+    Result<Done> verify_new_files(Transfer& transfer);
     Result<Done> keep_checkpoints();
     Result<Done> finish();
     void report() const;
@@ -74,8 +74,8 @@ private:
     std::unique_ptr<ByteProgress> progress_;
     std::uint64_t copied_ = 0;
     std::string summary_;
-    bool found_damage_ = false;             ///< on the disk of a node
-    std::unique_ptr<UnfinishedList> list_;  ///< while files are copied
+    bool found_damage_ = false;             ///< A node found unreadable blocks on its disk.
+    std::unique_ptr<UnfinishedList> list_;  ///< Set while files are being copied.
 };
 
 Exit Creation::go() {
@@ -86,7 +86,8 @@ Exit Creation::go() {
     if (done) done = copy_all();
     if (done) done = finish();
     progress_.reset();
-    // Nodes tell when the last one was that can be relied on: a night without a node must not silence the alert.
+    // Nodes report the time of the last complete backup. A partial backup must not count, or it would silence the
+    // alert.
     const bool whole = done && uncovered(manifest_.tables, manifest_.missing.size()).empty();
     for (NodeCheckpoint& checkpoint : checkpoints_) checkpoint.remove(whole);
     checkpoints_.clear();
@@ -130,7 +131,7 @@ Result<Done> Creation::prepare() {
     manifest_.began_us = import::now_us();
     manifest_.id = backup_id(manifest_.began_us);
     if (auto done = look_at_tables(); !done) return done;
-    if (auto done = judge_missing(); !done) return done;
+    if (auto done = check_missing_nodes(); !done) return done;
     if (!store_->can_read()) return Done{};
     auto known = known_files(*store_, contents_, cluster_);
     if (!known) return known.failure();
@@ -138,7 +139,7 @@ Result<Done> Creation::prepare() {
     return Done{};
 }
 
-/// Before the checkpoints: a write that was acknowledged by now belongs to one of these tables.
+/// Records the tables before the checkpoints are taken. Every write acknowledged so far belongs to one of them.
 Result<Done> Creation::look_at_tables() {
     const std::optional<RingNodes> ring = nodes_of(session_);
     auto tables = nodes_.nodes().front().link->ask(Repeat::never, &Client::describe_tables);
@@ -150,7 +151,7 @@ Result<Done> Creation::look_at_tables() {
         into.replicas = 0;
         for (const Copies& some : replicas) into.replicas += some.there;
     }
-    if (!tables->__isset.node) return Done{};  // a release without rights
+    if (!tables->__isset.node) return Done{};  // The node's release has no permissions.
     const auto cluster = nodes_.nodes().front().link->ask(Repeat::never, &Client::describe_cluster);
     if (!cluster) return cluster.failure();
     AllRights rights{settings_of(*cluster), {}};
@@ -159,8 +160,8 @@ Result<Done> Creation::look_at_tables() {
     return Done{};
 }
 
-/// Nodes that are not asked, and nodes that lack data themselves, are of no use for what only they would have.
-Result<Done> Creation::judge_missing() {
+/// Checks whether acknowledged writes may exist only on nodes that are left out of the backup or are still rebuilding.
+Result<Done> Creation::check_missing_nodes() {
     const std::vector<std::string> absent = nodes_.left_out("", false);
     std::set<std::string> out(absent.begin(), absent.end());
     for (const thrift::NodeStanding& node : nodes_.nodes().front().status.nodes)
@@ -194,7 +195,7 @@ Result<Done> Creation::make_checkpoints() {
             if (auto begun = checkpoints_.back().begin(wanted_.count); !begun) return begun;
         }
         for (NodeCheckpoint& checkpoint : checkpoints_)
-            if (auto ready = checkpoint.follow(); !ready) return ready;
+            if (auto ready = checkpoint.wait_until_ready(); !ready) return ready;
         session_.out.progress("");
         bool same = false;
         if (auto asked = same_epoch(same); !asked) return asked;
@@ -205,7 +206,7 @@ Result<Done> Creation::make_checkpoints() {
                   "(ashlar cluster pause), then back up again");
 }
 
-/// Data that moved from one node to another between their checkpoints would be in none.
+/// Sets `same` if the ring did not change. Data that moved between two nodes' checkpoints could be missing from both.
 Result<Done> Creation::same_epoch(bool& same) {
     same = true;
     for (Asked& node : nodes_.nodes()) {
@@ -217,7 +218,7 @@ Result<Done> Creation::same_epoch(bool& same) {
     return Done{};
 }
 
-/// What each node has, and which of it an earlier backup has.
+/// Creates a job for each checkpoint file, and reuses the stored file if an earlier backup has it.
 Result<Done> Creation::list_files() {
     if (auto done = look_at_nodes(); !done) return done;
     for (std::size_t i = 0; i < checkpoints_.size(); ++i) {
@@ -240,7 +241,7 @@ Result<Done> Creation::list_files() {
     return Done{};
 }
 
-/// What is said of each in the list, and how much its tables hold.
+/// Records each node in the manifest, and estimates the size of each table.
 Result<Done> Creation::look_at_nodes() {
     std::map<std::int64_t, std::uint64_t> bytes;
     bool known = true;
@@ -267,14 +268,16 @@ Result<Done> Creation::look_at_nodes() {
     return Done{};
 }
 
-/// As long as files are copied or read. A slow command may take longer with one than nodes keep what nobody asks for.
+/// Must be called while files are copied or checked, because a slow storage command may take longer for one file than a
+/// node keeps an idle checkpoint.
 Result<Done> Creation::keep_checkpoints() {
     for (NodeCheckpoint& one : checkpoints_)
-        if (auto kept = one.keep(); !kept) return kept;
+        if (auto kept = one.keep_alive(); !kept) return kept;
     return Done{};
 }
 
-/// A part of what earlier backups have is read again each time. What is not as it was stored is copied once more.
+/// Reads back some of the files that are reused from earlier backups, and schedules the damaged ones to be copied
+/// again.
 Result<Done> Creation::check_shared(Transfer& transfer) {
     std::vector<Job*> shared;
     for (Job& job : jobs_)
@@ -311,20 +314,20 @@ Result<Done> Creation::copy_all() {
     auto copied = [this](Job& job) { return list_->add(job.node, job.file); };
     auto meanwhile = [this]() -> Result<Done> {
         auto kept = keep_checkpoints();
-        return kept ? list_->show_life() : kept;
+        return kept ? list_->refresh_if_due() : kept;
     };
     if (auto done = transfer.copy(open, *progress_, copied, meanwhile); !done) return done;
     copied_ = new_bytes;
     summary_ = progress_->summary();
-    const auto damaged = take_counts(checkpoints_, manifest_, session_.out, meanwhile);
+    const auto damaged = collect_entry_counts(checkpoints_, manifest_, session_.out, meanwhile);
     if (!damaged) return damaged.failure();
     found_damage_ = *damaged;
-    return prove_new(transfer);
+    return verify_new_files(transfer);
 }
 
-/// What a command has stored is listed, and read as far as is allowed: its exit code may hide a failure. A directory
-/// said itself that it has everything.
-Result<Done> Creation::prove_new(Transfer& transfer) {
+/// Checks that the store lists every file. New files in external storage are also read back, up to the --reread limit,
+/// because a command's exit code may hide a failure.
+Result<Done> Creation::verify_new_files(Transfer& transfer) {
     auto there = contents_of(*store_);
     if (!there) return there.failure();
     std::vector<Job*> fresh;
@@ -374,11 +377,12 @@ Result<Done> Creation::finish() {
         }
     }
     list_.reset();
-    // What they had is in this one. Where nothing can be removed, `backup list` goes on showing them.
+    // This backup supersedes the cluster's unfinished ones. If the store cannot delete, `backup list` keeps showing
+    // them.
     for (const std::string& old_name : contents_.unfinished) {
         if (!store_->can_remove() || !contents_.names.contains(old_name)) continue;
         auto old = read_manifest(*store_, old_name);
-        // A list that was written after this backup began belongs to one that is still running.
+        // A manifest that was written after this backup began belongs to another backup that is still running.
         const bool is_own = old_name == manifest_.id + std::string(unfinished_end);
         if (old && cluster_.has(*old) && (is_own || old->ended_us <= manifest_.began_us))
             static_cast<void>(store_->remove(old_name));

@@ -1,4 +1,4 @@
-// backup get: one key out of a backup, without a cluster to restore into.
+// The command `backup get` reads one key from a backup, without needing a cluster.
 #include <algorithm>
 
 #include "backup/choice.h"
@@ -77,9 +77,12 @@ void print_json(const BackupGet& wanted, const Found& found, const BackedUpKey& 
     session.document(document);
 }
 
-/// What reads standard output wants one value, and there is none.
+/// Prints a table of the siblings. Unless standard output is a terminal, the table goes to standard error, because a
+/// script expects a single value.
 void print_all(const BackedUpKey& answer, Session& session) {
-    auto say = [&out = session.out](std::string_view text) { out.to_terminal() ? out.line(text) : out.remark(text); };
+    auto print_line = [&out = session.out](std::string_view text) {
+        out.to_terminal() ? out.line(text) : out.remark(text);
+    };
     SideBySide columns({"VALUE", "BYTES", "WRITTEN", "EXPIRES"});
     for (std::size_t i = 0; i < answer.values.size(); ++i) {
         const import::Value& value = answer.values[i];
@@ -87,8 +90,8 @@ void print_all(const BackedUpKey& answer, Session& session) {
                     {session.shown(value.bytes, shown_most), std::to_string(value.bytes.size()),
                      utc_time(value.written_us.value_or(0)), value.expires_us ? utc_time(*value.expires_us) : "never"});
     }
-    for (const std::string& line : columns.lines(session.out.width())) say(line);
-    say("Use --sibling N to print one of these values.");
+    for (const std::string& line : columns.lines(session.out.width())) print_line(line);
+    print_line("Use --sibling N to print one of these values.");
 }
 
 Result<Done> write_file(const std::string& path, const std::string& value) {
@@ -98,7 +101,7 @@ Result<Done> write_file(const std::string& path, const std::string& value) {
     return (*file)->finish();
 }
 
-/// Why it may be elsewhere.
+/// Reports that the key is not in the backup, with the reasons why another backup may have it.
 Exit report_missing(const BackupGet& wanted, const Found& found, const BackedUpKey& answer, Session& session) {
     std::string why = ". An older backup may contain the key (see ashlar backup list)";
     const bool open = std::ranges::find(found.lacks, wanted.table) != found.lacks.end();
@@ -116,9 +119,9 @@ Exit report(const BackupGet& wanted, const Found& found, const BackedUpKey& answ
     if (wanted.sibling > values.size())
         return session.fail(failed("there is no sibling " + std::to_string(wanted.sibling) + ": the backup has " +
                                    std::to_string(values.size())));
-    const bool settled = values.size() == 1 || wanted.sibling > 0;
+    const bool has_one_value = values.size() == 1 || wanted.sibling > 0;
     const import::Value& value = values[std::max<std::size_t>(wanted.sibling, 1) - 1];
-    if (settled && !wanted.output_file.empty())
+    if (has_one_value && !wanted.output_file.empty())
         if (auto written = write_file(wanted.output_file, value.bytes); !written)
             return session.fail(written.failure());
     if (!answer.damage.empty())
@@ -128,13 +131,14 @@ Exit report(const BackupGet& wanted, const Found& found, const BackedUpKey& answ
         session.out.remark("(written " + utc_time(value.written_us.value_or(0)) + ", from backup " + found.manifest.id +
                            " of cluster " + escape(found.manifest.cluster) +
                            (found.whose.empty() ? "" : ", " + found.whose) + ")");
-        if (!settled)
+        if (!has_one_value)
             print_all(answer, session);
         else if (wanted.output_file.empty())
             print_value(value.bytes, session);
     }
-    const bool unsettled = !settled && !session.json && (!wanted.output_file.empty() || !session.out.to_terminal());
-    return unsettled || (values.size() > 1 && wanted.strict) ? Exit::conflict : Exit::ok;
+    const bool is_ambiguous =
+        !has_one_value && !session.json && (!wanted.output_file.empty() || !session.out.to_terminal());
+    return is_ambiguous || (values.size() > 1 && wanted.strict) ? Exit::conflict : Exit::ok;
 }
 
 /// After a loss of data, the key may be in a backup that a restore would offer as a candidate.

@@ -1,4 +1,4 @@
-// backup prune: old backups of one cluster go, and what is left of those that were never completed.
+// The command `backup prune` deletes one cluster's old backups and the remains of abandoned ones.
 #include <algorithm>
 
 #include "backup/catalogue.h"
@@ -34,7 +34,7 @@ private:
         std::string id;
         std::size_t cluster = 0;
         bool whole = false;
-        bool named = true;  ///< false: made by a release that notes no cluster id
+        bool named = true;  ///< False if the backup's release recorded no cluster ID.
         bool empty = false;
     };
     void look();
@@ -50,13 +50,13 @@ private:
     Clusters clusters_;
     std::vector<Held> held_;
     std::set<std::string> stay_, go_;
-    std::string whole_;  ///< the newest
+    std::string whole_;  ///< The ID of the newest backup that lacks no writes.
     std::size_t unnamed_ = 0, others_ = 0;
 };
 
 void Pruning::look() {
     for (auto name = contents_.complete.rbegin(); name != contents_.complete.rend(); ++name) {
-        // What cannot be read is no backup that could take the place of another one.
+        // An unreadable backup must not count towards those that are kept.
         auto manifest = read_manifest(store_, *name);
         if (!manifest) continue;
         const bool whole = lacks(store_, contents_, *manifest).empty();
@@ -65,7 +65,7 @@ void Pruning::look() {
     }
 }
 
-/// Nobody's rule is for the backups of another cluster.
+/// Returns the cluster whose backups to prune. A retention policy never applies to several clusters at once.
 Result<std::optional<std::size_t>> Pruning::whose() const {
     if (!wanted_.cluster.empty()) return clusters_.named(wanted_.cluster);
     if (clusters_.here()) return clusters_.here();
@@ -87,7 +87,7 @@ void Pruning::judge(std::size_t cluster) {
         if (!one.named) ++unnamed_;
     }
     stay_ = kept(all, whole, wanted_);
-    // A cluster that has lost its data makes empty backups. They must not push out the last ones from before.
+    // A cluster that has lost its data produces empty backups, which must not displace the last ones with data.
     if (!filled.empty()) stay_.insert(filled.front());
     if (!whole_and_filled.empty()) stay_.insert(whole_and_filled.front());
     if (!whole.empty()) whole_ = whole.front();

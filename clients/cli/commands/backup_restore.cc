@@ -1,4 +1,4 @@
-// backup restore: the entries of a backup into this cluster or another one, of any number of nodes.
+// The command `backup restore` writes the entries of a backup into a cluster of any size.
 #include <algorithm>
 
 #include "backup/choice.h"
@@ -74,7 +74,8 @@ void print_table(const RestoredTable& table, bool dry_run, Output& out) {
                  ". Either other clients are writing to this table, or the errors above are the cause");
 }
 
-/// What is true of every key once all went well, also of those that an earlier run stored. `whole`: the backup has all.
+/// Returns the summary of a successful verification, which includes the keys of earlier runs. `whole` means that the
+/// backup lacks no writes.
 std::string all_found(const Restoration& run, bool whole) {
     const std::string all = std::string(whole ? "Every key" : "The data that this partial backup contains") +
                             " was read back and matches the backup";
@@ -90,7 +91,7 @@ std::string all_found(const Restoration& run, bool whole) {
            " that other clients wrote or removed later. These were left unchanged (use --overwrite to replace them).";
 }
 
-/// After a failure: what is there now, and how to go on.
+/// After a failure, prints how much was restored and how to resume.
 void print_incomplete(const Restoration& run, Output& out) {
     std::vector<std::string> names;
     for (const auto& table : run.tables()) {
@@ -108,7 +109,7 @@ std::string missing_text(const Manifest& manifest) {
            " missing from the backup or had incomplete data";
 }
 
-/// Before anything is written: which backup this is, and what it cannot bring back.
+/// Prints which backup was chosen and what it cannot restore, before anything is written.
 void introduce(const Found& found, const BackupRestore& wanted, Session& session) {
     const Manifest& manifest = found.manifest;
     if (!session.json)
@@ -128,15 +129,15 @@ void introduce(const Found& found, const BackupRestore& wanted, Session& session
                              (manifest.missing.empty() ? "" : ": " + missing_text(manifest)));
 }
 
-/// Before anything is changed.
+/// Prints the planned changes to permissions and settings, before they are applied.
 void print_settings(const SettingsPlan& plan, bool dry_run, Session& session) {
-    const auto say = [&session](const std::string& text) {
+    const auto print_line = [&session](const std::string& text) {
         session.json ? session.out.remark(text) : session.out.line(text);
     };
     if (!plan.changes.empty())
-        say(dry_run ? "Permissions and settings would change as follows:"
-                    : "Permissions and settings will change as follows:");
-    for (const SettingChange& change : plan.changes) say("  " + escape(change.text()));
+        print_line(dry_run ? "Permissions and settings would change as follows:"
+                           : "Permissions and settings will change as follows:");
+    for (const SettingChange& change : plan.changes) print_line("  " + escape(change.text()));
     session.out.flush();
     for (const std::string& note : plan.notes) session.out.remark("(" + escape(note) + ")");
 }
@@ -211,8 +212,8 @@ Result<thrift::HelloResponse> greet(Connection<thrift::AshlarClient>& connection
     return connection.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
 }
 
-/// An older node does not know how old a value is (PutRequest.written_us), and stores it as a new one: beside a later
-/// one, or where a key was removed.
+/// Fails if a node ignores PutRequest.written_us. Such a node would store a restored value as a new write, so the value
+/// could become a sibling of a later one or resurrect a removed key.
 Result<Done> check_versions(const Session& session) {
     constexpr std::int32_t knows_age = 5;
     for (const Endpoint& endpoint : each_node(session.data_route.endpoints)) {
@@ -220,7 +221,7 @@ Result<Done> check_versions(const Session& session) {
         route.endpoints = {endpoint};
         Connection<thrift::AshlarClient> connection(std::move(route));
         const auto hello = greet(connection);
-        if (!hello || hello->api_version >= knows_age) continue;  // who is down is passed over by the restore, too
+        if (!hello || hello->api_version >= knows_age) continue;  // The restore skips unreachable nodes too.
         return failed("nothing was changed: the node at " + endpoint.text() + " runs ashlard " + hello->server_version +
                       ", which would let restored values override newer writes and removals. Upgrade that node, list "
                       "only newer nodes in --endpoints, or use --overwrite to replace the existing data");
@@ -240,7 +241,7 @@ Exit run(const BackupRestore& wanted, Session& session) {
     if (!wanted.overwrite && !wanted.dry_run)
         if (auto known = check_versions(session); !known) return session.fail(known.failure());
     Restoration restoration(session, wanted, *manifest, (*store)->directory());
-    if (found->guessed) restoration.nobody_named_it(here->began_us);
+    if (found->guessed) restoration.set_guessed_backup(here->began_us);
     const auto revoked = revocations_for(**store, *manifest);
     if (!revoked) return session.fail(revoked.failure());
     if (auto ready = restoration.prepare(*revoked); !ready) return session.fail(ready.failure());
@@ -254,7 +255,7 @@ Exit run(const BackupRestore& wanted, Session& session) {
     const auto done = restoration.run(files->directory());
     session.out.progress("");
     const Exit exit = report(restoration, done, wanted, *manifest, session);
-    // After an interruption the next run goes on with them.
+    // After a failure or an interruption, the local copies are kept for the next run.
     if (done || !restoration.begun()) files->remove(*manifest);
     return exit;
 }

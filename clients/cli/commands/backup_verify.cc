@@ -1,4 +1,4 @@
-// backup verify: every file as it was stored, and every block in it as the node wrote it.
+// The command `backup verify` checks every file against the manifest, and every block against its own checksum.
 #include <algorithm>
 
 #include "backup/choice.h"
@@ -39,8 +39,9 @@ private:
     bool is_local() const { return !store_.directory().empty(); }
     std::string program() const { return daemon_program(wanted_.daemon); }
     Result<Done> check_files();
-    Result<Done> take_copies(const LocalFiles& copies);
-    /// Files have checksums of what the node sent. What its disk had changed before is known to the engine alone.
+    Result<Done> record_copies(const LocalFiles& copies);
+    /// A file's checksum covers only the bytes that the node sent. Damage that happened earlier, on the node's disk,
+    /// can be detected only by the storage engine.
     Result<Done> check_blocks();
     Exit report() const;
     void report_json(const std::vector<std::string>& open) const;
@@ -55,10 +56,10 @@ private:
     const Manifest& manifest_;
     Session& session_;
     std::vector<Looked> files_;
-    std::string directory_;  ///< with the files; empty: blocks cannot be checked
+    std::string directory_;  ///< The local directory with the files. If empty, blocks cannot be checked.
     std::string summary_, unread_;
     std::vector<Damage> damage_;
-    std::vector<std::string> uncounted_;  ///< names of nodes
+    std::vector<std::string> uncounted_;  ///< The names of the nodes whose entry counts were not checked.
     std::int64_t keys_ = 0;
     bool reader_failed_ = false;
 };
@@ -81,8 +82,8 @@ Result<Done> Verification::check_files() {
     return done;
 }
 
-/// Each was read as a whole while it was copied.
-Result<Done> Verification::take_copies(const LocalFiles& copies) {
+/// Records the state of the files, which were verified while they were copied.
+Result<Done> Verification::record_copies(const LocalFiles& copies) {
     directory_ = copies.directory();
     for (const BackupNode& node : manifest_.nodes) {
         for (const BackupFile& file : node.files) {
@@ -112,7 +113,7 @@ Result<Done> Verification::check_blocks() {
     }
     session_.out.progress("");
     uncounted_ = (*stream)->uncounted();
-    // Of a node whose files are damaged it is known already.
+    // A node that has a damaged file is reported already.
     for (const Damage& one : (*stream)->damage())
         if (std::ranges::none_of(files_,
                                  [&](const Looked& file) { return !file.state.whole() && file.node->id == one.node; }))
@@ -128,7 +129,7 @@ Exit Verification::go() {
         done = check_files();
     } else {
         auto made = LocalFiles::of(store_, manifest_, wanted_.work_directory, session_);
-        done = made ? take_copies(copies.emplace(std::move(*made))) : Result<Done>(made.failure());
+        done = made ? record_copies(copies.emplace(std::move(*made))) : Result<Done>(made.failure());
     }
     if (!done) return interrupted() != 0 ? interrupted_exit() : session_.fail(done.failure());
     if (directory_.empty())

@@ -1,4 +1,4 @@
-// bench: a load, and how the servers bear it.
+// The command `bench` generates a load and measures throughput and latency.
 #include <ctime>
 #include <random>
 
@@ -17,20 +17,20 @@ namespace {
 struct Bench {
     bench::Workload workload;
     std::string table = "bench";
-    bool makes_table = true;  ///< where it is not there yet
+    bool makes_table = true;  ///< Creates the table if it does not exist.
     bool fills = true;
     thrift::RequestOptions options;
     int connections = 16;
-    double rate = 0;  ///< requests a second; 0: as many as are answered
+    double rate = 0;  ///< Requests per second. 0 means as fast as possible.
     int seconds = 10;
-    std::vector<Endpoint> others;  ///< servers of Redis or etcd, to ask instead
+    std::vector<Endpoint> others;  ///< Redis or etcd servers to benchmark instead of Ashlar.
     bool asks_etcd = false;
 };
 
-/// A fill that nobody accepts for so long is given up.
+/// The initial writes are abandoned if none succeeds for this long.
 constexpr std::size_t patience_s = 10;
 
-/// False: there was no need.
+/// Returns false if the table already exists.
 Result<bool> make_table(const Bench& wanted, Session& session) {
     thrift::CreateTableRequest request;
     request.__set_name(wanted.table);
@@ -72,11 +72,11 @@ void show(const bench::Tally& tally, const std::vector<bench::Server>& servers, 
     for (const std::string& line : bench::remarks(tally, servers, own_s)) out.line(line);
 }
 
-/// Those that were named, and who answers requests with them.
+/// Returns the given endpoints and the other members of their ring, which serve the requests as replicas.
 std::vector<Endpoint> servers_of(const bench::Target& target, Session& session) {
     std::vector<Endpoint> out = target.endpoints;
     auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
-    if (!ring) return out;  // then the named ones must do
+    if (!ring) return out;  // Only the given endpoints are measured then.
     for (const thrift::RingMember& member : ring->members)
         if (const auto address = parse_endpoints(member.address, 0)) out.push_back(address->front());
     return out;
@@ -149,7 +149,7 @@ Exit run(const Bench& wanted, Session& session) {
                                ")");
     }
     if (interrupted() != 0) return interrupted_exit();
-    // The figures are the answer, also where they are bad.
+    // Poor performance is not an error, but corrupt values and a run without any success are.
     if (tally.checks.wrong != 0) session.out.complain("some reads returned values that were never written to that key");
     const bool is_answered = tally.all().answered.count() != 0;
     if (!is_answered) session.out.complain("no request succeeded: " + any_reason(tally));
@@ -159,7 +159,7 @@ Exit run(const Bench& wanted, Session& session) {
 constexpr int connections_max = 10'000;
 constexpr std::int64_t keys_max = 1'000'000'000;
 constexpr std::int64_t value_max = 64 * 1024 * 1024;
-constexpr int value_min = 16;  ///< a key's number, a run's and a write's, by which a value is checked
+constexpr int value_min = 16;  ///< The key, run and version numbers by which a value is checked.
 
 struct TypedBench {
     std::string workload = "a", mix, spread, time = "10s", redis, etcd, table;
@@ -168,7 +168,7 @@ struct TypedBench {
     int hot_percent = 0, scan_max = 0;
 };
 
-/// "read=90,update=10"
+/// Parses a mix such as "read=90,update=10".
 std::optional<Failure> finish_mix(const std::string& typed, bench::Workload& out) {
     out.share = {};
     std::string_view rest = typed;

@@ -1,4 +1,4 @@
-// ashlar cluster: plans of the ring, and how far they are.
+// The command `cluster` plans and commits ring changes, and reports their progress.
 #include "commands/cluster.h"
 
 #include <algorithm>
@@ -158,7 +158,7 @@ std::string moved(const thrift::ChangeRingResponse& ring) {
     return ring.moved_bytes == 0 ? "moves little data" : "moves about " + bytes(ring.moved_bytes);
 }
 
-/// What is safe meanwhile, and how to begin.
+/// Prints the end of a plan: the failures that the cluster survives, the warnings, and how to commit it.
 void print_ending(const thrift::ChangeRingResponse& ring, Session& session) {
     session.out.line("survives the loss of: " + survives(ring.before) + " now; " + survives(ring.during) +
                      " while rebalancing; " + survives(ring.after) + " afterwards");
@@ -250,7 +250,7 @@ void print_advice(const thrift::ChangeRingResponse& ring, Session& session) {
     print_autoscale(ring, session);
 }
 
-/// Makes it a verb that asks for the action of its name.
+/// Makes the verb send a ChangeRingRequest whose action is the verb's name, and returns that request.
 thrift::ChangeRingRequest& request_of(Verb& verb) {
     verb.timeout_ms = ring_agree_ms;
     auto& request = verb.does<thrift::ChangeRingRequest>(change_ring);
@@ -270,7 +270,7 @@ void time_option(Verb& verb, const std::string& name, std::int32_t& out, const c
     verb.parsed(name, parse, about).called("TIME");
 }
 
-/// "n3=2"
+/// Parses option values of the form NODE=VALUE, such as "n3=2".
 std::optional<Failure> finish_pairs(const std::vector<std::string>& typed, const char* option, const char* example,
                                     std::vector<thrift::NodeSetting>& out) {
     for (const std::string& text : typed) {

@@ -1,4 +1,4 @@
-// ashlar cluster autoscale: keeps as many nodes as the traffic needs, until it is ended.
+// The command `cluster autoscale` adds and removes nodes as the load changes, until it is interrupted.
 #include <chrono>
 #include <thread>
 
@@ -13,13 +13,13 @@ namespace {
 
 Exit run(const autoscale::Wanted& wanted, Session& session) {
     watch_interrupts();
-    const auto say = [&session](const std::string& sentence) {
+    const auto log_line = [&session](const std::string& sentence) {
         session.out.line(escape(sentence));
         session.out.flush();
     };
-    autoscale::Operator at(wanted, session, say);
-    say("autoscaling started with --max-nodes " + std::to_string(wanted.most) + " per data centre" +
-        (wanted.dry_run ? "; this is a dry run, so nothing will change" : ""));
+    autoscale::Operator at(wanted, session, log_line);
+    log_line("autoscaling started with --max-nodes " + std::to_string(wanted.most) + " per data centre" +
+             (wanted.dry_run ? "; this is a dry run, so nothing will change" : ""));
     while (interrupted() == 0) {
         at.look();
         const auto next = std::chrono::steady_clock::now() + std::chrono::seconds(wanted.look_every_s);

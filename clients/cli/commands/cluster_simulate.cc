@@ -1,4 +1,4 @@
-// ashlar cluster simulate: a cluster that is only described, judged with the plugins of the daemon's own program.
+// The command `cluster simulate` evaluates a hypothetical cluster by running ashlard with its real plugins.
 #include <algorithm>
 #include <bit>
 #include <charconv>
@@ -16,19 +16,19 @@
 namespace ashlar::cli {
 namespace {
 
-/// A cluster that is only described.
+/// The description of the hypothetical cluster.
 struct RingSimulation {
     int nodes = 3, datacentres = 1, racks = 1;
     int join = 0, leave = 0;
     int replicas = 3;
     std::int32_t level = thrift::g_ashlar_constants.LEVEL_QUORUM;
-    std::string lose;                   ///< empty: nothing
-    std::vector<std::string> settings;  ///< of the daemon, NAME=VALUE
-    std::string daemon;                 ///< empty: the one that belongs to this program
-    bool today = false;                 ///< it begins with the running cluster
+    std::string lose;                   ///< The failure to simulate: node, rack or dc. Empty for none.
+    std::vector<std::string> settings;  ///< Node settings of the form NAME=VALUE.
+    std::string daemon;                 ///< The path of ashlard. If empty, the one installed with this program.
+    bool today = false;                 ///< Starts from the running cluster.
 };
 
-/// What a node should have at least, as docs/install.md says.
+/// The minimum that docs/install.md recommends.
 constexpr unsigned partitions_per_node = 32;
 constexpr unsigned usual_partitions = 1024;
 constexpr std::string_view partitions_setting = "partitioner.equal_partitions.partitions=";
@@ -44,7 +44,7 @@ std::string simulated_ring(const RingSimulation& wanted) {
     return out;
 }
 
-/// Settings that such a cluster would have anyway come first, so that --set can change them.
+/// Returns suitable defaults for such a cluster followed by the user's settings, so that --set overrides the defaults.
 std::vector<std::string> simulated_settings(const RingSimulation& wanted) {
     const auto nodes = static_cast<unsigned>(std::max(wanted.nodes, wanted.nodes + wanted.join - wanted.leave));
     std::vector<std::string> out{
@@ -95,17 +95,17 @@ Exit run(const RingSimulation& wanted, Session& session) {
     for (const std::string& setting : simulated_settings(wanted)) words.insert(words.end(), {"--set", setting});
     auto child = Child::start(words, {}, Child::Pipes::out);
     if (!child) return session.fail(child.failure());
-    std::string told;
+    std::string printed;
     constexpr std::size_t piece = 4096;
-    for (std::string more = child->read(piece); !more.empty(); more = child->read(piece)) told += more;
+    for (std::string more = child->read(piece); !more.empty(); more = child->read(piece)) printed += more;
     if (!child->finish())
         return session.fail(
             failed(program + " ended " + child->how() + "; if it was not found, give its path with --ashlard"));
     Figures found;
     std::string lost;
-    for (std::size_t at = 0; at < told.size();) {
-        const std::size_t end = std::min(told.find('\n', at), told.size());
-        const std::string line = told.substr(at, end - at);
+    for (std::size_t at = 0; at < printed.size();) {
+        const std::size_t end = std::min(printed.find('\n', at), printed.size());
+        const std::string line = printed.substr(at, end - at);
         at = end + 1;
         const std::size_t space = std::min(line.find(' '), line.size() - 1);
         const std::string value = line.substr(space + 1);

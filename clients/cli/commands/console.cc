@@ -1,4 +1,4 @@
-// console: the way into the page that a node serves for people.
+// The command `console` prints a login link for a node's web console.
 #include "arguments/verb.h"
 #include "common/sockets.h"
 #include "output/byte_text.h"

@@ -1,4 +1,4 @@
-// doctor: what on this machine will hurt a node, and how to mend it.
+// The command `doctor` finds problems on this machine that would harm a node, and says how to fix them.
 #include "doctor/doctor.h"
 
 #include <algorithm>
@@ -16,17 +16,17 @@ using doctor::Check;
 using doctor::Checks;
 
 struct Doctor {
-    std::string config, daemon;  ///< empty: those that a start would take
+    std::string config, daemon;  ///< If empty, the paths that a starting node would use.
     unsigned node = 1;
 };
 
-/// The keys of --keys, else those of the node itself, where they can be read.
+/// Returns the certificate from --tls-dir, or else the node's own if it is readable.
 std::shared_ptr<const TlsKeys> keys_for(const doctor::NodeSettings& settings, const Session& session) {
     if (session.admin_route.keys || settings.certificate_ends == 0) return session.admin_route.keys;
     return keys_of_node([&](const std::string& name) { return settings.text(name); });
 }
 
-/// The node's own status, if it serves.
+/// Returns the node's status, or nothing if the node does not answer.
 std::optional<thrift::StatusResponse> ask_node(const doctor::NodeSettings& settings, const Session& session) {
     Endpoint admin = settings.listen("admin");
     if (admin.port == 0) return std::nullopt;

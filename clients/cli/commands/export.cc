@@ -1,4 +1,4 @@
-// export: a whole table as JSON lines, from which import makes the same table again (docs/import_export.md).
+// The command `export` writes a table as JSON Lines, from which `import` can recreate it (docs/import_export.md).
 #include <algorithm>
 #include <memory>
 
@@ -15,11 +15,11 @@ namespace ashlar::cli {
 namespace {
 
 struct Export {
-    std::string table, prefix, file;  ///< file: empty or "-" is standard output
+    std::string table, prefix, file;  ///< An empty file name or "-" means standard output.
     thrift::RequestOptions options;
 };
 
-/// One run of the verb.
+/// One run of the command.
 class Exporting {
 public:
     Exporting(const Export& wanted, Session& session) : wanted_(wanted), session_(session) {}
@@ -30,16 +30,16 @@ private:
     bool to_file() const { return !wanted_.file.empty() && wanted_.file != "-"; }
     void look_at_table();
     Result<Done> walk();
-    Result<Done> take(const thrift::ScanResponse& page);
+    Result<Done> write_page(const thrift::ScanResponse& page);
     Result<Done> write(const std::string& line);
     void report();
 
     const Export& wanted_;
     Session& session_;
     std::unique_ptr<OutputFile> file_;
-    std::optional<boost::json::object> settings_;  ///< until they are written
+    std::optional<boost::json::object> settings_;  ///< The table's settings, until the first line has been written.
     std::int64_t entries_ = 0, siblings_ = 0, bytes_ = 0;
-    bool may_hide_crdts_ = false;  ///< a value that comes without its kind may be a CRDT
+    bool may_hide_crdts_ = false;  ///< A value without a kind may be a CRDT.
     std::int64_t without_kind_ = 0;
 };
 
@@ -55,7 +55,7 @@ Exit Exporting::go() {
     session_.out.flush();
     if (interrupted() != 0) return interrupted_exit();
     if (done && file_) done = file_->finish();
-    if (!session_.out.trouble().empty()) return Exit::failed;  // which the end of the program tells
+    if (!session_.out.trouble().empty()) return Exit::failed;  // The write error is reported when the program exits.
     if (session_.out.gone()) done = failed("the export is incomplete: the program reading it closed the pipe");
     if (!done) return session_.fail(done.failure());
     report();
@@ -65,11 +65,12 @@ Exit Exporting::go() {
 void Exporting::look_at_table() {
     const TableFacts facts = table_facts(session_, wanted_.table, ring_nodes(session_));
     const auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
-    constexpr std::int32_t reports_kinds = 3;  // the API version
+    constexpr std::int32_t reports_kinds = 3;  // The first API version that reports the kinds of values.
     may_hide_crdts_ = facts.table ? facts.table->resolver == "crdt" : !hello || hello->api_version < reports_kinds;
     if (facts.table) {
         settings_ = json_settings(*facts.table);
-        if (hello && hello->tables_named_only) (*settings_)["named_only"] = true;  // wherever it is imported
+        // The table stays restricted wherever it is imported.
+        if (hello && hello->tables_named_only) (*settings_)["named_only"] = true;
     } else if (!facts.told) {
         session_.out.remark(
             "(the export will not include the table's settings, which import uses to create the table: " +
@@ -83,18 +84,18 @@ Result<Done> Exporting::walk() {
     pages.request.__set_purpose("export");
     Result<Done> taken = Done{};
     auto walked = each_page(session_, pages, [&](const thrift::ScanResponse& page) {
-        taken = take(page);
+        taken = write_page(page);
         return taken && interrupted() == 0 && !session_.out.gone() && session_.out.trouble().empty();
     });
     if (!walked) return walked;
-    // Whoever reads the lines of a pipe expects entries; a file is there to be imported.
+    // An empty table's settings are written only to a file, because a program reading a pipe expects only entries.
     if (taken && entries_ == 0 && settings_ && file_) {
         return write(boost::json::serialize(boost::json::object{{"table", *settings_}}) + "\n");
     }
     return taken;
 }
 
-Result<Done> Exporting::take(const thrift::ScanResponse& page) {
+Result<Done> Exporting::write_page(const thrift::ScanResponse& page) {
     for (const thrift::ScanEntry& entry : page.entries) {
         if (entry.values.empty()) continue;
         ++entries_;

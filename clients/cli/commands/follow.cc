@@ -1,4 +1,4 @@
-// follow: prints a table's change feed as JSON lines, or applies it to a mirror (docs/change_feed.md and
+// The command `follow` prints a table's change feed as JSON Lines, or applies it to a mirror (docs/change_feed.md and
 // docs/disaster_recovery.md).
 #include "arguments/duration.h"
 #include "arguments/verb.h"
@@ -84,7 +84,7 @@ private:
     const follow::Options& wanted_;
     Session& session_;
     std::unique_ptr<follow::PositionFile> file_;
-    std::optional<std::string> unsaved_;  ///< the position after the lines that were printed last
+    std::optional<std::string> unsaved_;  ///< The position after the last printed lines, until it is saved.
     client::Clock::time_point next_save_;
     bool is_complete_ = false;
 };
@@ -141,7 +141,8 @@ std::optional<Failure> finish_target(const TypedTarget& typed, const Common& com
     }
     Route& admin = out.into.admin = {{}, "--into-admin", std::max(route.timeout_ms, agreement_ms), false, route.keys};
     if (typed.admin.empty()) {
-        // A node with another client port may share its machine with the node that has the usual admin port.
+        // The default admin port is assumed only with the default client port. Otherwise it may be that of another node
+        // on the same machine.
         for (const Endpoint& node : *clients)
             if (node.port == 7311) admin.endpoints.push_back({node.host, 7312});
         return std::nullopt;

@@ -1,4 +1,5 @@
-// import: a file's records into a table, in order, with progress, a memory of how far it got, and a full account.
+// The command `import` writes a file's records to a table in order. It saves its progress so that it can resume, and
+// accounts for every record.
 #include <cstring>
 #include <filesystem>
 #include <memory>
@@ -24,7 +25,7 @@ using namespace import;
 
 constexpr std::size_t batch_records = 128;
 
-/// One run of the verb.
+/// One run of the command.
 class Run {
 public:
     Run(const Import& wanted, Session& session)
@@ -33,7 +34,7 @@ public:
           progress_(session.out),
           target_(session, wanted),
           habits_{wanted.table, wanted.options, wanted.ttl_s, 0},
-          pipeline_(session, habits_, [this](Batch& batch) { return settled(batch); }),
+          pipeline_(session, habits_, [this](Batch& batch) { return on_batch_done(batch); }),
           restorer_(session, habits_) {}
     ~Run() {
         if (acked_ >= 0) ::close(acked_);
@@ -46,33 +47,33 @@ public:
 private:
     Result<Done> prepare();
     Result<Done> open_acked();
-    Result<Done> find_place();
-    Result<Done> go_on_from(const State& noted);
+    Result<Done> load_progress();
+    Result<Done> resume_from(const State& noted);
     Result<Done> move();
     Result<Done> add(import::Found found);
     bool refuse_unsent(const Record& record, const std::string& place);
     Result<Done> send();
-    Result<Done> settled(Batch& batch);
+    Result<Done> on_batch_done(Batch& batch);
 
     const Import& wanted_;
     Session& session_;
     Progress progress_;
-    std::uint64_t resumed_at_ = 0;  ///< the offset in the input at which this run began
+    std::uint64_t resumed_at_ = 0;  ///< The input offset at which this run began.
     Target target_;
     Habits habits_;
     Pipeline pipeline_;
     Restorer restorer_;
     std::unique_ptr<SourceText> text_;
     NoteFile note_;
-    import::Found first_;  ///< read ahead: it may say what the table is like
-    State state_;          ///< tally: of this run and those it goes on from
+    import::Found first_;  ///< The first record is read ahead, because it may hold the table's settings.
+    State state_;          ///< Its tally includes the earlier runs that this one resumed.
     SeenKeys seen_;
     Batch batch_;
-    bool slow_ = false;        ///< batch_ is the restorer's
-    std::int64_t before_ = 0;  ///< records of earlier runs
+    bool slow_ = false;        ///< batch_ has records that need the Restorer.
+    std::int64_t before_ = 0;  ///< The records that earlier runs processed.
     std::size_t batch_max_ = batch_records;
     int acked_ = -1;
-    bool clean_ = true;  ///< no record failed so far: the note may advance
+    bool clean_ = true;  ///< No record has failed so far, so the saved progress may advance.
 };
 
 Exit Run::go() {
@@ -103,7 +104,7 @@ Result<Done> Run::prepare() {
     first_ = text_->reader().next();
     if (auto done = target_.prepare(first_.settings); !done) return done;
     restorer_.know(target_.merges());
-    return find_place();
+    return load_progress();
 }
 
 Result<Done> Run::open_acked() {
@@ -117,8 +118,8 @@ Result<Done> Run::open_acked() {
     return Done{};
 }
 
-/// Where an earlier run got to, if its note is about this file, this cluster and this very table.
-Result<Done> Run::find_place() {
+/// Resumes from the progress file if that refers to the same input, cluster and table.
+Result<Done> Run::load_progress() {
     progress_.restart();
     if (!text_->input().regular()) return Done{};
     auto identity = text_->input().identity();
@@ -139,13 +140,13 @@ Result<Done> Run::find_place() {
     const State& noted = *note_.noted();
     const Place::Same same = noted.place.same(state_.place);
     const bool here = same == Place::Same::yes || (same == Place::Same::open && target_.may_have(noted.last_key));
-    if (noted.identity == state_.identity && here) return go_on_from(noted);
+    if (noted.identity == state_.identity && here) return resume_from(noted);
     session_.out.remark("(" + path + " belongs to a different import, table or version of the file: starting over)");
     return Done{};
 }
 
-/// Reads from the start what is stored already: only so the keys it had are known.
-Result<Done> Run::go_on_from(const State& noted) {
+/// Skips the records that are already stored. They are still parsed, so that repeated keys can be detected.
+Result<Done> Run::resume_from(const State& noted) {
     while (first_.kind != import::Found::Kind::end && first_.end_offset <= noted.offset) {
         if (first_.kind == import::Found::Kind::record) seen_.add(first_.record.key);
         first_ = text_->reader().next();
@@ -192,16 +193,16 @@ Result<Done> Run::send() {
     if (!std::exchange(slow_, false)) return pipeline_.send(std::move(batch));
     if (auto done = pipeline_.drain(); !done) return done;
     if (auto done = restorer_.store(batch); !done) return done;
-    return settled(batch);
+    return on_batch_done(batch);
 }
 
-/// Counts what need not be sent.
+/// Refuses a record that is too large or has expired, without sending it. Returns whether it was refused.
 bool Run::refuse_unsent(const Record& record, const std::string& place) {
     std::size_t largest = 0;
     bool expired = true;
     const std::int64_t now = now_us();
     for (const Value& value : record.values) {
-        // Values that merge are sent in parts.
+        // CRDT values are split into several operations, so their size does not count.
         if (value.kind.empty()) largest = std::max(largest, value.bytes.size());
         expired = expired && value.expires_us && *value.expires_us <= now;
     }
@@ -216,7 +217,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
     return expired;
 }
 
-/// Puts a record into the batch, after sending what must go before it.
+/// Adds a record to the batch, after sending the earlier records that must precede it.
 Result<Done> Run::add(import::Found found) {
     const std::string place = "line " + std::to_string(found.line);
     if (found.kind == import::Found::Kind::settings) return Done{};
@@ -248,14 +249,15 @@ Result<Done> Run::add(import::Found found) {
     return Done{};
 }
 
-Result<Done> Run::settled(Batch& batch) {
+Result<Done> Run::on_batch_done(Batch& batch) {
     std::string keys;
     for (std::size_t i = 0; i < batch.records.size(); ++i) {
         if (!batch.stored[i]) continue;
         if (acked_ >= 0) keys += session_.shown(batch.records[i].key) + "\n";
         state_.last_key = batch.records[i].key;
     }
-    // Written before the note: a record may be listed twice after a crash, never missed.
+    // The keys are written before the progress is saved, so after a crash a key may be listed twice but is never
+    // missed.
     if (!keys.empty() && ::write(acked_, keys.data(), keys.size()) != static_cast<ssize_t>(keys.size())) {
         return failed("cannot write " + wanted_.acked_file + ": " + std::strerror(errno));
     }

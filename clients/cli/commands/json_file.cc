@@ -51,7 +51,7 @@ Failure mistake_at(const std::string& name, std::string_view text, std::size_t a
                             ": ", what));
 }
 
-/// `at`: where the parser has stopped.
+/// `at` is the offset at which the parser stopped.
 Failure syntax_mistake(const std::string& name, std::string_view text, std::size_t at,
                        const boost::system::error_code& error) {
     if (at >= text.size())
@@ -69,7 +69,7 @@ Failure syntax_mistake(const std::string& name, std::string_view text, std::size
                                 rest.empty() ? "at the end of the line" : "at ", rest.substr(0, 30)));
 }
 
-/// In valid JSON, the position of a member whose name its object already has. The parser would keep only the last.
+/// Returns the offset of a duplicate member name in valid JSON. The parser would silently keep only the last duplicate.
 std::optional<std::size_t> repeated_member(std::string_view text) {
     std::vector<std::set<std::string>> open_objects;
     for (std::size_t at = 0; at < text.size(); ++at) {

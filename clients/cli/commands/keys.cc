@@ -1,4 +1,4 @@
-// keys init, node, client: the certificates by which a cluster knows its members and its clients.
+// The commands `cert init`, `cert node` and `cert client` create a CA and issue certificates for nodes and clients.
 #include <algorithm>
 
 #include "keys/authority_change.h"
@@ -13,14 +13,14 @@ namespace {
 
 struct KeysInit {
     std::string directory = "ashlar-keys", cluster = "ashlar";
-    int days = 365;  ///< of the first client; the authority has ten years
+    int days = 365;  ///< The validity of the first client certificate. The CA is valid for ten years.
 };
 struct KeysNode {
     std::string directory = "ashlar-keys", name;
-    std::vector<std::string> addresses;  ///< those that were typed, its name, and this machine
-    bool names_addresses = false;        ///< some were typed
-    int days = 0;                        ///< 0: a year, or as before
-    bool renew = false;                  ///< over the files of the last one, with what that had
+    std::vector<std::string> addresses;  ///< The addresses from --address, the node's name and the loopback addresses.
+    bool names_addresses = false;        ///< The user gave at least one --address.
+    int days = 0;                        ///< 0 means a year or, for a renewal, the previous validity.
+    bool renew = false;                  ///< Replaces the node's current certificate, and keeps its addresses.
 };
 struct KeysClient {
     std::string directory = "ashlar-keys", name;
@@ -35,7 +35,8 @@ bool is_host_word(const std::string& text) {
     });
 }
 
-/// What a node's certificate is good for: what was typed, its name, and this machine for whoever works on it.
+/// Returns the addresses for a node's certificate: those given, the node's name, and the loopback addresses for local
+/// use.
 Result<std::vector<std::string>> called_by(const std::string& name, const std::vector<std::string>& typed) {
     std::vector<std::string> out;
     for (const std::string& address : typed) {
@@ -54,8 +55,8 @@ Result<std::vector<std::string>> called_by(const std::string& name, const std::v
     return once;
 }
 
-Exit tell_issued(const keys::KeyFolder& folder, const keys::Issued& issued, Session& session,
-                 const std::vector<std::string>& next) {
+Exit print_issued(const keys::KeyFolder& folder, const keys::Issued& issued, Session& session,
+                  const std::vector<std::string>& next) {
     if (const std::string note = end_note(folder); !note.empty()) session.out.complain(escape(note));
     if (session.json) {
         auto document = json_document();
@@ -69,7 +70,7 @@ Exit tell_issued(const keys::KeyFolder& folder, const keys::Issued& issued, Sess
     return Exit::ok;
 }
 
-/// A file system without rights protects no key.
+/// Warns if the file system lets other users read the private keys.
 void warn_of_others(const keys::KeyFolder& folder, Session& session) {
     if (folder.is_open_to_others())
         session.out.complain(escape(folder.directory()) +
@@ -77,7 +78,7 @@ void warn_of_others(const keys::KeyFolder& folder, Session& session) {
                              "read the private keys. Store it securely");
 }
 
-/// Clients may still call the node as its last certificate said.
+/// Warns about addresses that the previous certificate had and the new one lacks, because clients may still use them.
 void warn_of_lost(const std::string& directory, const std::string& name, const std::vector<std::string>& before,
                   const std::vector<std::string>& now, Session& session) {
     std::vector<std::string> lost;
@@ -100,7 +101,7 @@ Exit run(const KeysInit& wanted, Session& session) {
     if (!admin) return session.fail(admin.failure());
     warn_of_others(*folder, session);
     const std::string directory = escape(wanted.directory);
-    return tell_issued(
+    return print_issued(
         *folder, *admin, session,
         {"",
          directory + " contains the CA of cluster " + escape(wanted.cluster) +
@@ -116,7 +117,7 @@ Exit run(const KeysNode& wanted, Session& session) {
     if (!lines) return session.fail(lines.failure());
     const auto last = keys::last_of(*lines, keys::Role::node, wanted.name);
     keys::Subject subject{keys::Role::node, {}, wanted.name, wanted.addresses, wanted.days};
-    // Clients go on calling it as before, unless somebody says how they call it now.
+    // Without --address, the new certificate keeps the addresses that clients already use.
     if (last && !wanted.renew && !wanted.names_addresses) subject.addresses = last->addresses;
     auto issued = wanted.renew ? folder->renew(subject) : folder->issue(subject);
     if (!issued) return session.fail(issued.failure());
@@ -134,7 +135,7 @@ Exit run(const KeysNode& wanted, Session& session) {
                                  "  install -o ashlar -m 600 " + file + " /etc/ashlar/node.pem",
                                  "Then configure it in /etc/ashlar/ashlar.yaml:", "  security:", "    mode: required",
                                  "    bundle: /etc/ashlar/node.pem"});
-    return tell_issued(*folder, *issued, session, next);
+    return print_issued(*folder, *issued, session, next);
 }
 
 /// Standard output gets nothing but the bundle, so that it can be assigned to a variable.
@@ -164,7 +165,7 @@ Exit run(const KeysClient& wanted, Session& session) {
     auto issued = wanted.renew ? folder->renew(subject) : folder->issue(subject);
     if (!issued) return session.fail(issued.failure());
     if (wanted.bundle) return print_bundle(*folder, wanted.name, session);
-    return tell_issued(
+    return print_issued(
         *folder, *issued, session,
         {"Most languages use client.key, client.crt and authority.crt; Java uses client.p12 (password \"" +
          std::string(keys::java_password) + "\")."});

@@ -1,4 +1,4 @@
-// keys renew: certificates and authorities take the place of old ones.
+// The command `cert renew` renews certificates and rotates the CA.
 #include <algorithm>
 #include <ctime>
 #include <iterator>
@@ -15,11 +15,11 @@ namespace {
 
 struct KeysRenew {
     std::string directory = "ashlar-keys";
-    std::vector<std::string> names;  ///< of nodes and clients; empty: what ends soon
+    std::vector<std::string> names;  ///< The nodes and clients to renew. If empty, those that expire soon.
     int days = 0;
     bool all = false;
-    bool authority = false;      ///< the next step on the way to another one
-    bool allow_missing = false;  ///< although not every node and client has been seen with the last files
+    bool authority = false;      ///< Performs the next step of a CA rotation.
+    bool allow_missing = false;  ///< Continues even if some nodes or clients lack the previous step's files.
 };
 
 using keys::ChangeStep;
@@ -27,12 +27,12 @@ using keys::IssuedLine;
 using keys::KeyFolder;
 using keys::Role;
 
-/// What ended a while ago is not needed any more, unless somebody names it.
+/// Certificates that expired more than 30 days ago are considered unused, and are renewed only by name.
 std::vector<IssuedLine> still_needed(const std::vector<IssuedLine>& all) {
     return keys::current(all, keys::day_of(std::time(nullptr) - 30 * keys::day_s));
 }
 
-/// New files would let a revoked holder back in, so only a renewal by name issues them.
+/// Drops revoked certificates, because renewing them would readmit their holders. They can be renewed only by name.
 std::vector<IssuedLine> without_revoked(std::vector<IssuedLine> lines, const KeysRenew& wanted, Session& session) {
     for (const IssuedLine& line : lines)
         if (line.is_revoked)
@@ -68,7 +68,7 @@ std::string joined_lines(const std::vector<std::string>& all) {
     return out;
 }
 
-/// The last step has reached everybody, as far as the nodes can tell.
+/// Fails unless every node and client uses the files of the previous rotation step, as far as the nodes can tell.
 Result<Done> may_go_on(const KeysRenew& wanted, const KeyFolder& folder, const std::vector<IssuedLine>& all,
                        const Session& session) {
     if (keys::step_of(folder) == ChangeStep::none || wanted.allow_missing) return Done{};
@@ -98,8 +98,8 @@ Result<std::vector<keys::Issued>> renew(const KeyFolder& folder, const std::vect
     return out;
 }
 
-Exit tell(const std::vector<keys::Issued>& renewed, const std::string& before, const std::string& after,
-          Session& session) {
+Exit print_renewed(const std::vector<keys::Issued>& renewed, const std::string& before, const std::string& after,
+                   Session& session) {
     if (session.json) {
         auto document = json_document();
         boost::json::array all;
@@ -123,7 +123,7 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
     std::ranges::copy_if(current, std::back_inserter(left),
                          [&](const IssuedLine& line) { return !keys::is_ready(folder, line); });
     std::string before = "The previous step was interrupted. These are its remaining files.";
-    // An authority that has ended signs nothing more, and nobody is let in by it whom another step could cut off.
+    // An expired CA cannot sign, and already admits nobody, so the rotation may advance without waiting.
     const auto has_ended = [&folder] { return folder.authority().ends_in_days() < 0; };
     if (left.empty() || has_ended()) {
         if (!has_ended())
@@ -139,11 +139,12 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
     const auto renewed = renew(folder, left, wanted.days);
     if (!renewed) return session.fail(renewed.failure());
     const bool is_last = keys::step_of(folder) == ChangeStep::none;
-    return tell(*renewed, before,
-                is_last ? ""
-                        : "Once " + keys::command_for(folder.directory(), "status") +
-                              " shows that they are in use everywhere, run this command again for the next step.",
-                session);
+    return print_renewed(*renewed, before,
+                         is_last
+                             ? ""
+                             : "Once " + keys::command_for(folder.directory(), "status") +
+                                   " shows that they are in use everywhere, run this command again for the next step.",
+                         session);
 }
 
 Exit run(const KeysRenew& wanted, Session& session) {
@@ -157,11 +158,12 @@ Exit run(const KeysRenew& wanted, Session& session) {
     const auto renewed = renew(*folder, *lines, wanted.days);
     if (!renewed) return session.fail(renewed.failure());
     if (const std::string note = end_note(*folder); !note.empty()) session.out.complain(escape(note));
-    return tell(*renewed,
-                renewed->empty() ? "No certificate expires soon. To renew one anyway, give its name or --all; `ashlar "
-                                   "cert status` lists them."
-                                 : "",
-                "", session);
+    return print_renewed(*renewed,
+                         renewed->empty()
+                             ? "No certificate expires soon. To renew one anyway, give its name or --all; `ashlar "
+                               "cert status` lists them."
+                             : "",
+                         "", session);
 }
 
 }  // namespace

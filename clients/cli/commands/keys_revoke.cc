@@ -1,4 +1,4 @@
-// keys revoke: certificates are refused from now on, also on connections that are open.
+// The command `cert revoke` makes the nodes reject certificates at once, even on connections that are already open.
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
@@ -25,26 +25,26 @@ namespace {
 struct KeysRevoke {
     std::string directory = "ashlar-keys";
     std::vector<std::string> issued, serials, names, certificates;
-    std::string list;  ///< a file with a certificate revocation list
+    std::string list;  ///< The path of a certificate revocation list.
     bool older = false;
-    bool anyway = false;
+    bool force = false;
 };
 
 struct Revoked {
     std::vector<kit::Revocation> all;
-    /// What a revocation list changes besides: entries that it ends, and entries that it writes again in another form.
+    /// The entries that a revocation list removes, and those that it stores again in another form.
     std::vector<std::string> removed, rewritten;
-    std::vector<std::string> lifted;  ///< serial numbers that the list no longer revokes
+    std::vector<std::string> lifted;  ///< The serial numbers that the list no longer revokes.
     std::vector<std::string> notes;
 };
 
-/// The end of a day such as 2027-12-22, in seconds since 1970; 0: it is none.
+/// Returns the end of a day such as 2027-12-22 in seconds since 1970, or 0 if the text is not a date.
 std::int64_t end_of_day(const std::string& day) {
     std::tm parts{};
     return ::strptime(day.c_str(), "%Y-%m-%d", &parts) == nullptr ? 0 : ::timegm(&parts) + keys::day_s;
 }
 
-/// All that the folder has issued for the name, and nodes would still take.
+/// Adds the certificates that the CA directory has issued for the name and that nodes would still accept.
 Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revoked& into) {
     const auto lines = keys::IssuedList(wanted.directory).read();
     if (!lines) return lines.failure();
@@ -56,10 +56,11 @@ Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revok
             if (line.role == role && line.name == name && now < end_of_day(line.until) + 14 * keys::day_s)
                 found.push_back(line);
         if (found.empty()) continue;
-        // Whose node has lost its file renews it first, so that it stays in the cluster.
+        // A node's newest certificate is spared if it was just issued. An operator renews a compromised certificate
+        // first, so that the node stays in the cluster.
         const std::int64_t made = end_of_day(found.back().until) - found.back().days * keys::day_s;
         const bool is_replacement = role == keys::Role::node && found.size() > 1 && now < made + keys::day_s;
-        if (wanted.older || (is_replacement && !wanted.anyway)) {
+        if (wanted.older || (is_replacement && !wanted.force)) {
             into.notes.push_back(
                 kit::text("the newest certificate of ", name, " stays valid",
                           wanted.older ? "" : " because it was just renewed. Add --force to revoke it as well"));
@@ -95,7 +96,7 @@ Result<Done> add_listed(const std::string& path, Session& session, Revoked& into
     if (!cluster) return cluster.failure();
     const kit::Names before = settings_of(*cluster).revoked;
     std::set<std::string> next(before.begin(), before.end());
-    std::set<std::pair<std::string, std::string>> listed, kept;  // serial numbers, each with its issuer
+    std::set<std::pair<std::string, std::string>> listed, kept;  // Serial numbers, each with its issuer.
     for (const keys::RevocationList& list : *lists) {
         if (const std::string why = keys::apply_list(list, next); !why.empty())
             into.notes.push_back(
@@ -158,10 +159,10 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     for (const std::string& entry : revoked->removed) added += (added.empty() ? "-" : ",-") + entry;
     thrift::SetClusterRequest request;
     if (!added.empty()) request.settings = facts_of({{"revoked", added}});
-    request.anyway = wanted.anyway;
+    request.anyway = wanted.force;
     auto answer = set_cluster(session, request);
     const std::string by_hand = "set its security.revoked" + (entries.size() <= 4 ? " to " + for_a_node : "");
-    // Without a majority the operator goes on by hand, and the certificates count as revoked.
+    // Without a majority the operator must configure each node by hand, so the revocation is recorded in that case too.
     if (answer || answer.failure().exit == Exit::few_replicas)
         if (auto noted = keys::record_revoked(wanted.directory, kit::Revocations(entries)); !noted)
             session.out.complain(
@@ -191,7 +192,7 @@ Exit run(const KeysRevoke& wanted, Session& session) {
         revoked->lifted.empty() ? "" : kit::text(", ", revoked->lifted.size(), " no longer on the list");
     session.out.line(kit::text(kit::joined(what), " revoked", lifted, "; ", confirmed_text(confirmation),
                                confirmation.unconfirmed.empty() ? "" : ": stop each such node, or " + escape(by_hand)));
-    tell_notes(confirmation, session);
+    print_confirmation_notes(confirmation, session);
     return Exit::ok;
 }
 
@@ -212,7 +213,7 @@ void add_keys_revoke(Verb& ashlar) {
     verb.option("--crl", &wanted.list,
                 "Apply a certificate revocation list (CRL), replacing the issuer's previous list")
         .offers(Offers::files);
-    verb.option("--force", &wanted.anyway, "Revoke even if that would disconnect a member of the cluster");
+    verb.option("--force", &wanted.force, "Revoke even if that would disconnect a member of the cluster");
     keys::folder_option(verb, wanted.directory);
     verb.check([&wanted](const Common&) -> std::optional<Failure> {
         if (wanted.issued.size() + wanted.serials.size() + wanted.names.size() + wanted.certificates.size() +

@@ -1,4 +1,4 @@
-// keys status: what was issued, and which certificates nodes and clients use.
+// The command `cert status` lists the issued certificates, and shows which ones the nodes and clients use.
 #include <algorithm>
 #include <ctime>
 
@@ -25,7 +25,8 @@ using keys::IssuedLine;
 using keys::KeyFolder;
 using keys::Role;
 
-/// Where this certificate is, and others of the same name. Of those who have left, the last one says enough.
+/// Describes the use of this certificate and of others with the same name. Of the others that are no longer connected,
+/// only the most recently seen is listed.
 std::string use_text(const IssuedLine& line, const std::vector<IssuedLine>& issued, const FilesInUse& used) {
     std::string out;
     const FileUser* left = nullptr;
@@ -56,8 +57,8 @@ std::string joined(const std::vector<std::string>& all) {
 
 constexpr const char* name_ports = "give the admin addresses of all nodes with --admin or ASHLAR_ADMIN.";
 
-/// The certificates of a company, whose authority is not here.
-Exit tell_of_others(const FilesInUse& used, Session& session) {
+/// Lists the certificates in use when there is no local CA directory, for example with a company's own CA.
+Exit print_foreign_certificates(const FilesInUse& used, Session& session) {
     if (session.json) {
         auto document = json_document();
         boost::json::array all;
@@ -85,8 +86,8 @@ Exit tell_of_others(const FilesInUse& used, Session& session) {
     return Exit::ok;
 }
 
-Exit tell_json(const KeyFolder& folder, const std::vector<IssuedLine>& issued, const FilesInUse& used,
-               const std::vector<std::string>& left, Session& session) {
+Exit print_certificate_json(const KeyFolder& folder, const std::vector<IssuedLine>& issued, const FilesInUse& used,
+                            const std::vector<std::string>& left, Session& session) {
     auto document = json_document();
     document["cluster"] = folder.cluster();
     document["authority"] = {{"name", folder.authority().name()}, {"until", folder.authority().end_day()}};
@@ -109,7 +110,7 @@ Exit run(const KeysStatus& wanted, Session& session) {
     const FilesInUse used = keys::files_in_use(session, wanted.directory);
     const auto folder = KeyFolder::open(wanted.directory);
     const bool is_elsewhere = ::access((wanted.directory + "/authority.key").c_str(), F_OK) != 0;
-    if (is_elsewhere && used.is_asked) return tell_of_others(used, session);
+    if (is_elsewhere && used.is_asked) return print_foreign_certificates(used, session);
     if (is_elsewhere)
         return session.fail(failed(folder.failure().sentence +
                                    "\nNo node reported which certificates are in use, either:" + joined(used.silent)));
@@ -117,7 +118,7 @@ Exit run(const KeysStatus& wanted, Session& session) {
     const auto issued = used.is_asked ? keys::issued_with_revocations(*folder, session) : folder->issued();
     if (!issued) return session.fail(issued.failure());
     const auto left = used.is_asked ? without_last_files(*folder, *issued, used) : std::vector<std::string>();
-    if (session.json) return tell_json(*folder, *issued, used, left, session);
+    if (session.json) return print_certificate_json(*folder, *issued, used, left, session);
 
     Output& out = session.out;
     out.line("cluster " + escape(folder->cluster()) + ": CA '" + escape(folder->authority().name()) +

@@ -1,5 +1,5 @@
-// All commands, with their groups and examples in the help. Each add_ function is at the end of the file that carries
-// its verbs out.
+// Registers all commands, with their groups and examples in the help. Each add_ function is at the end of the file that
+// implements its commands.
 #include <initializer_list>
 
 #include "arguments/verb.h"

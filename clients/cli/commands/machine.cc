@@ -1,4 +1,5 @@
-// machine setup, status: several nodes on this machine, so that all its cores serve.
+// The commands `machine setup` and `machine status` manage several nodes on one machine, so that all its cores are
+// used.
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,7 +19,7 @@ namespace {
 
 struct MachineStatus {
     std::string config = "/etc/ashlar/ashlar.yaml";
-    std::string daemon;  ///< empty: the one that belongs to this program
+    std::string daemon;  ///< The path of ashlard. If empty, the one installed with this program.
 };
 struct MachineSetup : MachineStatus {
     machine::WantedMachine wanted;
@@ -36,7 +37,7 @@ std::string this_host_name() {
     return name[0] == '\0' ? "node" : name;
 }
 
-/// One node, for a table or for JSON. `text`: gives a setting.
+/// Describes one node for the table or the JSON output. `text` returns a setting's value by name.
 boost::json::object machine_node_json(unsigned number, const std::string& name,
                                       const std::function<std::string(const char*)>& text) {
     return {{"number", number},

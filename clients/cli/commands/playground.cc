@@ -1,4 +1,4 @@
-// playground: a whole cluster on this machine, until Ctrl-C.
+// The command `playground` runs a whole cluster on this machine until Ctrl-C.
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
@@ -29,8 +29,8 @@ namespace {
 
 namespace files = std::filesystem;
 
-/// The directory of a playground; removed with this object unless it is to be kept. One that is kept belongs to one
-/// process at a time: a second would take the first one's nodes for its own, and stop them.
+/// The directory of a playground, which is removed with this object unless --keep was given. A kept directory is
+/// locked, because a second playground would mistake the first one's nodes for its own and stop them.
 class Room {
 public:
     Room() = default;
@@ -62,7 +62,7 @@ public:
     std::string path() const { return path_.string(); }
 
 private:
-    /// The system lets go when this process ends, however it ends.
+    /// The kernel releases the lock when this process ends, even after a crash.
     Result<Done> lock() {
         const std::string name = path() + "/playground.lock";
         lock_ = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -122,10 +122,10 @@ std::vector<std::pair<std::string, std::string>> node_settings(const Playground&
     const auto has = [&out](std::string_view begins) {
         return std::ranges::any_of(out, [begins](const auto& setting) { return setting.first.starts_with(begins); });
     };
-    // Nodes that share a busy machine are slow now and then. No other node is needed for that, nor does data wait.
+    // Nodes that share a busy machine are sometimes slow. That should neither add nodes nor throttle rebalancing.
     constexpr const char* patience = "limits.background_backoff_p99";
     if ((wanted.load || wanted.scales) && !has(patience)) out.emplace_back(patience, "1 s");
-    // Enough for so few nodes, and sooner moved.
+    // 128 partitions are enough for so few nodes, and are rebalanced faster.
     if (wanted.scales && !has("partitioner.")) out.emplace_back("partitioner.equal_partitions.partitions", "128");
     return out;
 }

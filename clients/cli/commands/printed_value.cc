@@ -12,7 +12,7 @@ void print_value(const std::string& value, Session& session) {
         out.raw(value);
     } else if (std::string text = escape(value);
                text == value || (is_utf8(value) && text.find("\\x") == std::string::npos)) {
-        // Only line ends, tabs and backslashes were escaped: text that a terminal shows as it is.
+        // The text needs escapes only for line breaks, tabs and backslashes, so a terminal can show it unchanged.
         out.raw(value);
         if (!value.ends_with('\n')) out.raw("\n");
     } else {

@@ -1,4 +1,4 @@
-// One value on standard output.
+// Prints one value on standard output.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace ashlar::cli {
 
-/// Raw when not on a terminal; there, binary is shown escaped so that it cannot steer the terminal.
+/// Prints the raw bytes, except that on a terminal a binary value is escaped, so that it cannot control the terminal.
 void print_value(const std::string& value, Session& session);
 
 }  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-// put, update and remove: one key.
+// The commands `put`, `update` and `remove`.
 #include "arguments/argument_values.h"
 #include "arguments/verb.h"
 #include "commands/increment.h"
@@ -26,7 +26,7 @@ struct Update {
     std::string table, key;
     std::string operation;
     std::optional<std::string> context;
-    std::optional<std::int64_t> amount;  ///< set if the operation is a single increment of the key itself
+    std::optional<std::int64_t> amount;  ///< Set if the operation is a single increment of the key itself.
     std::optional<std::int64_t> min, max, ttl_s;
     bool needs_serial_table() const { return min || max || ttl_s; }
     thrift::RequestOptions options;
@@ -36,10 +36,10 @@ struct Remove {
     std::optional<std::string> context;
     thrift::RequestOptions options;
     bool is_prefix = false, sure = false;
-    std::string from, to;  ///< of a prefix
+    std::string from, to;  ///< The bounds for --prefix.
 };
 
-/// What became of a write, for a person at a terminal; a script gets silence, or JSON.
+/// Reports the outcome of a write on a terminal or as JSON. Otherwise prints nothing.
 template <class Answer>
 void report(const char* done, const std::string& table, const std::string& key, const Answer& answer, Session& session,
             const char* fact, bool value) {
@@ -123,7 +123,7 @@ Exit run(const Update& update, Session& session) {
     request.__set_value(update.operation);
     request.__set_operation(true);
     if (update.context) request.__set_context(*update.context);
-    // An operation does not expire, whatever the table says of values.
+    // CRDT operations never expire, regardless of the table's default TTL.
     request.__set_ttl_s(0);
     request.__set_options(update.options);
     auto answer = write_with_retries(session, &thrift::AshlarClient::put, std::move(request), Resend::never);
@@ -153,9 +153,9 @@ Exit run(const Remove& remove, Session& session) {
 
 struct TypedPut {
     std::string file, context, ttl;
-    std::optional<std::string> value;        ///< - is standard input
-    std::optional<std::string> plain_value;  ///< as it is
-    std::optional<std::string> if_context;   ///< empty: only if nothing is there
+    std::optional<std::string> value;        ///< The positional argument, where "-" means standard input.
+    std::optional<std::string> plain_value;  ///< The value of --value, which is taken literally.
+    std::optional<std::string> if_context;   ///< An empty context requires that the key does not exist.
     bool standard_input = false, blind = false, if_absent = false;
 };
 

@@ -13,10 +13,11 @@
 namespace ashlar::cli {
 namespace {
 
-/// Removes at a time: they share the syncs of the owners.
+/// The number of parallel removals, which lets the replicas share their disk syncs.
 constexpr std::size_t removal_workers = 8;
 
-/// `ann` would take `anna/...` along, and in a table without groups any prefix reads all of it.
+/// Fails unless the prefix identifies a key group. The prefix `ann` would also remove `anna/...`, and without key
+/// groups any prefix scans the whole table.
 Result<Done> check_names_group(const PrefixRemoval& removal, Session& session) {
     auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return ring.failure();
@@ -50,7 +51,7 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
     thrift::ScanRequest& request = pages.request;
     request.__set_purpose("remove");
     request.__set_options(removal.options);
-    // A level for writes only.
+    // The level `any` is valid only for writes, so the scan uses the table's default.
     if (request.options.consistency.level == level_of("any")) request.options.__isset.consistency = false;
     std::deque<Session> sessions(removal_workers, session);
     std::atomic<std::uint64_t> removed = 0;
@@ -63,11 +64,11 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
         });
         return static_cast<bool>(outcome);
     });
-    const std::string told = "removed " + std::to_string(removed) + (removed == 1 ? " key" : " keys");
+    const std::string summary = "removed " + std::to_string(removed) + (removed == 1 ? " key" : " keys");
     if (!walked || !outcome) {
         Failure failure = walked ? outcome.failure() : walked.failure();
         if (removed != 0)
-            failure.sentence += "; " + told + " before the error: run the command again to remove the rest";
+            failure.sentence += "; " + summary + " before the error: run the command again to remove the rest";
         return session.fail(failure);
     }
     if (session.json) {
@@ -77,7 +78,7 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
         document["removed"] = removed.load();
         session.document(document);
     } else {
-        session.out.line(told);
+        session.out.line(summary);
     }
     return removed == 0 ? Exit::not_found : Exit::ok;
 }

@@ -1,4 +1,4 @@
-// remove --prefix: all keys of a group, or of a range in it.
+// Implements `remove --prefix`, which removes all keys of a key group or of a range in it.
 #pragma once
 
 #include "connection/requests.h"
@@ -9,10 +9,10 @@ struct PrefixRemoval {
     std::string table;
     KeyRange keys;
     thrift::RequestOptions options;
-    bool sure = false;  ///< also if the prefix names no group
+    bool sure = false;  ///< Allows a prefix that does not identify a key group.
 };
 
-/// Lists the keys, and removes each with the context of the list: what others write meanwhile stays.
+/// Scans the keys and removes each with the causal context from the scan, so that concurrent writes survive.
 Exit remove_prefix(const PrefixRemoval& removal, Session& session);
 
 }  // namespace ashlar::cli

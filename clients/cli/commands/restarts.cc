@@ -1,4 +1,4 @@
-// node safe-to-stop and cluster rolling-restart.
+// The commands `node safe-to-stop` and `cluster rolling-restart`.
 #include "arguments/duration.h"
 #include "arguments/verb.h"
 #include "common/signals.h"

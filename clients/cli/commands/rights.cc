@@ -1,4 +1,5 @@
-// rights; table grant, revoke; cluster grant, revoke, alter, history: who may do what, and who did.
+// The commands for permissions and their history: `acl`, `table grant` and `revoke`, and `cluster grant`, `revoke`,
+// `alter` and `history`.
 #include <iterator>
 
 #include "arguments/duration.h"
@@ -19,11 +20,11 @@ namespace json = boost::json;
 
 struct RightsShow {
     bool unnamed = false;
-    std::string apply;  ///< a file; - is standard input
-    bool anyway = false;
+    std::string apply;  ///< The file to apply, or "-" for standard input.
+    bool force = false;
 };
 struct HistoryShow {};
-/// Of a table, or without a name of the cluster.
+/// A change to the permissions of a table or, if `name` is empty, of the cluster.
 struct RightsChange : TableChange {
     std::string user, rights;
 };
@@ -31,16 +32,16 @@ struct RightsChange : TableChange {
 Exit run(const RightsChange& change, Session& session) {
     if (!change.name.empty()) {
         const auto answer = set_table(session, change);
-        return answer ? tell_confirmed(answer->confirmation, session) : session.fail(answer.failure());
+        return answer ? print_confirmation(answer->confirmation, session) : session.fail(answer.failure());
     }
     thrift::SetClusterRequest request;
     request.settings = facts_of(change.settings);
-    request.anyway = change.anyway;
+    request.anyway = change.force;
     const auto answer = set_cluster(session, request);
-    return answer ? tell_confirmed(answer->confirmation, session) : session.fail(answer.failure());
+    return answer ? print_confirmation(answer->confirmation, session) : session.fail(answer.failure());
 }
 
-/// As escape(), for a text in which a node has already escaped the names.
+/// Like escape(), but keeps backslashes, because the node has already escaped the names in the text.
 std::string escape_but_backslashes(View text) {
     std::string out;
     for (std::size_t end = text.find('\\'); end != View::npos; end = text.find('\\')) {
@@ -117,11 +118,11 @@ Exit apply_file(const RightsShow& wanted, Session& session) {
     if (!document) return session.fail(document.failure());
     if (!document->is_object())
         return session.fail(failed(wanted.apply + " is not the JSON that `ashlar acl --json` prints"));
-    const auto confirmation = apply_rights(session, document->get_object(), wanted.anyway);
-    return confirmation ? tell_confirmed(*confirmation, session) : session.fail(confirmation.failure());
+    const auto confirmation = apply_rights(session, document->get_object(), wanted.force);
+    return confirmation ? print_confirmation(*confirmation, session) : session.fail(confirmation.failure());
 }
 
-/// "you are 'web': read, write carts; read prices"
+/// Returns a text such as "you are 'web': read, write carts; read prices".
 std::string own_rights_text(const thrift::HelloResponse& hello) {
     std::string granted;
     for (const thrift::Grant& grant : hello.rights) {
@@ -139,7 +140,7 @@ std::string own_rights_text(const thrift::HelloResponse& hello) {
 }
 
 void print_rights(const AllRights& all, Session& session) {
-    std::map<std::pair<std::string, std::string>, kit::Rights> held;  // by user and table
+    std::map<std::pair<std::string, std::string>, kit::Rights> held;  // By user and table.
     std::string closed;
     for (const kit::NamedRight& right : kit::named_rights) {
         for (const std::string& user : all.cluster.*right.in_cluster) held[{user, ""}] |= right.bit;
@@ -172,7 +173,8 @@ Exit run(const RightsShow& wanted, Session& session) {
             failed(session.data.where().text() + " runs 0.6.0 or older, which does not support permissions"));
     if (!hello && (session.admin_route.is_usual || hello.failure().exit != Exit::unreachable))
         return session.fail(hello.failure());
-    // An application that looks at its own rights shall not count as somebody who needs the status.
+    // Ask for all permissions only if the user may see them, so that an application is not recorded as using `status`
+    // without a grant.
     const auto has_status = [](const thrift::Grant& grant) { return grant.rights.find("status") != View::npos; };
     const bool sees_all =
         !hello || std::ranges::any_of(hello->rights, has_status) || (!hello->named_only && hello->rights.empty());
@@ -199,7 +201,7 @@ Exit run(const RightsShow& wanted, Session& session) {
     return Exit::ok;
 }
 
-/// `sign`: + grants, - takes back.
+/// `sign` is "+" to grant and "-" to revoke.
 void describe_grant(Verb& verb, bool of_table, const char* sign) {
     auto& change = verb.does<RightsChange>(run);
     verb.timeout_ms = agreement_ms;
@@ -211,7 +213,7 @@ void describe_grant(Verb& verb, bool of_table, const char* sign) {
                     : "Comma-separated list of status, operate, backup, admin, and (for all tables) read and write")
         .required();
     if (!of_table && sign == View("-"))
-        verb.option("--force", &change.anyway, "Allow revoking your own admin permission");
+        verb.option("--force", &change.force, "Allow revoking your own admin permission");
     verb.check([&change, of_table, sign](const Common&) -> std::optional<Failure> {
         if (!kit::is_name(change.user))
             return misused("a user name must have 1 to 256 bytes, contain no comma, and not begin with + or -");
@@ -243,7 +245,7 @@ void add_rights(Verb& ashlar) {
     rights.option("--apply", &shown.apply, "Set all permissions from a file in the format of `ashlar acl --json`")
         .excludes("--ungranted")
         .offers(Offers::files);
-    rights.option("--force", &shown.anyway, "With --apply, apply the file even if it would lock out active users");
+    rights.option("--force", &shown.force, "With --apply, apply the file even if it would lock out active users");
     rights.footer = "To change single permissions, use ashlar table grant|revoke and ashlar cluster grant|revoke.";
 
     Verb &table = ashlar.verb("table"), &cluster = ashlar.verb("cluster");
@@ -257,7 +259,7 @@ void add_rights(Verb& ashlar) {
     auto& change = alter.does<RightsChange>(run);
     alter.timeout_ms = agreement_ms;
     setting_options(alter, kit::cluster_settings, Sets::of_existing_one, change.settings);
-    alter.option("--force", &change.anyway, "Apply the change even if it would lock out active users");
+    alter.option("--force", &change.force, "Apply the change even if it would lock out active users");
     alter.check([&change](const Common&) -> std::optional<Failure> {
         if (!change.settings.empty()) return std::nullopt;
         return misused("cluster alter requires at least one setting: see ashlar cluster alter --help");

@@ -1,4 +1,4 @@
-// Figures of a ring in words, for `ashlar cluster plan` and `simulate`. Pure.
+// Formats ring statistics for `ashlar cluster plan` and `ashlar cluster simulate`.
 #pragma once
 
 #include <cstdint>
@@ -7,9 +7,9 @@
 
 namespace ashlar::cli {
 
-/// 1042 as "1.04"
+/// Formats a ratio in thousandths, so that 1042 becomes "1.04".
 std::string ratio_text(std::int64_t milli);
-/// "any 2 nodes, no rack": how many may be lost.
+/// Describes the failures that a cluster survives, as in "any 2 nodes, no rack".
 std::string loss_text(std::int64_t nodes, std::int64_t racks, std::optional<std::int64_t> machines = std::nullopt);
 
 }  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-// scan: entries for a person, or as JSON lines with all that is known of each.
+// The command `scan` lists entries as text, or as JSON Lines with their versions and causal contexts.
 #include "arguments/verb.h"
 #include "connection/requests.h"
 #include "output/byte_text.h"
@@ -11,7 +11,7 @@ struct Scan {
     std::string table;
     KeyRange keys;
     std::optional<std::string> page;
-    std::uint64_t limit = 100;  ///< entries in all; 0: the whole table
+    std::uint64_t limit = 100;  ///< The total number of entries to list. 0 means no limit.
     bool reverse = false;
     bool keys_only = false;
     bool count = false;
@@ -31,7 +31,7 @@ void print_entry(const Scan& scan, const thrift::ScanEntry& entry, Session& sess
     }
     std::string line = session.shown(entry.key);
     if (!scan.keys_only) {
-        // A terminal gets a glance; a pipe gets every byte, escaped so that a line stays a line.
+        // On a terminal, values are shortened. Otherwise they are complete, and escaped so that each entry is one line.
         for (const auto& version : entry.values) {
             line += '\t';
             line +=

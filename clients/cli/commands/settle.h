@@ -1,4 +1,4 @@
-// settle: the outcome of a write to a serial table whose answer was lost.
+// The command `settle` finds out whether a write to a serial table was applied after its response was lost.
 #pragma once
 
 #include "arguments/verb.h"

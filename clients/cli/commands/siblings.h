@@ -1,11 +1,11 @@
-// Siblings as a person compares them: beside each other, each with its clock, and how to settle them.
+// Prints siblings side by side, each with its clock, and explains how to resolve them.
 #pragma once
 
 #include "connection/session.h"
 
 namespace ashlar::cli {
 
-/// Of a get that found several values. On standard error where standard output is no terminal.
+/// Prints the siblings that a get returned. Uses standard error unless standard output is a terminal.
 void print_siblings(const std::string& table, const std::string& key, const thrift::GetResponse& answer,
                     Session& session);
 

@@ -1,4 +1,4 @@
-// slow: lists the slow requests of the whole cluster, and what they waited for.
+// The command `slow` lists the slow requests of the whole cluster, and what they waited for.
 #include <span>
 
 #include "arguments/verb.h"

@@ -16,7 +16,7 @@ bool has_disk_trouble(const thrift::NodeStanding& node) {
     return node.disk_hangs || (!node.disk.empty() && node.disk != "enough");
 }
 
-/// `has_ring`: before there is a ring, no node is a member of it.
+/// Without `has_ring`, no node is a member yet, so not being one is no sign of trouble.
 bool is_in_trouble(const thrift::NodeStanding& node, bool has_ring) {
     return node.state != "alive" || (has_ring && !node.member) || node.heard_ms_ago < 0 || !node.against.empty() ||
            !node.accused_by.empty() || node.refilling_milli > 0 || node.hints_owed > 0 || node.partitions_missed > 0 ||
@@ -35,9 +35,9 @@ void print_node_table(const thrift::StatusResponse& status, const std::vector<th
             why += (why.empty() ? "" : "; ") + ("suspected by " + kit::joined(node.accused_by));
         if (has_disk_trouble(node))
             why += (why.empty() ? "disk " : "; disk ") + (node.disk_hangs ? "hangs" : node.disk);
-        // A node that has no ring itself cannot tell.
+        // A node without a ring cannot know who the members are.
         std::string state = node.state + (node.member || status.epoch == 0 ? "" : ", not in the ring");
-        // Rounded up: what is not done is never shown as done.
+        // Rounded up, so that an unfinished rebuild never shows 0%.
         if (node.refilling_milli > 0)
             state += ", " + std::to_string((node.refilling_milli + 9) / 10) + "% left to rebuild";
         const std::string heard = node.heard_ms_ago < 0 ? "not yet"

@@ -1,4 +1,4 @@
-// table create, alter, list, describe, rename, drop; ring: how a table is divided between the nodes.
+// The commands `table create`, `alter`, `list`, `describe`, `rename` and `drop`, and the command `ring`.
 #include <algorithm>
 #include <iostream>
 
@@ -30,7 +30,7 @@ struct TableDrop {
     bool sure = false;
 };
 
-/// What is not as usual and has no column of its own, in the words of the options.
+/// Lists the non-default settings that have no column of their own, named like their options.
 std::string other_settings(const thrift::TableDescription& table) {
     std::string out;
     for (auto [name, text] : kit::texts_of(kit::table_settings, settings_of(table), 100)) {
@@ -56,7 +56,7 @@ json::object json_table(const thrift::TableDescription& table) {
     return out;
 }
 
-/// With how many replicas a key has now, in all, and how many it should.
+/// Adds the total number of replicas that a key should have, and the number that the ring can place.
 json::object json_table(const thrift::TableDescription& table, const std::optional<RingNodes>& nodes) {
     json::object out = json_table(table);
     if (!nodes) return out;
@@ -115,7 +115,7 @@ Exit show(const thrift::TableDescription& table, Session& session, const thrift:
         session.document(document);
     } else {
         print_tables({table}, nodes, session);
-        tell_confirmed(confirmation, session);
+        print_confirmation(confirmation, session);
     }
     return Exit::ok;
 }
@@ -142,7 +142,7 @@ void print_json(const thrift::OwnershipResponse& ring, Session& session) {
     session.document(document);
 }
 
-/// Asked on a terminal only: a script must say --yes.
+/// Asks for confirmation, but only on a terminal. A script must pass --yes.
 bool agreed(const std::string& name, Session& session) {
     if (!session.out.error_to_terminal()) return false;
     session.out.remark("This permanently deletes table " + escape(name) +
@@ -227,7 +227,7 @@ Exit run(const thrift::RenameTableRequest& request, Session& session) {
     if (!request.move_existing_to.empty())
         session.out.line("renamed " + escape(request.new_name) + " to " + escape(request.move_existing_to));
     session.out.line("renamed " + escape(request.name) + " to " + escape(request.new_name));
-    return tell_confirmed(answer->confirmation, session);
+    return print_confirmation(answer->confirmation, session);
 }
 
 Exit run(const TableDrop& drop, Session& session) {
@@ -297,7 +297,7 @@ void add_table(Verb& ashlar) {
     auto& altered = alter.does<TableChange>(run);
     alter.option("name", &altered.name, "Table name").required().offers(Offers::tables);
     setting_options(alter, kit::table_settings, Sets::of_existing_one, altered.settings);
-    alter.option("--force", &altered.anyway, "Apply the change even if it would lock out active users");
+    alter.option("--force", &altered.force, "Apply the change even if it would lock out active users");
 
     Verb& create = table.verb("create", "Create a table");
     auto& made = create.does<TableChange>(run);

@@ -1,4 +1,4 @@
-// table promote, table demote: fail over to a mirror's target, and make a table a copy again
+// The command `table promote` fails over to a mirror's target, and `table demote` makes a table a mirror target again
 // (docs/disaster_recovery.md).
 #include "arguments/verb.h"
 #include "common/signals.h"
@@ -20,8 +20,8 @@ struct TableDemotion {
 
 /// What the client port says about the mirrors into a table.
 struct MirrorsSeen {
-    std::vector<mirror::Record> records;  ///< without the void ones
-    std::vector<std::string> keys;        ///< of all records
+    std::vector<mirror::Record> records;  ///< Excludes the void records.
+    std::vector<std::string> keys;        ///< The keys of all records, including the void ones.
     mirror::TableState state;
 };
 
@@ -84,11 +84,11 @@ void leave_note(Session& session, const MirrorsSeen& seen) {
                        why.sentence + ")");
 }
 
-Exit tell_role(Session& session, const thrift::CreateTableResponse& answer, boost::json::object document,
-               const std::string& text) {
+Exit print_role(Session& session, const thrift::CreateTableResponse& answer, boost::json::object document,
+                const std::string& text) {
     if (!session.json) {
         session.out.line(text);
-        return tell_confirmed(answer.confirmation, session);
+        return print_confirmation(answer.confirmation, session);
     }
     add_confirmation(document, answer.confirmation);
     session.document(document);
@@ -147,7 +147,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
         for (const std::string& key : seen->keys)
             if (!store.remove(key)) break;
     }
-    return tell_role(session, *answer, std::move(document), text);
+    return print_role(session, *answer, std::move(document), text);
 }
 
 Exit run(const TableDemotion& wanted, Session& session) {
@@ -157,8 +157,8 @@ Exit run(const TableDemotion& wanted, Session& session) {
     if (!answer) return session.fail(answer.failure());
     auto document = json_document();
     document["demoted"] = wanted.name;
-    return tell_role(session, *answer, std::move(document),
-                     "demoted " + escape(wanted.name) + ", which now accepts writes only from a mirror");
+    return print_role(session, *answer, std::move(document),
+                      "demoted " + escape(wanted.name) + ", which now accepts writes only from a mirror");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// watch: prints the state of a key or a key group, and then each change.
+// The command `watch` prints the state of a key or a key group, and then each change.
 #include "arguments/verb.h"
 #include "client/watcher.h"
 #include "follow/outages.h"
@@ -10,7 +10,7 @@ namespace {
 
 struct WatchKeys {
     client::Watcher::Subject subject;
-    std::uint64_t count = 0;  ///< the number of lines after which the command ends, or 0 for no limit
+    std::uint64_t count = 0;  ///< The number of lines after which the command ends, or 0 for no limit.
 };
 
 void print_watched(const std::string& table, const thrift::ScanEntry& entry, Session& session) {

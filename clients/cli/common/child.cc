@@ -59,7 +59,7 @@ bool Child::must_stop() const {
     return interrupted() != signal_ && out_of_time();
 }
 
-/// False: a signal came first, after which nothing is waited for. A program may hang.
+/// Returns false if the command is interrupted first, because the child may hang.
 bool Child::wait_for(int descriptor, short event) const {
     constexpr int look_every_ms = 100;
     pollfd one = {descriptor, event, 0};
@@ -126,15 +126,15 @@ bool Child::finish() {
     return went_well_;
 }
 
-/// Until nobody of it is left: the shell may be gone while a program that it started goes on.
+/// Kills the process group and waits until it is empty, because programs that the shell started may outlive it.
 void Child::end_group() {
     constexpr int patient = 200, most = 300;
-    // Where nobody waits for orphans, as in some containers, the group keeps its dead.
+    // The wait is bounded, because zombies stay in the group if nothing reaps orphans, as in some containers.
     for (int tries = 0; tries < most; ++tries) {
         ::kill(-process_, tries == 0 ? SIGTERM : tries < patient ? 0 : SIGKILL);
         int status = 0;
         const bool ended = ::waitpid(process_, &status, WNOHANG) != 0;
-        // Its number is not given out again while the group has members.
+        // The group's ID is not reused while the group has members.
         if (ended && ::kill(-process_, 0) != 0) break;
         std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }

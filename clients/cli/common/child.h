@@ -1,8 +1,8 @@
-// A program that this command runs, with a pipe to its standard input, from its standard output, or both.
+// A child process with a pipe to its standard input, from its standard output, or both.
 //
-// Its standard error is ours. It leads a process group of its own. When this object goes before finish(), the whole
-// group is ended, and only then the pipe: a program behind the shell must not take a broken copy for a complete one.
-// Objects belong to one thread each.
+// The child shares our standard error and leads its own process group. If this object is destroyed before finish(), the
+// whole group is killed before the pipes are closed, so that no program in a shell pipeline mistakes truncated input
+// for a complete file. An object may be used by only one thread.
 #pragma once
 
 #include <sys/types.h>
@@ -28,22 +28,24 @@ public:
 
     static Result<Child> start(const std::vector<std::string>& words, const Environment& more, Pipes pipes);
 
-    /// False: it does not read any more, or a signal came.
+    /// Returns false if the child has stopped reading or the command was interrupted.
     bool write(std::string_view bytes) const;
     void close_in();
-    /// Up to so many bytes; none at the end.
+    /// Reads up to `most` bytes. Returns an empty string at the end of the output.
     std::string read(std::size_t most) const;
-    /// Waits for something to read, or the end; false when a signal came first.
+    /// Waits for output or its end. Returns false if the command is interrupted first.
     bool readable() const;
-    /// Closes both pipes and waits for its end: true after exit code 0. A signal ends it.
+    /// Closes both pipes and waits for the child to exit, or kills it if the command is interrupted. Returns true if
+    /// its exit code is 0.
     bool finish();
-    /// Whether it has ended by itself; then finish() returns at once.
+    /// Whether the child has exited, in which case finish() returns at once.
     bool has_ended();
-    /// "with exit code 3", after finish().
+    /// After finish(), describes how the child ended, for example "with exit code 3".
     const std::string& how() const { return how_; }
 
 private:
-    /// Since it was started: one that runs after a signal is to end as it likes.
+    /// Whether a signal has arrived since the child started. A child that was started after the signal may run to its
+    /// end.
     bool must_stop() const;
     bool wait_for(int descriptor, short event) const;
     void end();
@@ -51,9 +53,9 @@ private:
 
     pid_t process_ = -1;
     int in_ = -1, out_ = -1;
-    int signal_ = 0;  ///< that had come before it was started
+    int signal_ = 0;  ///< The signal that had arrived before the child started, or 0.
     std::string how_;
-    bool went_well_ = false;  ///< it ended with exit code 0
+    bool went_well_ = false;  ///< The child exited with code 0.
 };
 
 }  // namespace ashlar::cli

@@ -18,16 +18,16 @@ struct SpawnOptions {
     static constexpr int inherited = -1, null_device = -2;
 
     int in = inherited, out = inherited, error = inherited;
-    bool closes_others = false;  ///< the program inherits no other descriptor, such as a socket that Asio opened
+    bool closes_others = false;  ///< The program inherits no other descriptor, such as a socket that Asio opened.
     Leads leads = Leads::nothing;
-    bool ends_with_us = false;       ///< the program receives SIGTERM when the calling thread ends
-    Environment environment = {};    ///< added to our own
-    std::string hidden_prefix = {};  ///< variables that start with this are not passed on
+    bool ends_with_us = false;       ///< The program receives SIGTERM when the calling thread ends.
+    Environment environment = {};    ///< Variables to add to our own environment.
+    std::string hidden_prefix = {};  ///< Variables with this prefix are not passed on.
 };
 
 struct Spawned {
     pid_t process = -1;  ///< -1 if no process could be created
-    int error = 0;       ///< errno; if there is a process, it could not run the program and exits with code 127
+    int error = 0;       ///< An errno value. If there is a process, exec() failed and it exits with code 127.
 };
 
 /// Runs `words`, searching PATH for the first. The program starts with no signal blocked and SIGPIPE not ignored.

@@ -26,7 +26,7 @@ void note_signal(const siginfo_t& signal) {
 }
 
 void end_now(int signal, siginfo_t* origin, void*) {
-    if (line_begun != 0 && ::write(STDERR_FILENO, "\n", 1) < 0) line_begun = 0;  // the error cannot be reported
+    if (line_begun != 0 && ::write(STDERR_FILENO, "\n", 1) < 0) line_begun = 0;  // The error cannot be reported.
     note_signal(*origin);
     if (from_terminal != 0) ::raise(signal);  // SA_RESETHAND has removed this handler
     ::_exit(interrupted_code);
@@ -35,7 +35,7 @@ void end_now(int signal, siginfo_t* origin, void*) {
 void ring_bell(int, siginfo_t* origin, void*) {
     note_signal(*origin);
     const char ring = 1;
-    if (::write(bell[1], &ring, 1) < 0) return;  // a full pipe is readable already
+    if (::write(bell[1], &ring, 1) < 0) return;  // A full pipe is readable already.
 }
 
 sigset_t deferred_signals() {
@@ -61,7 +61,7 @@ void watch_interrupts() {
     action.sa_flags = static_cast<int>(SA_SIGINFO | SA_RESTART | SA_RESETHAND);
     ::sigaction(SIGINT, &action, nullptr);
     ::sigaction(SIGTERM, &action, nullptr);
-    // nohup asks for it to be ignored.
+    // Under nohup, SIGHUP must stay ignored.
     struct sigaction before {};
     if (::sigaction(SIGHUP, nullptr, &before) == 0 && before.sa_handler != SIG_IGN)
         ::sigaction(SIGHUP, &action, nullptr);
@@ -98,7 +98,7 @@ int interrupted() {
 bool out_of_time() {
     using Clock = std::chrono::steady_clock;
     constexpr std::chrono::seconds moment{2};
-    static std::atomic<Clock::rep> seen{0};  // when somebody first asked after it came
+    static std::atomic<Clock::rep> seen{0};  // The time of the first call after the signal.
     if (came == 0) return false;
     const Clock::rep now = Clock::now().time_since_epoch().count();
     Clock::rep first = 0;

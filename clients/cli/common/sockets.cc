@@ -14,7 +14,7 @@
 namespace ashlar::cli {
 namespace {
 
-/// From the kernel's digits: each four bytes of an address are one number of the machine.
+/// Decodes an address from /proc/net/tcp, where every four bytes appear as one hex number in host byte order.
 std::string address_of(std::string_view digits) {
     constexpr std::size_t digits_per_word = 8;
     std::array<std::uint32_t, 4> words{};
@@ -58,7 +58,7 @@ std::vector<Socket> tcp_sockets() {
     for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
         std::ifstream lines(table);
         std::string line;
-        std::getline(lines, line);  // the head
+        std::getline(lines, line);  // Skips the header.
         while (std::getline(lines, line)) {
             std::istringstream words(line);
             std::array<std::string, 10> columns;
@@ -79,7 +79,7 @@ std::vector<Socket> tcp_sockets() {
 
 int probe_loopback_port(std::uint16_t port) {
     const int file = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    // With this option, the remains of earlier connections do not count.
+    // With this option, earlier connections in TIME_WAIT do not make the port look busy.
     const int yes = 1;
     ::setsockopt(file, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};

@@ -1,4 +1,4 @@
-// The TCP sockets of this machine, as the kernel lists them for everybody.
+// Lists the TCP sockets of this machine from /proc/net, which needs no privileges.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,14 @@ namespace ashlar::cli {
 struct Socket {
     enum class State { connected, listening, other };
     State state = State::other;
-    std::string local;  ///< an address; one of IPv4 in the form of IPv6 as IPv4
+    std::string local;  ///< The local address. IPv4-mapped IPv6 addresses are shown as IPv4.
     std::string remote;
     std::uint16_t local_port = 0;
-    std::string inode;  ///< by which a process has it open
+    std::string inode;  ///< Identifies the socket among a process's open files.
 };
 
 std::vector<Socket> tcp_sockets();
-/// The process that has the socket open; 0: only root can tell.
+/// Returns the process that has the socket open, or 0 if none is found. Only root sees other users' processes.
 pid_t owner_of(const std::string& inode);
 /// Returns 0 if a port of 127.0.0.1 can be bound, or else the errno. A process that listens there notices nothing.
 int probe_loopback_port(std::uint16_t port);

@@ -9,9 +9,10 @@ namespace ashlar::cli {
 namespace {
 
 constexpr std::int64_t connect_ms = 5000;
-/// The limit when there are other endpoints to turn to. A node answers a greeting from memory.
+/// The connect timeout if there are other endpoints to try. It can be short, because a node answers a greeting from
+/// memory.
 constexpr std::int64_t greeting_ms = 2000;
-/// A node reports a timeout at the deadline itself, and needs time to say so.
+/// Extra time to wait after the deadline, so that the node's own timeout error can arrive.
 constexpr std::int64_t grace_ms = 2000;
 
 /// Makes the call that every node answers at once, and returns whether the node has joined a cluster.

@@ -11,16 +11,16 @@ class AshlarAdminClient;
 
 namespace ashlar::cli {
 
-/// What a request may take unless --timeout says otherwise.
+/// The timeout of a request unless --timeout is given.
 inline constexpr std::int64_t usual_time_ms = 5000;
 
-/// Which endpoints, and how long to wait for each.
+/// The endpoints to connect to, with the timeout and the certificates.
 struct Route {
     std::vector<Endpoint> endpoints;
-    std::string flag;                          ///< what to name in advice: "--endpoints" or "--admin"
-    std::int64_t timeout_ms = usual_time_ms;   ///< the deadline that a request is sent with
-    bool is_usual = false;                     ///< the user has not named the endpoints
-    std::shared_ptr<const TlsKeys> keys = {};  ///< null for plaintext
+    std::string flag;  ///< The option to mention in error messages, such as "--endpoints" or "--admin".
+    std::int64_t timeout_ms = usual_time_ms;   ///< The timeout that is sent with each request.
+    bool is_usual = false;                     ///< The endpoints are the defaults, because the user named none.
+    std::shared_ptr<const TlsKeys> keys = {};  ///< Null for plaintext connections.
     /// Why the certificates cannot be used. It is reported on connecting, because a command may be about to create
     /// them.
     std::optional<Failure> keyless = {};
@@ -38,7 +38,7 @@ class ConnectionBase {
 public:
     ConnectionBase(Route route, bool is_admin);
 
-    /// Also accepts a node that has not joined a cluster, which is otherwise passed over.
+    /// Also accepts a node that has not joined a cluster, which is otherwise skipped.
     void take_waiting();
     /// From now on, fails instead of connecting to a node of any other cluster than this one.
     void stay_in_cluster(std::string cluster_id);
@@ -48,9 +48,10 @@ public:
     const client::Channel& channel() const { return channel_; }
     const Endpoint& where() const { return channel_.where(); }
     const std::map<std::string, std::string>& passed_over() const { return channel_.passed_over(); }
-    /// The number of connections on which calls have been made. It shows a restart that no call has failed for.
+    /// The number of connections used so far. An increase reveals a node restart even if no call has failed.
     std::int64_t connections() const { return connections_; }
-    /// This may connect to the node again, to find out whether the user has named the wrong port.
+    /// Turns a fault into a message with advice. This may connect to the node again, to find out whether the user has
+    /// named the wrong port.
     Failure explain(const Fault& fault) const;
 
 protected:
@@ -98,7 +99,7 @@ public:
     }
 };
 
-/// "HOST:PORT (why), ..." of passed_over().
+/// Formats the result of passed_over() as "HOST:PORT (why), ...".
 std::string passed_over_text(const std::map<std::string, std::string>& passed_over);
 
 }  // namespace ashlar::cli

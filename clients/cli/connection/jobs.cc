@@ -31,14 +31,15 @@ void allow_connections(std::size_t nodes) {
     (void)::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-/// Every node describes all the others, which would add up to the square of the cluster.
+/// Drops what a status says about other nodes. Keeping it for every node would take memory quadratic in the cluster
+/// size.
 void keep_own_standing(thrift::StatusResponse& status) {
     std::erase_if(status.nodes, [&](const thrift::NodeStanding& one) { return one.node != status.node; });
     status.nodes.shrink_to_fit();
     status.members = std::vector<thrift::RingMember>();
 }
 
-/// Nothing it began is still to come: also what a scrub found is healed, or will not be.
+/// Whether the job has ended and, for a scrub, no damaged block is still being repaired.
 bool is_over(const thrift::ErrandReport& report) {
     return report.state != "running" && std::ranges::none_of(report.scrub.bad, is_healing);
 }
@@ -63,7 +64,8 @@ Result<Done> Errands::gather(bool discover) {
         if (asked && !has(asked->status.node)) asked_.push_back(std::move(*asked));
     }
     if (!asked_.empty()) {
-        // A node of an earlier release knows no admin addresses.
+        // Prefer the status with the newest ring, and then the most admin addresses, which older releases do not
+        // report.
         const auto knowledge = [](const Asked& one) {
             const auto has_address = [](const thrift::NodeStanding& node) { return node.__isset.admin_address; };
             return std::pair(one.status.epoch, std::ranges::count_if(one.status.nodes, has_address));
@@ -77,7 +79,7 @@ Result<Done> Errands::gather(bool discover) {
     return last;
 }
 
-/// Reports a node that does not answer.
+/// Prints an error if the node does not answer.
 Result<Asked> Errands::connect(const Endpoint& endpoint) {
     Route route = session_.admin_route;
     route.endpoints = {endpoint};
@@ -151,7 +153,8 @@ void Errands::discover_members(const thrift::StatusResponse& newest) {
                             " cannot be reached at their listen.admin addresses: list them in --admin)");
 }
 
-/// Who waits to join, or has left, holds nothing of the ring. The newest ring that is known tells who that is.
+/// Drops the nodes that are not members of the newest known ring. Nodes that are waiting to join or have left own no
+/// partitions.
 void Errands::leave_out_strangers(const thrift::StatusResponse& newest) {
     const std::string &cluster = newest.cluster, &id = newest.cluster_id;
     std::set<std::string> members;
@@ -160,7 +163,7 @@ void Errands::leave_out_strangers(const thrift::StatusResponse& newest) {
     if (members.empty()) return;
     std::erase_if(asked_, [&](const Asked& one) {
         const bool another = one.status.cluster != cluster || (!id.empty() && !one.status.cluster_id.empty() &&
-                                                               one.status.cluster_id != id);  // of the same name
+                                                               one.status.cluster_id != id);  // Names may be equal.
         if (another || members.contains(one.status.node)) return false;
         session_.out.remark("(node " + escape(one.status.name) +
                             " was skipped because it is not a member of the ring)");

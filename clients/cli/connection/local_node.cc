@@ -19,22 +19,24 @@ bool is_missed(const Route& route) {
     return route.is_usual && probe_loopback_port(route.endpoints.front().port) != EADDRINUSE;
 }
 
-/// "clients" or "admin".
-void take_port(const boost::json::value& settings, const std::string& name, Route& route) {
+/// Points the route at the address in the setting listen.NAME, where `name` is "clients" or "admin".
+void use_configured_address(const boost::json::value& settings, const std::string& name, Route& route) {
     const boost::json::value* found = settings.as_object().if_contains("listen." + name);
     if (found == nullptr) return;
     auto parsed = parse_endpoints(boost::json::value_to<std::string>(found->at("value")), 0);
     if (parsed && parsed->front().port != 0) route.endpoints = {parsed->front()};
 }
 
-/// What `ashlard --config-json` prints of the node that is installed here; nothing if there is none.
+/// Returns the settings of the node installed on this machine, from `ashlard --config-json`, or nothing if there is
+/// none.
 std::optional<boost::json::value> read_settings() {
     if (::access("/etc/ashlar", X_OK) != 0) return std::nullopt;
     std::vector<std::string> command{daemon_program(), "--config-json"};
     Printed printed = run_program(command);
     if (printed.exit != 0) {
-        // In a container only the node itself knows the addresses that others use, and no settings are valid without
-        // them. One of the seeds may be its own.
+        // In a container, the advertised addresses are passed only to the running node, and the settings are invalid
+        // without them, so supply placeholders. The initial size is set because one of the seeds may be the node
+        // itself.
         command.insert(command.end(), {"--set", "cluster.initial_size=2"});
         for (const char* address : {"advertise", "advertise_peers", "advertise_background"})
             command.insert(command.end(), {"--set", std::string("listen.") + address + "=127.0.0.1:1"});
@@ -52,8 +54,8 @@ void find_local_node(Common& common) {
     if (!is_missed(common.clients) && !is_missed(common.admin)) return;
     const auto settings = read_settings();
     if (!settings) return;
-    if (is_missed(common.clients)) take_port(*settings, "clients", common.clients);
-    if (is_missed(common.admin)) take_port(*settings, "admin", common.admin);
+    if (is_missed(common.clients)) use_configured_address(*settings, "clients", common.clients);
+    if (is_missed(common.admin)) use_configured_address(*settings, "admin", common.admin);
 }
 
 std::shared_ptr<const TlsKeys> keys_of_local_node() {
@@ -66,7 +68,7 @@ std::shared_ptr<const TlsKeys> keys_of_local_node() {
 }
 
 std::shared_ptr<const TlsKeys> keys_of_node(const std::function<std::string(const std::string&)>& setting) {
-    // A name without a slash is a credential of the service.
+    // A name without a slash refers to a systemd credential of the service.
     const auto path_in = [&](const char* name) {
         std::string path = setting(name);
         return path.empty() || path.find('/') != std::string::npos ? path : "/run/credentials/ashlard.service/" + path;

@@ -1,4 +1,4 @@
-// The node of this machine, for whoever names none: it may listen on an address of its own, or on other ports.
+// Finds the node on this machine if the user names no endpoints, since it may listen on another address or port.
 #pragma once
 
 #include <functional>
@@ -9,11 +9,13 @@
 
 namespace ashlar::cli {
 
-/// Where a route is the usual one, and nothing listens there, it gets what ashlard's configuration says instead.
+/// If a route uses the default endpoint and nothing listens there, replaces it with the address in ashlard's
+/// configuration.
 void find_local_node(Common& common);
-/// The certificate of the node that is configured on this machine, for whoever may read it, as root may; empty: none.
+/// Returns the certificate of the node that is configured on this machine, or null if there is none or the user may not
+/// read it.
 std::shared_ptr<const TlsKeys> keys_of_local_node();
-/// The same where its settings are known: `setting` gives the value of one.
+/// Like keys_of_local_node(), for a node whose settings are known. `setting` returns a setting's value by name.
 std::shared_ptr<const TlsKeys> keys_of_node(const std::function<std::string(const std::string&)>& setting);
 
 }  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-// Runs the library's scans and retried writes on the command's connection, and words their outcome.
+// Runs the library's scans and retried writes on the command's connection, and produces their error messages.
 #pragma once
 
 #include "client/pages.h"
@@ -24,7 +24,7 @@ Result<Done> write_key(Session& session, const std::string& table, const std::st
                        thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
                        const std::function<Result<Done>(const GoOn&)>& ask);
 
-/// The same for one call of the client.
+/// Performs write_key() for a single call of the generated client.
 template <class Response, class Request>
 Result<Response> write_with_retries(Session& session, void (thrift::AshlarClient::*call)(Response&, const Request&),
                                     Request request, Resend resend, const GoOn& otherwise = {}) {

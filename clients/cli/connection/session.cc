@@ -22,7 +22,8 @@ boost::json::object json_failure(const Failure& failure) {
 
 Exit tell(const Failure& failure, bool json, Output& out) {
     if (json) out.line(kit::escape_invisible(boost::json::serialize(json_failure(failure))));
-    // The sentence may quote a key or come from another machine: it must not steer the terminal. A log has lines.
+    // The message may quote a key or come from another machine, so control characters are escaped. Line breaks are
+    // kept.
     std::string text;
     for (std::size_t at = 0, end = 0; end != std::string::npos; at = end + 1) {
         end = failure.sentence.find('\n', at);

@@ -27,8 +27,8 @@ std::string without_links(const files::path& path) {
     return unknown ? path.string() : real.string();
 }
 
-/// Whether one of a property's paths has it. A path may begin with `-`, which lets it be missing, and one of BindPaths=
-/// is SOURCE or SOURCE:DESTINATION:OPTIONS.
+/// Whether `path` is under one of the paths in a unit property. Each may begin with `-`, which makes it optional, and
+/// in BindPaths= has the form SOURCE or SOURCE:DESTINATION:OPTIONS.
 bool is_opened(const std::string& path, const std::string& property) {
     std::istringstream words(property);
     for (std::string word; words >> word;) {
@@ -43,7 +43,7 @@ std::string user_name(uid_t user) {
     return found == nullptr ? std::to_string(user) : found->pw_name;
 }
 
-/// By the owner and the mode; the rights of access lists are not known.
+/// Checks the owner and the mode only, and ignores access control lists.
 bool may(const Service& service, const struct stat& facts, mode_t wanted) {
     if (service.user == 0) return true;
     const int shift = facts.st_uid == service.user ? 6 : facts.st_gid == service.group ? 3 : 0;
@@ -52,17 +52,17 @@ bool may(const Service& service, const struct stat& facts, mode_t wanted) {
 
 constexpr mode_t read = 4, write = 2, enter = 1;
 
-/// The node rewrites its metadata, and only reads, makes and removes the rest.
+/// The node rewrites its metadata files in place. It only reads, creates and removes the other files.
 bool is_usable(const Service& service, const files::directory_entry& entry, const std::string& data) {
     struct stat facts {};
-    if (::stat(entry.path().c_str(), &facts) != 0) return true;  // gone meanwhile
+    if (::stat(entry.path().c_str(), &facts) != 0) return true;  // The file has been removed meanwhile.
     if (S_ISDIR(facts.st_mode)) return may(service, facts, read | write | enter);
     const std::string name = entry.path().filename().string();
     const bool is_rewritten = entry.path().parent_path() == data && (name == "lock" || name.starts_with("ledger"));
     return may(service, facts, is_rewritten ? read | write : read);
 }
 
-/// The first file or directory that the service cannot use; empty: it can use all.
+/// Returns the first file or directory that the service cannot use, or an empty string if there is none.
 std::string unusable(const Service& service, const std::string& data) {
     std::error_code error;
     const auto through_links = files::directory_options::follow_directory_symlink;
@@ -111,7 +111,7 @@ Check check_data_directory(const NodeSettings& settings, const Service& service)
     const std::string user = user_name(service.user);
     std::error_code unknown;
     const files::path above = files::path(data).parent_path();
-    // The unit makes this one at each start.
+    // systemd creates this directory at each start.
     const bool is_made = service.is_installed && data == "/var/lib/ashlar";
     const bool is_there = files::is_directory(data, unknown);
     if (!is_there && files::is_symlink(data, unknown) && !files::exists(data, unknown))

@@ -1,4 +1,4 @@
-// Whether the service may use a directory: as its user, and in the sandbox of its unit.
+// Checks whether the service can use a directory, given its user and the sandbox of its systemd unit.
 #pragma once
 
 #include <optional>
@@ -14,8 +14,8 @@ struct Barrier {
     std::string lines;
 };
 
-/// By the unit's ProtectHome=, ProtectSystem= and the paths it opens. `directory`: without links, as are those paths.
-/// Nothing: the service may write there.
+/// Checks the directory against the unit's ProtectHome=, ProtectSystem= and explicitly allowed paths. `directory` must
+/// have its symbolic links resolved. Returns nothing if the service may write there.
 std::optional<Barrier> barrier_to(const std::string& directory, const Service& service);
 
 }  // namespace ashlar::cli::doctor

@@ -10,13 +10,13 @@ namespace {
 
 namespace files = std::filesystem;
 
-/// By the way it is connected: QEMU and the clouds on it, Xen, Hyper-V.
+/// Recognises the virtual buses of QEMU and the clouds that use it, Xen and Hyper-V.
 bool is_virtual(const std::string& path) {
     constexpr std::array buses{"/virtio", "/vbd-", "/vmbus", "/VMBUS"};
     return std::ranges::any_of(buses, [&](const char* bus) { return path.find(bus) != std::string::npos; });
 }
 
-/// VMware and others offer a disk on a usual bus, with their own name.
+/// VMware and others emulate a disk on an ordinary bus, but give their own name as its vendor.
 bool is_of_hypervisor(const files::path& disk) {
     constexpr std::array makers{"QEMU", "VMware", "VBOX", "Msft", "Google", "Xen"};
     std::string maker;

@@ -1,12 +1,12 @@
-// What the kernel says of a disk.
+// Reads the properties of a disk from sysfs.
 #pragma once
 
 #include <string>
 
 namespace ashlar::cli::doctor {
 
-/// Whether a plate turns in it. `device` is its directory below /sys/class/block. A virtual disk says so of itself
-/// whatever is below it, and does not count; a device mapper's counts as the disks that it is made of.
+/// Whether the device, given by its directory under /sys/class/block, is a rotating disk. Virtual disks never count,
+/// because they claim to rotate regardless of the hardware. A device-mapper device counts if any of its disks does.
 bool is_rotating(const std::string& device);
 
 }  // namespace ashlar::cli::doctor

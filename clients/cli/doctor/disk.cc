@@ -1,4 +1,4 @@
-// The disk of the data directory: what it is, how long a sync takes, and how much is free.
+// Checks the disk of the data directory: its file system, its sync latency and its free space.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -26,7 +26,8 @@ struct Mount {
     std::string point, kind, source, options;
 };
 
-/// The mount that holds a path: the longest that begins it, and the last of equals, which hides the others.
+/// Returns the mount that holds a path, which is the one with the longest matching mount point. If several are equal,
+/// the last one hides the others.
 Mount mount_of(const std::string& path) {
     std::ifstream mounts("/proc/self/mountinfo");
     Mount out;
@@ -47,7 +48,7 @@ Mount mount_of(const std::string& path) {
     return out;
 }
 
-/// Intel's and AMD's processors say so.
+/// Intel and AMD CPUs report the flag "hypervisor" in a virtual machine.
 bool is_virtual_machine() {
     std::ifstream processor("/proc/cpuinfo");
     for (std::string line; std::getline(processor, line);)
@@ -62,7 +63,7 @@ bool is_on_plates(const std::string& source) {
                        std::to_string(minor(device.st_rdev)));
 }
 
-/// The directory, or the nearest above it that is there: before the first start.
+/// Returns the directory or, if it does not exist before the node's first start, its nearest existing ancestor.
 std::string nearest_directory(files::path path) {
     std::error_code unknown;
     while (path.has_relative_path() && !files::is_directory(path, unknown)) path = path.parent_path();
@@ -74,11 +75,11 @@ struct Syncs {
     std::int64_t median_us = 0;
     std::int64_t slowest_us = 0;
     std::size_t count = 0;
-    std::string problem;  ///< why nothing was measured
+    std::string problem;  ///< Why nothing could be measured.
 };
 
-/// Writes and syncs blocks of a file as the node does in its commit log: over zeros, so that only the block itself has
-/// to reach the disk. The file has no name, so it is gone however this ends.
+/// Writes and syncs blocks as the node does in its commit log: over preallocated zeros, so that only the block itself
+/// has to reach the disk. The file has no name, so it disappears even after a crash.
 Syncs measure_syncs(const std::string& directory) {
     constexpr std::size_t block = 4096;
     constexpr std::size_t blocks = 256;
@@ -119,7 +120,7 @@ bool is_one_of(std::string_view word, std::string_view list) {
     return false;
 }
 
-/// What the kind of file system alone says against it.
+/// Checks the type and the mount options of the file system.
 Check check_kind(const Mount& mount) {
     Check out{
         "file system", mount.kind + " on " + mount.point, {}, "set node.data_directory to a directory on a local disk"};
@@ -151,11 +152,11 @@ Check check_syncs(const std::string& directory, const Mount& mount) {
     Check out{"syncs", "median " + std::to_string(syncs.median_us) + " us, slowest " +
                            std::to_string(syncs.slowest_us) + " us, over " + std::to_string(syncs.count) +
                            " syncs in " + directory + (rotates ? " on a rotating disk" : "")};
-    // A plate turns 7,200 or 15,000 times a minute, and a block can be written once in each turn. The fastest flash
+    // A platter turns 7,200 or 15,000 times a minute, and a block can be written once per turn. The fastest flash
     // memory takes 10 us for a write.
     const std::int64_t possible_us = rotates ? 1000 : 8;
     constexpr std::int64_t slow_us = 20'000;
-    // What is in memory, or behind a network, was judged by its kind.
+    // check_kind() has already reported in-memory and network file systems.
     if (!mount.source.starts_with("/dev/")) return out;
     if (syncs.median_us < possible_us) {
         out.harm =
@@ -177,7 +178,7 @@ Check check_space(const NodeSettings& settings, const std::string& directory) {
     if (::statvfs(directory.c_str(), &facts) != 0) return {"disk space", std::strerror(errno)};
     const std::uint64_t free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
     const std::uint64_t reserve = settings.disk_reserve_bytes;
-    // Below this the node warns, too: State::little_room() of the storage engine.
+    // The node warns below this threshold too. See State::little_room() in the storage engine.
     const std::uint64_t size = free + static_cast<std::uint64_t>(facts.f_blocks - facts.f_bfree) * facts.f_frsize;
     const std::uint64_t share = std::min(size / 10, std::uint64_t{100} << 30);
     const std::uint64_t little = std::max(2 * reserve + 64 * mib, reserve + share);

@@ -1,4 +1,4 @@
-// Clock, descriptors, memory and swap of the machine.
+// Checks the machine's clock, file descriptor limit, memory and swap.
 #include <sys/timex.h>
 #include <unistd.h>
 
@@ -19,7 +19,7 @@ std::string mebibytes(std::uint64_t bytes) {
     return std::to_string(bytes / mib) + " MiB";
 }
 
-/// How an operator changes the service: by a file beside the unit.
+/// Returns the instructions for adding a line to the unit's override file.
 std::string unit_setting(const std::string& line) {
     return "run sudo systemctl edit ashlard, add the lines [Service] and " + line + ", then restart the service";
 }
@@ -27,7 +27,7 @@ std::string unit_setting(const std::string& line) {
 std::uint64_t swap_bytes() {
     std::ifstream swaps("/proc/swaps");
     std::string line;
-    std::getline(swaps, line);  // the head
+    std::getline(swaps, line);  // Skips the header.
     std::uint64_t out = 0;
     while (std::getline(swaps, line)) {
         std::istringstream words(line);
@@ -39,7 +39,7 @@ std::uint64_t swap_bytes() {
     return out;
 }
 
-/// How far the clock may be off; nothing: chrony does not run, or does not know the time either.
+/// Returns the clock's maximum error in milliseconds, or nothing if chrony is not running or not synchronised.
 std::optional<std::int64_t> off_by_chrony() {
     std::istringstream line(run_program({"chronyc", "-c", "tracking"}).out);
     std::vector<std::string> fields;
@@ -57,7 +57,7 @@ Check check_clock() {
     const bool is_synchronised = ::adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) == 0;
     Check out{"clock", "synchronised, at most " + std::to_string(clock.maxerror / 1000) + " ms off"};
     if (is_synchronised) return out;
-    // Without rtcsync in its configuration chrony keeps the clock right and does not tell the kernel.
+    // Without the option rtcsync, chrony keeps the clock right but does not mark it as synchronised in the kernel.
     if (const auto off_ms = off_by_chrony()) {
         out.measured = "synchronised by chrony, at most " + std::to_string(*off_ms) + " ms off";
         return out;
@@ -109,7 +109,7 @@ Check check_swap(const Service& service) {
         out.measured += ", but the service does not use swap (MemorySwapMax=0)";
         return out;
     }
-    constexpr int swappiness_most = 10;  // what is above moves memory to the disk while some is free
+    constexpr int swappiness_most = 10;  // Higher values swap even while memory is free.
     if (swappiness <= swappiness_most) return out;
     out.harm = "A node that has been swapped out can take seconds to respond, so other nodes consider it down.";
     out.remedy = "echo vm.swappiness=1 | sudo tee /etc/sysctl.d/60-ashlar.conf && sudo sysctl --system";

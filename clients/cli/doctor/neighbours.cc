@@ -1,4 +1,4 @@
-// Nodes that share a machine: whether all of this one run, and whether the cluster knows who shares one.
+// Checks that all nodes of this machine are running, and that the cluster knows which nodes share a machine.
 #include <algorithm>
 #include <map>
 
@@ -29,7 +29,7 @@ Check check_own_machine(const NodeSettings& settings, const thrift::StatusRespon
     return out;
 }
 
-/// Nodes with one address that the cluster takes to fail apart.
+/// Reports nodes that share a host address although the cluster assumes that they fail independently.
 void check_shared_hosts(const thrift::StatusResponse& status, Checks& checks) {
     std::map<std::string, std::vector<const thrift::NodeStanding*>> hosts;
     for (const thrift::NodeStanding& node : status.nodes) {

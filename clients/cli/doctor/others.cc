@@ -1,4 +1,4 @@
-// The way to the other nodes: whether their ports can be reached from here, and what a running node knows of them.
+// Checks that the other nodes' ports can be reached from here, and what a running node knows about those nodes.
 #include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -21,14 +21,14 @@ constexpr int patience_ms = 2000;
 
 struct Reached {
     bool is_self = false;
-    bool is_refused = false;  ///< the machine answers, and nothing listens there
-    std::string problem;      ///< empty: connected, or refused
+    bool is_refused = false;  ///< The host responds, but nothing listens on the port.
+    std::string problem;      ///< Empty if the connection succeeded or was refused.
 };
 
 bool is_local(const addrinfo& address) {
     sockaddr_storage any_port{};
     std::memcpy(&any_port, address.ai_addr, address.ai_addrlen);
-    // The port is in the same place for both families.
+    // The port field has the same offset for IPv4 and IPv6.
     reinterpret_cast<sockaddr_in*>(&any_port)->sin_port = 0;
     const int file = ::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const bool out = ::bind(file, reinterpret_cast<const sockaddr*>(&any_port), address.ai_addrlen) == 0;
@@ -36,7 +36,7 @@ bool is_local(const addrinfo& address) {
     return out;
 }
 
-/// 0, or why no connection came about.
+/// Returns 0 if a connection succeeds, and otherwise the errno.
 int connect_to(const addrinfo& address) {
     const int file = ::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     int problem = ::connect(file, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
@@ -73,7 +73,7 @@ bool is_heard(const thrift::NodeStanding& node) {
     return node.heard_ms_ago >= 0 && node.heard_ms_ago <= lately_ms;
 }
 
-/// The clock that is furthest from this node's.
+/// Reports the clock that differs most from this node's.
 Check check_clocks(const std::vector<thrift::NodeStanding>& others) {
     constexpr std::int64_t apart_ms = 1000;
     const auto& worst = *std::max_element(others.begin(), others.end(), [](const auto& a, const auto& b) {

@@ -1,4 +1,4 @@
-// The addresses of this node, and whether something else has its ports.
+// Checks that this machine has the node's addresses, and that no other process uses its ports.
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -20,7 +20,7 @@ std::string name_of(pid_t process) {
     return out;
 }
 
-/// Whether the machine has the address: any port of it can be bound. Host names are not judged.
+/// Whether the machine has this address, which is tested by binding to it. Host names always pass.
 bool is_here(const std::string& host) {
     sockaddr_in v4{};
     sockaddr_in6 v6{};
@@ -35,7 +35,7 @@ bool is_here(const std::string& host) {
     return out;
 }
 
-/// Why a port that cannot be had hurts.
+/// Returns the consequence of a port being unavailable.
 std::string harm_of(const std::string& setting, const NodeSettings& settings) {
     return setting == "listen.http" && settings.values.at(setting).is_default
                ? "The node starts without metrics and health checks."

@@ -1,4 +1,4 @@
-// How clients connect to the node, and until when its certificate holds.
+// Checks whether clients need TLS, and when the node's certificate expires.
 #include <ctime>
 
 #include "doctor/doctor.h"

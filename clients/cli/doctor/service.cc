@@ -1,4 +1,4 @@
-// The service as systemd has it: whether it runs, why not, and what it may use.
+// Reads the service's state and resource limits from systemd.
 #include <grp.h>
 #include <pwd.h>
 #include <sys/resource.h>
@@ -16,7 +16,7 @@
 namespace ashlar::cli::doctor {
 namespace {
 
-/// "infinity" is 0.
+/// Returns 0 for "infinity".
 std::uint64_t whole_number(std::string_view text) {
     std::uint64_t out = 0;
     std::from_chars(text.data(), text.data() + text.size(), out);
@@ -43,7 +43,7 @@ void look_up_user(Service& out) {
     if (const group* given = ::getgrnam(out.property("Group").c_str())) out.group = given->gr_gid;
 }
 
-/// What systemd itself could not do for the service, in words; it only gives a number.
+/// Explains the exit codes with which systemd reports that it could not start the service.
 std::string failed_step(std::uint64_t exit) {
     switch (exit) {
         case 200:

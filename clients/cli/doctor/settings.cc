@@ -1,4 +1,4 @@
-// The settings of the node, from ashlard.
+// Reads the node's settings by running ashlard.
 #include <unistd.h>
 
 #include <boost/json.hpp>
@@ -11,13 +11,13 @@ namespace {
 
 namespace json = boost::json;
 
-/// Runs it as the service's user, which may lack the right to read what root can. Where that is not possible, as us.
+/// Runs ashlard as the service's user, who may be unable to read what root can. Falls back on the current user.
 Printed ask_daemon(const std::string& ashlard, const std::string& file, const char* flag, const Service& service) {
     std::vector<std::string> words{ashlard};
     if (!file.empty()) words.insert(words.end(), {"--config", file});
     if (service.node != 1) words.insert(words.end(), {"--node", std::to_string(service.node)});
     words.emplace_back(flag);
-    constexpr int not_run = 126;  // and 127: there is no such program
+    constexpr int not_run = 126;  // Exit codes 126 and 127 mean that the program could not be run.
     if (::geteuid() == 0 && service.user != 0) {
         std::vector<std::string> as_user{"setpriv", "--reuid=" + std::to_string(service.user),
                                          "--regid=" + std::to_string(service.group), "--clear-groups", "--"};
@@ -33,18 +33,18 @@ NodeSettings settings_of(const json::object& read) {
     out.clustered = read.at("clustered").as_bool();
     out.descriptors = read.at("needs").at("descriptors").to_number<std::uint64_t>();
     out.memory_bytes = read.at("needs").at("memory_bytes").to_number<std::uint64_t>();
-    // Servers before 0.10.0 do not report these two.
+    // Servers before 0.10.0 report neither the remedy nor the disk reserve.
     if (const json::object& needs = read.at("needs").as_object(); needs.contains("memory_remedy")) {
         out.memory_remedy = json::value_to<std::string>(needs.at("memory_remedy"));
         out.disk_reserve_bytes = needs.at("disk_reserve_bytes").to_number<std::uint64_t>();
     }
-    // Not told before 0.4.0.
+    // Servers before 0.4.0 do not report the memory limit.
     if (const json::value* allowed = read.if_contains("memory_limit"))
         out.memory_limit = {allowed->at("bytes").to_number<std::uint64_t>(), allowed->at("is_of_cgroup").as_bool()};
-    // Not told before 0.6.0.
+    // Servers before 0.6.0 do not report their certificate.
     if (const json::value* certificate = read.if_contains("certificate")) {
         out.certificate_ends = certificate->at("ends").to_number<std::int64_t>();
-        // Not told by 0.6.0.
+        // Version 0.6.0 does not report a remedy.
         if (const json::value* remedy = certificate->as_object().if_contains("remedy"))
             out.certificate_remedy = json::value_to<std::string>(*remedy);
     }

@@ -13,14 +13,15 @@ struct Options {
     bool until_caught_up = false;
     thrift::RequestOptions request;
 
-    /// The rest is for a mirror, which is wanted if `into` has client endpoints. It may have no admin endpoints.
+    /// The remaining options are for a mirror, which runs if `into` has client endpoints. Its admin endpoints are
+    /// optional.
     Common into;
     std::string into_table;
     bool check = false;
     bool force = false;
     bool compare = false;
     bool copy_back = false;
-    std::string accept_loss;  ///< the ID of a stop, or empty
+    std::string accept_loss;  ///< The ID that the mirror printed when it stopped, or empty.
     std::int64_t lease_ms = 10'000;
     std::int64_t report_every_ms = 10'000;
 };

@@ -13,7 +13,7 @@
 namespace ashlar::cli::follow {
 namespace {
 
-/// Several times the position of the largest cluster.
+/// Several times the size of a position in the largest cluster.
 constexpr std::size_t position_bytes_max = 1024 * 1024;
 
 /// Opens a file or a directory, writes `bytes` and syncs it. Sets errno if it fails.
@@ -65,7 +65,7 @@ Result<Done> PositionFile::read() {
     if (file.bad()) return cannot("read", path_);
     text.resize(static_cast<std::size_t>(file.gcount()));
     if (text.size() > position_bytes_max) return unusable(failed("it is too large to be a position"));
-    text.erase(text.find_last_not_of(" \t\r\n") + 1);  // npos + 1 is 0
+    text.erase(text.find_last_not_of(" \t\r\n") + 1);  // If the text is all white space, npos + 1 is 0.
     if (text.empty()) return unusable(failed("it is empty"));
     position_ = from_base64(text);
     if (!position_) return unusable(failed("it is damaged, or was not written by `ashlar follow`"));

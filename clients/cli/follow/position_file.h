@@ -27,8 +27,8 @@ private:
     Result<Done> lock();
     Result<Done> read();
 
-    std::string path_;  ///< as the user gave it
-    std::string real_;  ///< with links followed, so that all names of the file share one lock
+    std::string path_;  ///< The path as the user gave it.
+    std::string real_;  ///< The path with symbolic links resolved, so that all names of the file share one lock.
     int lock_ = -1;
     std::optional<std::string> position_;
 };

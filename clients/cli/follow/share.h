@@ -1,4 +1,4 @@
-// A share of a change feed: one of several equal ranges of tokens. Pure.
+// A share of a change feed is one of several equal ranges of tokens.
 #pragma once
 
 #include <cstdint>

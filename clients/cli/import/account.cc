@@ -89,7 +89,7 @@ Exit report(const Account& account, const Result<Done>& moved, const Progress& p
     const bool none = account.tally.stored == 0;
     session.out.complain((none ? "nothing was stored: " : "") + grouped(refused) + " of " +
                          grouped(account.tally.records()) + " records were refused");
-    // A few odd rows are usual; so many say that the file was misread.
+    // A few bad rows are normal, but this many suggest that the file was misread.
     const bool many = refused >= refused_least && refused * 100 > account.tally.records() * refused_percent;
     return none || many || account.wanted.strict ? Exit::failed : Exit::ok;
 }

@@ -1,4 +1,4 @@
-// What became of an import, for the person who waited and for scripts.
+// The final report of an import, as text or JSON.
 #pragma once
 
 #include <string>
@@ -15,15 +15,15 @@ namespace ashlar::cli::import {
 struct Account {
     const Import& wanted;
     std::string format;
-    std::string remark;        ///< of the reader
-    Tally tally;               ///< of this run and those it goes on from
-    std::int64_t before = 0;   ///< records of earlier runs
-    std::int64_t as_text = 0;  ///< values that merge, in a table that keeps values as they are
+    std::string remark;        ///< A remark from the file's reader.
+    Tally tally;               ///< Includes the earlier runs that this one resumed.
+    std::int64_t before = 0;   ///< The records that earlier runs processed.
+    std::int64_t as_text = 0;  ///< CRDT values that were stored as plain text, because the table is not a CRDT table.
     bool complete = false;
     const SeenKeys& seen;
 };
 
-/// Says it, with the failure that ended the run if there was one, and gives the exit code.
+/// Prints the report, including the failure that ended the run, if any. Returns the exit code.
 Exit report(const Account& account, const Result<Done>& moved, const Progress& progress, Session& session);
 
 }  // namespace ashlar::cli::import

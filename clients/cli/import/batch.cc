@@ -9,7 +9,8 @@ std::int64_t now_us() {
     return duration_cast<std::chrono::microseconds>(system_clock::now().time_since_epoch()).count();
 }
 
-/// A node whose clock is ahead would refuse such a value as expired, and with it the siblings that are not.
+/// A value that expires within this time is sent with a TTL only. A node whose clock is ahead would otherwise reject it
+/// as expired, together with its siblings.
 constexpr std::int64_t nearly_expired_us = 5'000'000;
 
 std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now) {
@@ -17,7 +18,7 @@ std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now) {
     return (expires_us - now + 999'999) / 1'000'000;
 }
 
-Life Habits::life_of(const Value& value) const {
+Expiry Habits::expiry_of(const Value& value) const {
     if (value.expires_us) {
         const std::int64_t now = now_us();
         const bool nearly = *value.expires_us - now < nearly_expired_us;

@@ -1,4 +1,4 @@
-// Records that are sent together, and how they are stored unless they say otherwise.
+// Batches of records to import, and the default options for writing them.
 #pragma once
 
 #include <optional>
@@ -11,28 +11,28 @@
 
 namespace ashlar::cli::import {
 
-/// Of a key or value that stands for others in the account.
+/// The length to which a key or value is shortened as an example in the report.
 inline constexpr std::size_t example_bytes = 80;
 
 struct Habits;
 
-/// With everything that was refused before the first of them was read.
+/// Records that are sent together, with the counts of the records that the reader refused on the way.
 struct Batch {
     std::vector<Record> records;
-    Tally tally;               ///< refusals of the reader, then what became of the records
-    std::vector<bool> stored;  ///< by record, once settled
-    /// The same, where gaps are filled: a context of each value that was written, which covers it and no other.
+    Tally tally;               ///< The reader's refusals, and later the outcome of the writes.
+    std::vector<bool> stored;  ///< Whether each record was stored, once the batch is finished.
+    /// For each record, when filling gaps: one causal context per written value, which covers only that value.
     std::vector<std::vector<std::string>> contexts;
-    std::uint64_t end_offset = 0;  ///< behind the last record read
+    std::uint64_t end_offset = 0;  ///< The file offset after the last record read.
     std::uint64_t end_line = 1;
     std::size_t bytes = 0;
-    const Habits* habits = nullptr;  ///< of its own table; nullptr: those of the pipeline
+    const Habits* habits = nullptr;  ///< The write options of the batch's table, or nullptr for the pipeline's.
 };
 
-/// How long a value lives; nothing: as the table has it.
-struct Life {
+/// The expiry of a value. If neither field is set, the table's default TTL applies.
+struct Expiry {
     std::optional<std::int64_t> ttl_s;
-    std::optional<std::int64_t> expires_us;  ///< goes before ttl_s, which older nodes keep to
+    std::optional<std::int64_t> expires_us;  ///< Takes precedence over ttl_s, which older nodes use instead.
 
     template <class Put>
     void set(Put& put) const {
@@ -45,18 +45,18 @@ struct Habits {
     std::string table;
     thrift::RequestOptions options;
     std::optional<std::int64_t> ttl_s;
-    std::size_t entry_bytes_max = 0;  ///< 0: unknown
-    /// For keys where nothing was found: what others write in the same moment stays, and a value keeps the time at
-    /// which it was first written. Else each record replaces what is there.
+    std::size_t entry_bytes_max = 0;  ///< 0 if unknown.
+    /// The records are for keys that were found absent. Concurrent writes are then kept, and each value keeps its
+    /// original write time. Otherwise each record replaces the key's value.
     bool fills_gaps = false;
-    /// A value keeps the time at which it was first written, although it replaces what is there.
+    /// Each value keeps its original write time, even though it replaces the key's value.
     bool keeps_times = false;
 
-    /// What a value is sent with.
-    Life life_of(const Value& value) const;
+    /// Returns the expiry to send with a value.
+    Expiry expiry_of(const Value& value) const;
 };
 
-/// Seconds to live of a value that expires at a time: at least 1.
+/// Converts an expiry time to a TTL of at least one second.
 std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now_us);
 std::int64_t now_us();
 

@@ -17,8 +17,8 @@ constexpr const char* title_doubt =
 struct SampleRow {
     std::size_t at = 0;
     std::size_t width = 0;
-    bool apart = false;               ///< an empty row stands before it
-    std::vector<std::string> fields;  ///< without empty ones at the end
+    bool apart = false;               ///< An empty row precedes this one.
+    std::vector<std::string> fields;  ///< Excludes trailing empty fields.
 };
 
 std::string_view line_at(std::string_view text) {
@@ -26,7 +26,7 @@ std::string_view line_at(std::string_view text) {
         0, std::min(text.size(), text.find('\n') == std::string_view::npos ? text.size() : text.find('\n') + 1));
 }
 
-/// Rows that hold something. The last one of a sample may be cut off, and does not count.
+/// Returns the non-empty rows. The last row of a partial sample may be truncated, and is left out.
 std::vector<SampleRow> rows_of(std::string_view sample, bool whole, char delimiter, bool blanks_between) {
     std::vector<SampleRow> out;
     bool apart = false;
@@ -52,7 +52,7 @@ std::vector<SampleRow> rows_of(std::string_view sample, bool whole, char delimit
     return out;
 }
 
-/// How many of the rows behind a header have its width.
+/// Counts the rows after a header, and those with as many fields as the header.
 struct Fit {
     std::size_t rows = 0, fitting = 0;
     bool mostly() const { return fitting * 2 > rows || rows == 0; }
@@ -73,8 +73,8 @@ bool are_words(const SampleRow& row) {
                         [](const std::string& name) { return name.empty() || is_number(name); });
 }
 
-/// A title of several cells looks like a header. What gives it away is an empty row below it, or blanks behind its
-/// separators that no other row has, and then words above numbers.
+/// Whether the first row may be a title with several cells, which looks like a header. The signs are an empty row below
+/// it, or spaces after its delimiters that the next rows lack, followed by a row of words above a row with numbers.
 bool may_be_title(const std::vector<SampleRow>& rows) {
     if (rows.size() < 3 || !are_words(rows[1])) return false;
     auto spaced = [](const SampleRow& row) {
@@ -87,8 +87,9 @@ bool may_be_title(const std::vector<SampleRow>& rows) {
     return false;
 }
 
-/// The row that names the columns below a title: the first with several cells, all of them words. What tells a title
-/// from the name of the only column, whose values may have separators in them, is an empty row or cells that are.
+/// Returns the index of a header that follows single-cell title rows, or 0. The header is the first row with several
+/// cells, all of them words. An empty row, a comment mark or padding with empty cells distinguishes a title from the
+/// header of a single column whose values contain the delimiter.
 std::size_t below_title(const std::vector<SampleRow>& rows) {
     std::size_t at = 0;
     while (at < rows.size() && at <= title_rows_most && rows[at].fields.size() == 1) ++at;
@@ -98,8 +99,8 @@ std::size_t below_title(const std::vector<SampleRow>& rows) {
     return are_words(rows[at]) && is_title && fit_of(rows, at).mostly() ? at : 0;
 }
 
-/// What stands above an empty row, and has fewer cells than the first row below it: a title of several lines, such as
-/// "Report" and "Date;2024-05-01". 0: there is none.
+/// Returns the index of a header that follows an empty row and has more cells than any row above, or 0. Those rows are
+/// a title of several lines, such as "Report" and "Date;2024-05-01".
 std::size_t below_block(const std::vector<SampleRow>& rows) {
     std::size_t widest = 0;
     for (std::size_t at = 0; at + 1 < rows.size() && at <= title_rows_most; ++at) {
@@ -111,7 +112,7 @@ std::size_t below_block(const std::vector<SampleRow>& rows) {
     return 0;
 }
 
-/// Whether most rows have several cells: then the file is no list of one column.
+/// Whether most rows have at least three cells, so that the file is not a single column.
 bool is_table(const std::vector<SampleRow>& rows) {
     const auto several =
         std::count_if(rows.begin(), rows.end(), [](const SampleRow& row) { return row.fields.size() > 2; });
@@ -128,7 +129,7 @@ struct Reading {
     bool wholly = false;
 };
 
-/// Where a blank follows every separator of the header it belongs to those, not to the names.
+/// If a space follows every delimiter in the header, it belongs to the delimiters and not to the column names.
 bool has_blanks_between(const std::vector<SampleRow>& rows) {
     const auto header =
         std::find_if(rows.begin(), rows.end(), [](const SampleRow& row) { return row.fields.size() > 1; });
@@ -136,7 +137,7 @@ bool has_blanks_between(const std::vector<SampleRow>& rows) {
                                                [](const std::string& name) { return name.starts_with(' '); });
 }
 
-/// Of several readings the one that explains all rows, with the fewest above the header.
+/// Chooses the interpretation with the fewest rows above the header, and among those one that fits all rows.
 CsvLayout choose(std::vector<Reading> readings) {
     auto better = [](const Reading& a, const Reading& b) {
         return std::pair(a.title_rows, !a.wholly) < std::pair(b.title_rows, !b.wholly);
@@ -149,8 +150,8 @@ CsvLayout choose(std::vector<Reading> readings) {
     return readings[0].layout;
 }
 
-/// Spreadsheets read and write "sep=;" as a first line that is no row.
-bool take_separator_line(std::string_view sample, CsvLayout& out) {
+/// Recognises a first line such as "sep=;", with which spreadsheets declare the delimiter.
+bool read_separator_line(std::string_view sample, CsvLayout& out) {
     std::string_view line = line_at(sample);
     const std::size_t size = line.size();
     while (!line.empty() && (line.back() == '\n' || line.back() == '\r')) line.remove_suffix(1);
@@ -182,7 +183,7 @@ bool is_value(std::string_view text) {
 
 CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header) {
     CsvLayout out;
-    if (take_separator_line(sample, out)) {
+    if (read_separator_line(sample, out)) {
         if (delimiter != 0) out.delimiter = delimiter;
         return out;
     }

@@ -1,7 +1,7 @@
-// What the first rows of a CSV file tell of all: what separates the columns, and which line names them. Pure.
+// Detects the delimiter and the header line of a CSV file from its first rows. Performs no I/O.
 //
-// Spreadsheets put a title above the header, a line sep=; before all, and separate by what the country's numbers leave
-// free. What several readings fit is not guessed at: the flaw says which option decides.
+// Spreadsheets may put a title or a line such as "sep=;" above the header, and choose the delimiter by locale. If
+// several interpretations fit, the detection does not guess, and `flaw` names the option that decides.
 #pragma once
 
 #include <cstddef>
@@ -12,18 +12,18 @@ namespace ashlar::cli::import {
 
 struct CsvLayout {
     char delimiter = ',';
-    std::size_t header_at = 0;    ///< bytes before the header
-    bool blanks_between = false;  ///< separators have blanks behind them
-    std::string flaw;             ///< a sentence; empty: none
+    std::size_t header_at = 0;    ///< The offset of the header.
+    bool blanks_between = false;  ///< Each delimiter is followed by a space.
+    std::string flaw;             ///< Why the layout is ambiguous. Empty if it is not.
 };
 
-/// `sample`: the beginning of the file, `whole` when that is all of it. A delimiter of 0 is to be found out, and so is
-/// the header unless the sample begins with it.
+/// `sample` is the beginning of the file, or all of it if `whole` is set. The delimiter is detected if it is 0, and the
+/// header is searched for unless `at_header` says that the sample begins with it.
 CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header = false);
 
-/// Digits with what may stand among them.
+/// Whether the text consists of digits and numeric punctuation.
 bool is_number(std::string_view text);
-/// What no column is called: a number, a date, a UUID, a mail address.
+/// Whether the text looks like data rather than a column name: a number, a date, a UUID or an email address.
 bool is_value(std::string_view text);
 
 }  // namespace ashlar::cli::import

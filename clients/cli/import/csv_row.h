@@ -1,5 +1,5 @@
-// One row of CSV, cut as its lines come: RFC 4180, but only a quote that begins a field opens one, so that 5" is 5".
-// Pure.
+// Parses one CSV row, line by line. This follows RFC 4180, except that a quote is special only at the start of a field,
+// so 5" is read literally.
 #pragma once
 
 #include <string>
@@ -10,15 +10,15 @@ namespace ashlar::cli::import {
 
 class CsvRow {
 public:
-    /// With blanks between, those behind a separator belong to it.
+    /// With `blanks_between`, spaces after a delimiter are skipped.
     explicit CsvRow(char delimiter, bool blanks_between = false)
         : delimiter_(delimiter), blanks_between_(blanks_between) {}
 
-    /// The next line with its end. Call again while the row is open().
+    /// Parses the next line, including its line break. Call this again while the row is open().
     void take(std::string_view line);
-    /// Ends within quotes.
+    /// Whether the input so far ends inside a quoted field.
     bool open() const { return at_ == At::quoted; }
-    /// Something other than a separator stands behind a closing quote.
+    /// Whether a closing quote was followed by something other than a delimiter.
     bool broken() const { return at_ == At::broken; }
     bool empty() const;
     const std::vector<std::string>& fields() const { return fields_; }

@@ -27,7 +27,7 @@ public:
     Converter(const Converter&) = delete;
     Converter& operator=(const Converter&) = delete;
 
-    // iconv_open's failure is the pointer -1.
+    // iconv_open() returns the pointer -1 on failure.
     bool known() const { return reinterpret_cast<std::intptr_t>(table_) != -1; }
 
     std::ptrdiff_t read(char* into, std::size_t size) {
@@ -41,7 +41,7 @@ public:
             rest_.erase(0, rest_.size() - left);
             if (to != into) return to - into;
             if (done == static_cast<std::size_t>(-1) && why != EINVAL) return failed(why);
-            // All of it is converted but for half a sign.
+            // At most an incomplete character is left, so read more.
             const std::size_t had = rest_.size();
             rest_.resize(had + decoded_block_bytes);
             const std::ptrdiff_t got = source_(rest_.data() + had, decoded_block_bytes);
@@ -63,7 +63,7 @@ private:
     std::string rest_;
 };
 
-/// Of every two bytes at this place, whether half are zero and none of the others.
+/// Whether most bytes at even (`place` 0) or odd (`place` 1) offsets are zero, and none of the other bytes is.
 bool zeros_at(std::string_view head, std::size_t place) {
     std::size_t zeros[2] = {0, 0};
     for (std::size_t i = 0; i < head.size(); ++i) zeros[i % 2] += head[i] == '\0' ? 1 : 0;
@@ -84,10 +84,10 @@ ByteSource with_line_feeds(ByteSource source) {
     };
 }
 
-/// Looks for the first line that is not UTF-8, in a text without any letter that is.
+/// Finds the first line that is not valid UTF-8, provided that no line has valid non-ASCII characters.
 class CodePageSearch {
 public:
-    /// Gives how much of it was whole lines.
+    /// Examines the complete lines of the text, and returns their total length.
     std::size_t take(std::string_view text) {
         std::size_t taken = 0;
         for (auto end = text.find('\n'); end != std::string_view::npos && !over_; end = text.find('\n', taken)) {
@@ -100,7 +100,7 @@ public:
         }
         return taken;
     }
-    /// Some line is UTF-8: then the others have flaws of their own.
+    /// A line with valid non-ASCII characters was found, so the text is UTF-8 and the search can stop.
     bool over() const { return over_; }
     std::uint64_t found() const { return over_ ? 0 : found_; }
 
@@ -128,7 +128,7 @@ std::uint64_t code_page_line(const ByteSource& source) {
         text.resize(had + (got > 0 ? static_cast<std::size_t>(got) : 0));
         if (got <= 0) text += '\n';
         text.erase(0, search.take(text));
-        if (got <= 0) break;  // what went wrong is told when the records are read
+        if (got <= 0) break;  // A read error is reported later, when the records are read.
     }
     return search.found();
 }
@@ -144,7 +144,7 @@ ByteSource until_code_page(ByteSource source) {
                 rest.erase(0, given);
                 return static_cast<std::ptrdiff_t>(given);
             }
-            // The letter may be cut here.
+            // The character may be incomplete, so read more.
             if (rest.size() < letter_most && !is_over) {
                 const std::size_t had = rest.size();
                 rest.resize(had + decoded_block_bytes);

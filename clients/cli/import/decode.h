@@ -1,7 +1,7 @@
-// Text in any encoding as UTF-8 with line feeds, so that the readers know one form only.
+// Converts text in any encoding to UTF-8 with line feeds, so that the readers need to handle only one form.
 //
-// Without a name the first bytes tell: a byte order mark, or the zero bytes that UTF-16 has between Latin letters.
-// Nothing tells Latin-1 from the Windows code pages: such text is to be named.
+// Unless the user names the encoding, it is detected from a byte order mark or from the zero bytes that UTF-16 has in
+// Latin text. Latin-1 and the Windows code pages cannot be told apart, so the user must name them.
 #pragma once
 
 #include <string>
@@ -10,27 +10,28 @@
 
 namespace ashlar::cli::import {
 
-/// As it is, without looking.
+/// The encoding name that passes all bytes through unchanged.
 inline constexpr const char* any_bytes = "binary";
 
 struct Decoded {
     ByteSource source;
-    bool converted = false;  ///< it has another number of bytes now
-    std::string flaw;        ///< a sentence, for an encoding that nobody knows
+    bool converted = false;  ///< The text was converted, so its size differs from the file's.
+    std::string flaw;        ///< The error message if the encoding is unknown.
 };
 Decoded decoded(ByteSource source, const std::string& encoding);
 
-/// The first line of a text that is in some code page: what is no UTF-8 there stands beside nothing that is. 0: it is
-/// not, and a line that is no UTF-8 is the flaw of that line.
+/// If the text seems to use a legacy code page, because it has invalid UTF-8 and no line of valid non-ASCII UTF-8,
+/// returns the number of the first invalid line. Otherwise returns 0, and an invalid line is an error of that line
+/// only.
 std::uint64_t code_page_line(std::string_view head);
-/// The same of all that comes.
+/// Applies the same test to the whole source.
 std::uint64_t code_page_line(const ByteSource& source);
 
-/// Ends a text with EUCLEAN at its first letter beyond ASCII if that is not UTF-8, whoever has had the lines before it:
-/// they are the same in every encoding. Behind one letter that is, other flaws are those of their lines.
+/// Wraps a source so that it fails with EUCLEAN if its first non-ASCII character is not valid UTF-8. The text before
+/// that is the same in every encoding, and may be imported. After one valid character, everything is passed through.
 ByteSource until_code_page(ByteSource source);
 
-/// The name of the encoding that the first bytes of a text prove; empty: none, so take it for UTF-8.
+/// Returns the encoding that the first bytes identify, or an empty string if UTF-8 is to be assumed.
 std::string encoding_of(std::string_view head);
 
 }  // namespace ashlar::cli::import

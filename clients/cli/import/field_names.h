@@ -1,4 +1,4 @@
-// Matches a name from the command line with the names of a CSV file's columns or a JSON object's members. Pure.
+// Matches a name from the command line with the names of a CSV file's columns or a JSON object's members.
 #pragma once
 
 #include <cstddef>

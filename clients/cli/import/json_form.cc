@@ -17,7 +17,7 @@ namespace json = boost::json;
 
 constexpr std::array<std::string_view, 4> kinds = {"counter", "set", "register", "map"};
 constexpr std::size_t names_shown = 10;
-/// As `ashlar export` writes them.
+/// The members that `ashlar export` writes.
 constexpr std::array<std::string_view, 10> members = {"key",     "key_base64", "value",    "value_base64", "expires_us",
                                                       "expires", "kind",       "siblings", "table",        "dot"};
 
@@ -27,7 +27,7 @@ void note_unused(const json::object& object, std::vector<std::string>& out) {
             out.emplace_back(member.key());
 }
 
-/// "id, name, city": what could be the key.
+/// Lists the member names, as in "id, name, city", so that the user can choose a key.
 std::string names_of(const json::object& object) {
     std::string out;
     std::size_t count = 0;
@@ -51,7 +51,8 @@ std::optional<Found> respell(const json::object& object, std::string& name) {
     return std::nullopt;
 }
 
-/// The bytes of NAME or NAME_base64. What is no string is its own spelling: 1.50 stays 1.50.
+/// Returns the bytes of the member NAME or NAME_base64. A value that is not a string keeps its spelling, so 1.50 stays
+/// 1.50.
 std::optional<std::string> bytes_of(const json::object& from, std::string_view spelled, std::string_view name,
                                     Refusal& why) {
     const std::string coded = std::string(name) + "_base64";
@@ -154,7 +155,7 @@ Found whole(const json::object& object, const std::string& key_field, std::strin
     if (!bytes) return refuse(why.reason);
     out.record.key = std::move(*bytes);
     out.record.values.push_back({on_one_line(spelled), {}, false, {}});
-    if (object.contains("ttl")) out.unused.emplace_back("ttl");  // stored with the rest, but nothing ends by it
+    if (object.contains("ttl")) out.unused.emplace_back("ttl");  // The member is stored as data, and sets no expiry.
     out.kind = Found::Kind::record;
     return out;
 }
@@ -162,7 +163,7 @@ Found whole(const json::object& object, const std::string& key_field, std::strin
 Found with_ttl(Found found, const json::object& object, const std::string& ttl_field) {
     const json::value* ttl = ttl_field.empty() ? nullptr : object.if_contains(ttl_field);
     if (ttl == nullptr || found.kind != Found::Kind::record) return found;
-    constexpr std::int64_t most = 3'200'000'000;  // as the API has it
+    constexpr std::int64_t most = 3'200'000'000;  // The largest TTL that the API accepts.
     std::erase(found.unused, ttl_field);
     if (!ttl->is_int64() || ttl->get_int64() > most)
         return refuse("member " + ttl_field + " is not a valid number of seconds", json::serialize(*ttl));
@@ -177,7 +178,7 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
 
 Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field) {
     boost::system::error_code error;
-    // The nesting bound of Boost.JSON (32 deep) holds: hostile depth is an error, not a stack.
+    // Boost.JSON limits nesting to 32 levels, so hostile input causes an error instead of a stack overflow.
     const json::value value = json::parse(text, error);
     if (error && !is_utf8(text))
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");

@@ -1,4 +1,4 @@
-// What an object of an input says is to be stored. Pure, but for the time that a time to live is counted from.
+// Converts a JSON object from an import file into a record.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace ashlar::cli::import {
 
-/// `text` is one object; an empty key field means the form of export. `ttl_field`: the member with the seconds that the
-/// value lives, 0 or less for ever; empty: none.
+/// `text` is one object, in the export format if `key_field` is empty. `ttl_field`, unless empty, names the member that
+/// holds the TTL in seconds. A TTL of 0 or less means that the value never expires.
 Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field);
 
 }  // namespace ashlar::cli::import

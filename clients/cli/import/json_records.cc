@@ -16,7 +16,7 @@ bool is_gap(char c) {
     return c == ' ' || c == '\t' || c == '\r';
 }
 
-/// Of a line without its end: the blanks before what is in it.
+/// Returns the length of a line's leading white space.
 std::size_t indent_of(std::string_view line) {
     return static_cast<std::size_t>(std::find_if_not(line.begin(), line.end(), is_gap) - line.begin());
 }
@@ -44,8 +44,8 @@ bool JsonRecords::skip_between() {
     return false;
 }
 
-/// Behind an object: its line ends with it, unless more stands there.
-void JsonRecords::take_line_end() {
+/// After an object, consumes the rest of the line if it is blank.
+void JsonRecords::skip_line_end() {
     for (std::size_t blanks = 0; blanks < gap_most; ++blanks) {
         const std::string_view rest = lines_.ahead(blanks + 1);
         if (rest.size() <= blanks || (rest[blanks] != '\n' && !is_gap(rest[blanks]))) return;
@@ -80,9 +80,9 @@ std::string JsonRecords::remark() const {
     return out;
 }
 
-/// What begins no object: an element of the array, else a whole line.
-Found JsonRecords::take_other() {
-    if (in_array_) return take_object();
+/// Reads input that does not begin with '{': one element inside an array, and otherwise a whole line.
+Found JsonRecords::read_other() {
+    if (in_array_) return read_object();
     Line line;
     if (!lines_.next(line)) return {};
     indent_ = 0;
@@ -90,8 +90,8 @@ Found JsonRecords::take_other() {
     return record_in(line.content());
 }
 
-/// Goes behind the first line of what is broken, and on to the next line that may begin an object: not to one that
-/// stands deeper, which is part of the broken one. Says whether more stood in that first line.
+/// Skips a malformed object, up to the next line that may begin another one. Lines that are indented more deeply belong
+/// to the malformed object. Returns whether the skipped rest of its first line contained a further object.
 bool JsonRecords::skip_broken(std::string_view text, std::size_t indent) {
     const auto first = text.find('\n');
     bool more = false;
@@ -112,7 +112,7 @@ bool JsonRecords::skip_broken(std::string_view text, std::size_t indent) {
     return more;
 }
 
-Found JsonRecords::take_object() {
+Found JsonRecords::read_object() {
     JsonScan scan;
     std::string text;
     bool too_long = false;
@@ -129,7 +129,7 @@ Found JsonRecords::take_object() {
     const bool whole = scan.state() == JsonScan::State::done;
     Found out = too_long ? refuse(over(lines_)) : record_in(text);
     if (whole) {
-        take_line_end();
+        skip_line_end();
     } else if (skip_broken(too_long ? std::string_view() : std::string_view(text), indent)) {
         out.refusal.reason += "; the rest of the line was skipped";
     }
@@ -140,7 +140,7 @@ Found JsonRecords::next() {
     Found out;
     const bool more = skip_between();
     const std::uint64_t line = lines_.number();
-    if (more) out = lines_.ahead().front() == '{' ? take_object() : take_other();
+    if (more) out = lines_.ahead().front() == '{' ? read_object() : read_other();
     if (!lines_.trouble().empty()) out = Found();
     out.line = line;
     out.end_offset = lines_.offset();

@@ -1,7 +1,7 @@
-// JSON objects: one a line, over several lines, or in one array. Either {"key": ..., "value": ...} as `ashlar export`
-// writes it, or any object of which one member is the key (--key-field) and the object as it is spelled the value.
+// Reads JSON objects: one per line, spread over several lines, or in one array. An object is either {"key": ...,
+// "value": ...}, as `ashlar export` writes it, or with --key-field any object, whose text becomes the value.
 //
-// An object that is broken costs itself: reading goes on at the next line that may begin one.
+// A malformed object is refused, and reading continues at the next line that may begin an object.
 #pragma once
 
 #include <set>
@@ -14,26 +14,26 @@ namespace ashlar::cli::import {
 
 class JsonRecords : public Reader {
 public:
-    /// An empty key field means the form of export.
+    /// An empty `key_field` selects the export format.
     JsonRecords(Lines& lines, std::string key_field, std::string ttl_field = {})
         : lines_(lines), key_field_(std::move(key_field)), ttl_field_(std::move(ttl_field)) {}
     Found next() override;
     std::string remark() const override;
 
 private:
-    /// Goes to where something begins; false at the end.
+    /// Skips white space, commas and the enclosing array's brackets. Returns false at the end of the input.
     bool skip_between();
-    /// A value, or why it cannot be stored.
-    Found take_object();
-    Found take_other();
+    /// Reads one JSON value, and returns its record or the reason for refusing it.
+    Found read_object();
+    Found read_other();
     Found record_in(std::string_view text);
-    void take_line_end();
+    void skip_line_end();
     bool skip_broken(std::string_view text, std::size_t indent);
 
     Lines& lines_;
     std::string key_field_, ttl_field_;
-    std::set<std::string> unused_;  ///< members, each a part of its name at most
-    std::size_t indent_ = 0;        ///< blanks before what begins
+    std::set<std::string> unused_;  ///< The names of ignored members, possibly truncated.
+    std::size_t indent_ = 0;        ///< The column at which the next value begins.
     bool begun_ = false, in_array_ = false;
     bool met_record_ = false, met_ttl_ = false;
 };

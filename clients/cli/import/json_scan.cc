@@ -5,20 +5,20 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// Deeper than the parser goes: such a value is refused anyway, and need not be followed.
+/// This exceeds the parser's limit, so a deeper value would be refused anyway.
 constexpr std::size_t depth_most = 64;
 
 bool is_blank(char c) {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/// Also without the comma between two members or elements.
+/// Removes leading white space and commas.
 std::string_view without_blanks(std::string_view text) {
     while (!text.empty() && (is_blank(text.front()) || text.front() == ',')) text.remove_prefix(1);
     return text;
 }
 
-/// The value at the start of a text that is valid.
+/// Returns the value at the start of a valid JSON text.
 std::string_view first_value(std::string_view text) {
     JsonScan scan;
     return text.substr(0, scan.take(text));
@@ -30,14 +30,14 @@ std::size_t JsonScan::take(std::string_view bytes) {
     std::size_t at = 0;
     while (at < bytes.size() && state_ == State::more) {
         if (in_text_ && !escaped_) {
-            // Most of a large file is text.
+            // Skip quickly through strings, which make up most of a large file.
             const auto next = bytes.find_first_of("\"\\\n", at);
             at = next == std::string_view::npos ? bytes.size() : next;
             if (at == bytes.size()) break;
         }
         const bool bare_word = in_word_ && open_.empty();
         take(bytes[at]);
-        // What ends a word outside of all brackets is not part of it.
+        // The character that ends a top-level number or literal is not part of it.
         if (bare_word && state_ == State::done) break;
         ++at;
     }
@@ -55,7 +55,7 @@ void JsonScan::end_value() {
 
 void JsonScan::take(char c) {
     if (in_text_) {
-        if (c == '\n') state_ = State::broken;  // a text does not go on in the next line
+        if (c == '\n') state_ = State::broken;  // A string cannot contain a line break.
         if (c == '"' && !escaped_) {
             in_text_ = false;
             if (is_name_) {
@@ -113,12 +113,12 @@ std::optional<std::string_view> member_text(std::string_view object, std::string
         if (object.empty() || object.front() == '}') return out;
         const std::string_view spelled = first_value(object);
         object = without_blanks(object.substr(spelled.size()));
-        object = without_blanks(object.substr(1));  // the colon
+        object = without_blanks(object.substr(1));  // Skips the colon.
         const std::string_view value = first_value(object);
         boost::system::error_code bad;
         const auto read = boost::json::parse(spelled, bad);
         if (!bad && read.is_string() && std::string_view(read.get_string()) == name)
-            out = value;  // the last one counts
+            out = value;  // The last duplicate wins.
         object.remove_prefix(value.size());
     }
 }

@@ -1,7 +1,7 @@
-// Where a JSON value ends, told byte by byte, and the members of an object as they are spelled. Pure.
+// Finds the end of a JSON value incrementally, and extracts the original text of members and elements.
 //
-// Looks at the structure only: what a string, a number or a word holds is for the parser to judge. It finds out at
-// once, though, where a value cannot go on, so that one that is cut off does not swallow what follows it.
+// The scanner checks only the structure, and leaves strings, numbers and literals to the parser. It detects a
+// structural error at once, so that a truncated value does not swallow the records after it.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ class JsonScan {
 public:
     enum class State { more, done, broken };
 
-    /// Takes bytes until the value is done or broken; says how many of them belong to it.
+    /// Consumes bytes until the value is complete or malformed. Returns the number of bytes that belong to it.
     std::size_t take(std::string_view bytes);
     State state() const { return state_; }
 
@@ -26,17 +26,17 @@ private:
     void begin_value();
     void end_value();
 
-    std::string open_;  ///< brackets
+    std::string open_;  ///< The stack of open brackets.
     Wants wants_ = Wants::value;
     State state_ = State::more;
     bool in_text_ = false, in_word_ = false, escaped_ = false, is_name_ = false;
 };
 
-/// The bytes of a member's value in an object that the parser took; nothing when there is none of that name.
+/// Returns the original text of a member's value in a valid object, or nothing if there is no such member.
 std::optional<std::string_view> member_text(std::string_view object, std::string_view name);
-/// The same of each element of an array.
+/// Returns the original text of each element of a valid array.
 std::vector<std::string_view> element_texts(std::string_view array);
-/// A valid value as it is spelled; one of several lines without the blanks between its parts.
+/// Returns a valid value unchanged if it is on one line, and otherwise without the white space outside its strings.
 std::string on_one_line(std::string_view value);
 
 }  // namespace ashlar::cli::import

@@ -26,7 +26,7 @@ std::string as_replacement(const CrdtOperation& operation) {
     return out + std::string("\0\7", 2) + bytes.substr(bytes.size() - operation.size());
 }
 
-/// Puts as many steps into one operation as it may have.
+/// Packs steps into as few operations as the limits allow.
 class Collected {
 public:
     explicit Collected(std::size_t bytes_most) : bytes_most_(bytes_most) {}
@@ -58,7 +58,7 @@ private:
     std::vector<std::string> done_;
 };
 
-/// A text, or {"base64": "..."} of what is none.
+/// Decodes an element, which is a string or, for binary data, {"base64": "..."}.
 std::optional<std::string> element_bytes(const json::value& value) {
     if (value.is_string()) return std::string(value.get_string());
     const json::object* object = value.if_object();
@@ -91,7 +91,7 @@ bool add_set(const json::value& value, const Names& at, Collected& out) {
     return true;
 }
 
-/// Fields by kind, each by name. As deep as the parser allows.
+/// A map's fields are grouped by kind and then by name. The JSON parser limits the depth of the recursion.
 bool add_map(const json::value& value, const Names& at, Collected& out) {
     if (!value.is_object()) return false;
     for (const auto& [kind, fields] : value.get_object()) {

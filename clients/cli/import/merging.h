@@ -1,4 +1,4 @@
-// Values that merge (resolver crdt) from the text that readers get of them: the operations that make them anew. Pure.
+// Converts the exported text of a CRDT value into the operations that recreate the value.
 #pragma once
 
 #include <optional>
@@ -7,12 +7,12 @@
 
 namespace ashlar::cli::import {
 
-/// Bytes for puts, to be done in this order, each of at most `bytes_most` if its parts allow. `kind` is that of an
-/// export: "counter", "set", "register", "map". Nothing when the text is none of that kind.
+/// Returns the operations to put, in order, each of at most `bytes_most` bytes unless a single element is larger.
+/// `kind` is "counter", "set", "register" or "map". Returns nothing if the text is not a value of that kind.
 std::optional<std::vector<std::string>> operations_for(const std::string& kind, const std::string& text,
                                                        std::size_t bytes_most);
-/// The same as a single operation of any size, which also removes all that the put's context has seen. Nodes know it
-/// since version 0.12.0.
+/// Like operations_for(), but returns a single operation of any size, which also removes everything that the put's
+/// causal context covers. Requires nodes of 0.12.0 or later.
 std::optional<std::vector<std::string>> replacement_for(const std::string& kind, const std::string& text);
 
 }  // namespace ashlar::cli::import

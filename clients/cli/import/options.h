@@ -1,4 +1,4 @@
-// What a command line asks of import, as values.
+// The options of `ashlar import`.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +11,16 @@
 namespace ashlar::cli {
 
 struct Import {
-    std::string table, file;  ///< file: "-" is standard input
-    std::string format;       ///< json, csv, control; empty: by the name, or what the file holds
-    std::string key_field;    ///< --key-field or --key-column
-    std::string ttl_field;    ///< JSON
+    std::string table, file;  ///< The file "-" is standard input.
+    std::string format;       ///< json, csv or control. If empty, it is detected from the file's name or content.
+    std::string key_field;    ///< The value of --key-field or --key-column.
+    std::string ttl_field;    ///< Only for JSON.
     std::string value_column, key_prefix, state_file, acked_file;
-    std::string encoding;                ///< empty: seen from the file, else UTF-8
-    char delimiter = 0;                  ///< 0: seen from the file
-    std::uint64_t header_line = 0;       ///< of a CSV file; 0: seen from the file
-    std::uint64_t record_bytes_max = 0;  ///< 0: as much as the node's largest entry may take
-    std::uint32_t batch = 0;             ///< records per call; 0: chosen
+    std::string encoding;                ///< If empty, it is detected, with UTF-8 as the default.
+    char delimiter = 0;                  ///< If 0, it is detected.
+    std::uint64_t header_line = 0;       ///< Only for CSV. If 0, it is detected.
+    std::uint64_t record_bytes_max = 0;  ///< If 0, it is derived from the node's limit on the size of an entry.
+    std::uint32_t batch = 0;             ///< Records per call. If 0, it is chosen automatically.
     bool resume = true;
     bool strict = false;
     bool create_table = false;
@@ -28,7 +28,7 @@ struct Import {
     thrift::RequestOptions options;
 };
 
-/// Checks what was typed and fills in what the file's name says. Gives nothing, or the usage failure to show.
+/// Validates the options and fills in what the file's name implies. Returns the usage error, if any.
 std::optional<Failure> finish_import(Import& import, const std::string& delimiter, const std::string& column);
 
 }  // namespace ashlar::cli

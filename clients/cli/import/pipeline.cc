@@ -50,7 +50,7 @@ thrift::MultiPutRequest Pipeline::request_of(const Flight& flight, const Which& 
         if (const auto& written = record.values.front().written_us;
             (habits.fills_gaps || habits.keeps_times) && written)
             item.__set_written_us(*written);
-        habits.life_of(record.values.front()).set(item);
+        habits.expiry_of(record.values.front()).set(item);
     }
     return out;
 }

@@ -11,7 +11,7 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// Gone by itself, should the import end before it takes it away.
+/// The placeholder expires by itself if the import ends before removing it.
 constexpr std::int64_t left_ttl_s = 60;
 
 }  // namespace
@@ -37,7 +37,7 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
     std::set<std::string> kinds;
     for (const Value& value : record.values) {
         if (value.kind.empty()) {
-            course.writes.push_back({value.bytes, habits_.life_of(value), false, value.written_us});
+            course.writes.push_back({value.bytes, habits_.expiry_of(value), false, value.written_us});
             continue;
         }
         auto merges = table_merges();
@@ -58,7 +58,7 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
         for (std::string& bytes : *operations)
             course.writes.push_back({std::move(bytes), {0, {}}, true, value.written_us});
     }
-    // An operation is refused where another value stands: those come first.
+    // Operations come first, because they are refused if the key holds a plain value.
     std::stable_sort(course.writes.begin(), course.writes.end(), [](const Write& a, const Write& b) {
         return a.operation != b.operation ? a.operation : a.written_us < b.written_us;
     });
@@ -97,11 +97,11 @@ void Restorer::send(thrift::AshlarClient& client, const std::string& key, const 
     request.__set_key(key);
     request.__set_value(write.bytes);
     request.__set_options(options);
-    write.life.set(request);
+    write.expiry.set(request);
     if ((habits_.fills_gaps || habits_.keeps_times) && write.written_us && !course.apart)
         request.__set_written_us(*write.written_us);
     if (write.operation) request.__set_operation(true);
-    // Values stay beside each other, as each covers only what was there before: also in a table without blind puts.
+    // All values get the same earlier context, so that they become siblings, even in a table that forbids blind puts.
     if ((!write.operation || course.apart || course.replaces) && !course.context.empty())
         request.__set_context(course.context);
     client.send_put(request);
@@ -132,7 +132,7 @@ Restorer::Reply Restorer::receive(thrift::AshlarClient& client, At at) {
 
 Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std::vector<Course*>& courses) {
     struct Replies {
-        std::int32_t status = 1;  // Connection::ask looks at it
+        std::int32_t status = 1;  // Connection::ask() requires this member.
         std::vector<Reply> of;
     };
     auto replies = session_.data.ask(Repeat::never, [&](auto& client) {
@@ -145,7 +145,7 @@ Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std
     return std::move(replies->of);
 }
 
-bool Restorer::take(Batch& batch, Course& course, const Reply& reply) {
+bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
     const std::int32_t error_code = reply.refusal.error_code;
     if (is_transient(error_code)) {
         course.why = reply.refusal.detail;
@@ -190,11 +190,11 @@ bool Restorer::take(Batch& batch, Course& course, const Reply& reply) {
 
 void Restorer::begin_again(Course& course) const {
     if (!habits_.fills_gaps) {
-        // Some of it may be there, and what a counter was given would count twice.
+        // Some writes may have been applied, and repeating them would increment a counter twice.
         course.at = At::look;
         course.written = 0;
     } else if (course.at == At::write && course.writes.size() == 1 && course.writes.front().operation) {
-        course.at = At::look;  // another node may not know the request id, and would count it twice
+        course.at = At::look;  // Another node may not know the request ID, and would apply the operation twice.
     }
 }
 
@@ -217,7 +217,7 @@ Result<Done> Restorer::store(Batch& batch) {
         for (Course& course : courses)
             if (course.at != At::end) open.push_back(&course);
         if (open.empty()) return Done{};
-        // A large set takes many writes.
+        // A large set takes many rounds, so check for an interrupt in each.
         if (interrupted() != 0) return failed("interrupted");
         auto replies = ask(batch, open);
         if (!replies) {
@@ -232,7 +232,7 @@ Result<Done> Restorer::store(Batch& batch) {
             if (is_lasting(refusal.error_code) && !is_transient(refusal.error_code)) return refused(refusal);
             if (refusal.__isset.retry_after_ms)
                 not_before_ms = std::max<std::int64_t>(not_before_ms, refusal.retry_after_ms);
-            any = take(batch, *open[i], (*replies)[i]) || any;
+            any = handle_reply(batch, *open[i], (*replies)[i]) || any;
         }
         if (any) backoff = interruptible_backoff();
         if (any || backoff.wait(not_before_ms) || interrupted() != 0) continue;

@@ -1,10 +1,10 @@
-// Records that take more than one write: siblings, and values that merge.
+// Stores the records that need more than one write: siblings and CRDT values.
 //
-// What is there is taken away first, then the values are put beside each other, a write of every record at a time. When
-// a node goes away with some of it unanswered, the records concerned begin anew with what is there then.
+// The key's existing value is removed first, and then the values are written as siblings. Each round sends one request
+// for every record. If a node fails with requests unanswered, the affected records start again from a read.
 //
-// Where gaps are filled (Habits), only older values are taken away, by their context: the write without an answer is
-// sent again under its request id.
+// When filling gaps (Habits::fills_gaps), only older values are removed, using their causal context, and an unanswered
+// write is retried with the same request ID.
 #pragma once
 
 #include <string>
@@ -20,54 +20,54 @@ public:
     Restorer(Session& session, const Habits& habits) : session_(session), habits_(habits) {}
 
     static bool is_for(const Record& record) { return record.values.size() > 1 || !record.values.front().kind.empty(); }
-    /// Whether the table merges values, where that is known.
+    /// Sets whether the table is a CRDT table, if that is known.
     void know(std::optional<bool> merges) { merges_ = merges; }
-    /// Stores them, with nothing else in flight, and fills in `stored` and the tally.
+    /// Stores the batch and fills in its `stored` and `tally`. No other request may be in flight on the connection.
     Result<Done> store(Batch& batch);
-    /// Values that merge, stored as their text since the table keeps values as they are.
+    /// The number of CRDT values that were stored as plain text, because the table is not a CRDT table.
     std::int64_t kept_as_text() const { return kept_as_text_; }
 
 private:
-    /// One write of a record: a value to be put, or an operation.
+    /// One write of a record: a plain value or a CRDT operation.
     struct Write {
         std::string bytes;
-        Life life;
+        Expiry expiry;
         bool operation = false;
         std::optional<std::int64_t> written_us = {};
     };
-    /// look: whether something is there; leave: something, for a key that was never there, so that its removal gives a
-    /// context; clear: take it away; write: one write after the other
+    /// The stages of a record. `look` reads the key. `leave` writes a placeholder, so that removing a key that never
+    /// existed yields a causal context. `clear` removes the key, and `write` sends the writes in turn.
     enum class At { look, leave, clear, write, end };
-    /// A record and how far it is.
+    /// The progress of one record.
     struct Course {
         std::size_t index = 0;
         std::vector<Write> writes;
         std::size_t written = 0;
         At at = At::look;
-        bool apart = false;     ///< several kinds that merge: each must not have seen the others
-        bool replaces = false;  ///< gaps are filled, but this key has older values
-        std::string context;    ///< of what was there, then of its removal
+        bool apart = false;     ///< The record has several kinds of CRDT, which must be written as concurrent siblings.
+        bool replaces = false;  ///< Gaps are being filled, but this key has older values to replace.
+        std::string context;    ///< The causal context of the existing value, and later of its removal.
         std::string request_id = new_request_id();
         std::string why;
     };
     struct Reply {
-        thrift::StoreError refusal;  ///< error_code 0: done
+        thrift::StoreError refusal;  ///< An error_code of 0 means success.
         std::string context;
         bool found = false;
     };
 
-    /// Whether the table merges values. If that is not known, a node is asked once.
+    /// Whether the table is a CRDT table. If that is not known, a node is asked once.
     Result<bool> table_merges();
-    /// False, with the reason, for a record that cannot be stored.
+    /// Prepares the record's writes. Returns false and sets `why` if the record cannot be stored.
     Result<bool> plan(const Record& record, Course& course, Refusal& why);
-    /// One call for each, all at once.
+    /// Sends the next request of each record, pipelined, and returns the replies.
     Result<std::vector<Reply>> ask(const Batch& batch, const std::vector<Course*>& courses);
     void send(thrift::AshlarClient& client, const std::string& key, const Course& course) const;
     static Reply receive(thrift::AshlarClient& client, At at);
-    /// After a connection was lost with the last write of it unanswered.
+    /// Resets a record after the connection was lost while its request was unanswered.
     void begin_again(Course& course) const;
-    /// Whether it brought the record on.
-    bool take(Batch& batch, Course& course, const Reply& reply);
+    /// Handles a reply. Returns whether the record made progress.
+    bool handle_reply(Batch& batch, Course& course, const Reply& reply);
 
     Session& session_;
     const Habits& habits_;

@@ -8,14 +8,14 @@ namespace {
 
 constexpr std::size_t slots_most = std::size_t{8} * 1024 * 1024;
 
-/// Even, and never 0: that is a free slot.
+/// Returns an even fingerprint that is never 0, because 0 marks a free slot.
 std::uint64_t print_of(std::string_view key) {
     return std::hash<std::string_view>()(key) << 1 | 2;
 }
 
 }  // namespace
 
-/// The slot that holds it, or the free one where it belongs.
+/// Returns the slot that holds the fingerprint, or the free slot where it belongs.
 std::size_t SeenKeys::place_of(std::uint64_t print) const {
     std::size_t at = (print >> 2) & (slots_.size() - 1);
     while (slots_[at] != 0 && (slots_[at] & ~std::uint64_t{1}) != print) at = (at + 1) & (slots_.size() - 1);

@@ -1,5 +1,4 @@
-// Which keys an input had before: by fingerprints of 63 bits, so that any number of them stays within 64 MiB. One
-// thread.
+// Detects repeated keys in an input. It stores 63-bit fingerprints in at most 64 MiB, and is not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -11,21 +10,22 @@ namespace ashlar::cli::import {
 
 class SeenKeys {
 public:
-    /// Whether it was there before; from now on it is.
+    /// Records the key, and returns whether it was seen before.
     bool add(std::string_view key);
     bool contains(std::string_view key) const;
 
-    /// Keys that came more than once, and how often one came again.
+    /// repeated() counts the keys that occurred more than once, and repeats() their additional occurrences.
     std::int64_t repeated() const { return repeated_; }
     std::int64_t repeats() const { return repeats_; }
-    /// There were too many: the numbers are of the first of them only.
+    /// Whether the table overflowed, in which case later keys are not tracked and the counts are lower bounds.
     bool full() const { return full_; }
 
 private:
     std::size_t place_of(std::uint64_t print) const;
     void grow();
 
-    std::vector<std::uint64_t> slots_ = std::vector<std::uint64_t>(1024);  ///< fingerprint, and 1 where it was repeated
+    /// Fingerprints, with the lowest bit set for repeated keys.
+    std::vector<std::uint64_t> slots_ = std::vector<std::uint64_t>(1024);
     std::size_t used_ = 0;
     std::int64_t repeated_ = 0, repeats_ = 0;
     bool full_ = false;

@@ -14,7 +14,7 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::size_t format_bytes = 4096, text_bytes = 64 * 1024;
-/// A line of an export holds an entry with its siblings, and JSON may spell a byte with six.
+/// A line of an export holds an entry with all its siblings, and JSON may need six characters for one byte.
 constexpr std::size_t record_bytes_least = 16 * 1024 * 1024;
 constexpr std::size_t bytes_spelled = 24;
 
@@ -42,7 +42,7 @@ Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
     return out;
 }
 
-/// Of a pipe, which cannot be read twice: as much as comes without a pause. What trickles in is imported as it comes.
+/// Samples a pipe, which cannot be read twice. Stops at the first pause, so that slow input is imported as it arrives.
 std::string SourceText::look_into_pipe(bool& is_over) {
     using Clock = std::chrono::steady_clock;
     constexpr std::size_t most = 16 * 1024 * 1024;
@@ -58,7 +58,8 @@ std::string SourceText::look_into_pipe(bool& is_over) {
     return out;
 }
 
-/// Before anything of it is stored. Not of a control file, whose paragraphs are bytes.
+/// Fails before anything is stored if the text is not UTF-8. Control files are exempt, because they are stored as
+/// bytes.
 Result<Done> SourceText::check_encoding() {
     if (!wanted_.encoding.empty() || format_ == "control") return Done{};
     bool whole = false;
@@ -66,7 +67,7 @@ Result<Done> SourceText::check_encoding() {
     if (input_->regular()) whole = head.size() < text_bytes;
     if (whole) head += '\n';
     std::uint64_t line = code_page_line(head);
-    // The first such letter may stand anywhere. A file is read once more for it, as fast as it can be read.
+    // The first non-ASCII character may be anywhere, so a regular file is scanned in an extra pass.
     if (!whole && input_->regular()) {
         auto again = Input::open(wanted_.file);
         if (!again) return again.failure();

@@ -1,4 +1,4 @@
-// The text of a file, whatever it is packed in and encoded with, and the reader of its records.
+// Opens an import file, decompresses and decodes it, and creates the reader for its format.
 #pragma once
 
 #include <memory>
@@ -13,14 +13,14 @@ namespace ashlar::cli::import {
 
 class SourceText {
 public:
-    /// Opens the file; its format is known then.
+    /// Opens the file and determines its format.
     static Result<std::unique_ptr<SourceText>> open(const Import& wanted);
 
     const std::string& format() const { return format_; }
     const Input& input() const { return *input_; }
-    /// Bytes of the text where that is known, else 0.
+    /// The size of the decoded text, or 0 if that is unknown.
     std::uint64_t size() const { return size_; }
-    /// Call once, before what follows.
+    /// Call this once, before reader() and lines().
     Result<Done> open_reader(std::size_t entry_bytes_max);
     Reader& reader() { return *reader_; }
     Lines& lines() { return *lines_; }

@@ -48,7 +48,7 @@ Result<Done> Target::prepare(const std::string& settings) {
     return missing;
 }
 
-/// What differs stays as it is there: a table that is in use is not an import's to change.
+/// Only reports differing settings, because an import must not alter a table that may be in use.
 void Target::compare(const json::object& settings) {
     const std::string differing = differences(*facts_.table, settings);
     if (!differing.empty()) {
@@ -78,16 +78,16 @@ Result<Done> Target::make(const json::object& settings) {
     }
     facts_.table = made->table;
     place_.table_id = made->table.id;
-    // An older node passes over what it does not know, too.
+    // An older node ignores the settings that it does not know.
     const std::string differing = settings.empty() ? "" : differences(made->table, settings);
     session_.out.remark("created table " + escape(wanted_.table) +
                         (settings.empty() ? "" : " with its original settings") +
                         (differing.empty() ? "" : ", except for: " + escape(differing)));
-    tell_notes(made->confirmation, session_);
+    print_confirmation_notes(made->confirmation, session_);
     return wait_until_served();
 }
 
-/// The node that takes the records may hear of the table a moment later than the one that made it.
+/// The node that receives the records may learn of the table slightly later than the node that created it.
 Result<Done> Target::wait_until_served() {
     thrift::ExistsRequest request;
     request.__set_table(wanted_.table);

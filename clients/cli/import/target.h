@@ -1,4 +1,5 @@
-// The table an import goes into: whose it is, and made where it is missing and the file, or the user, says how.
+// The destination table of an import. Identifies its cluster, and creates the table if the file or the user asks for
+// it.
 #pragma once
 
 #include <string>
@@ -14,18 +15,18 @@ class Target {
 public:
     Target(Session& session, const Import& wanted) : session_(session), wanted_(wanted) {}
 
-    /// Greets a node and asks what there is.
+    /// Fetches the node's limits, the cluster's identity and the table's settings.
     Result<Done> look();
-    /// `settings`: JSON text from an export, or empty.
+    /// Creates the table if necessary. `settings` is the JSON text from an export, or empty.
     Result<Done> prepare(const std::string& settings);
 
     std::size_t entry_bytes_max() const { return static_cast<std::size_t>(std::max(0, hello_.entry_bytes_max)); }
     std::size_t batch_max() const { return static_cast<std::size_t>(std::max(0, hello_.batch_max)); }
-    /// Whether operations have an effect there; nothing where only trying tells.
+    /// Whether the table is a CRDT table. Returns nothing if its settings are unknown.
     std::optional<bool> merges() const;
     const TableFacts& facts() const { return facts_; }
     const Place& place() const { return place_; }
-    /// Whether a key is there; a node that does not say is no reason to believe that it is gone.
+    /// Whether the key exists. Also returns true if the node does not answer.
     bool may_have(const std::string& key);
 
 private:

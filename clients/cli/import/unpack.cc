@@ -29,14 +29,14 @@ constexpr std::array<Mark, 6> others = {{
     {"PAR1", "it is a Parquet file. Convert it to CSV or JSON first"},
 }};
 
-/// Packed bytes at hand, and the end of them.
+/// A buffer of compressed input.
 class Packed {
 public:
     explicit Packed(ByteSource source) : source_(std::move(source)) {}
 
     std::string_view rest() const { return std::string_view(block_).substr(at_); }
     void take(std::size_t bytes) { at_ += bytes; }
-    /// 1: there is more at hand; 0: the end; -1: failed.
+    /// Returns 1 if input is available, 0 at the end, and -1 after an error.
     int fill() {
         if (at_ < block_.size()) return 1;
         block_.resize(packed_block_bytes);
@@ -72,7 +72,7 @@ public:
             const int more = packed_.fill();
             if (more < 0) return more;
             if (more == 0 && within_ && !full_) return damaged();
-            // What stands behind a member and is no other one is padding, as on tapes.
+            // Bytes after a member that do not begin another member are padding, as on tapes.
             if (!within_ && (more == 0 || packed_.rest().front() != '\x1f')) break;
             const std::string_view rest = packed_.rest();
             stream_.next_in = const_cast<Bytef*>(reinterpret_cast<const Bytef*>(rest.data()));
@@ -95,7 +95,7 @@ private:
     Packed packed_;
     z_stream stream_{};
     bool ready_ = false, within_ = false, ended_ = false;
-    bool full_ = false;  ///< there may be more without further input
+    bool full_ = false;  ///< The last call filled the output buffer, so more output may be pending.
 };
 
 class Zstd {
@@ -125,7 +125,8 @@ public:
 
 private:
     Packed packed_;
-    std::unique_ptr<ZSTD_DCtx, std::size_t (*)(ZSTD_DCtx*)> context_;  ///< its window: at most 128 MiB
+    /// zstd limits its window to 128 MiB by default.
+    std::unique_ptr<ZSTD_DCtx, std::size_t (*)(ZSTD_DCtx*)> context_;
     bool within_ = false, full_ = false;
 };
 
@@ -169,7 +170,7 @@ Unpacked unpacked(ByteSource source) {
         if (begins.starts_with(other.begins)) out.flaw = other.what;
     }
     out.packed = true;
-    // Parallel programs put a frame before all others that readers skip: 50 to 5f, 2a, 4d, 18.
+    // Parallel compressors begin with a skippable frame, whose magic number is 50 to 5f, 2a, 4d, 18.
     const bool skippable = begins.size() > 3 && (begins[0] & 0xf0) == 0x50 && begins.substr(1, 3) == "\x2a\x4d\x18";
     if (begins.starts_with("\x1f\x8b")) {
         out.source = through<Gzip>(std::move(source));

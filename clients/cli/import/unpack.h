@@ -1,4 +1,4 @@
-// Compressed input as what is in it, told by its first bytes: gzip and zstd, of any number of members or frames.
+// Decompresses gzip and zstd input, with any number of members or frames. The format is detected from the first bytes.
 #pragma once
 
 #include <functional>
@@ -8,14 +8,14 @@
 
 namespace ashlar::cli::import {
 
-/// The first bytes of a source, `most` or all; the source gives them again.
-/// `goes_on` is asked before each read, with the bytes at hand.
+/// Peeks at up to `most` bytes, which the source will deliver again. `goes_on` is called before each read with the
+/// number of bytes so far, and can end the peek early.
 std::string look_at(ByteSource& source, std::size_t most, const std::function<bool(std::size_t had)>& goes_on = {});
 
 struct Unpacked {
     ByteSource source;
     bool packed = false;
-    std::string flaw;  ///< of a file that holds no text at all, or packed in another way: what it is, and what to do
+    std::string flaw;  ///< An error message with advice if the file is not text or uses an unsupported compression.
 };
 Unpacked unpacked(ByteSource source);
 

@@ -16,7 +16,7 @@ std::string next_key_path(const KeyFolder& folder) {
     return folder.directory() + "/authority.next.key";
 }
 
-/// The authority that will sign next, as far as it is in the folder.
+/// Returns the CA that will sign next, if the directory has both its key and its certificate.
 std::optional<Identity> next_of(const KeyFolder& folder) {
     if (::access(next_key_path(folder).c_str(), F_OK) != 0) return std::nullopt;
     const auto text = text_of(next_key_path(folder));
@@ -33,7 +33,7 @@ Result<Done> make_next(const KeyFolder& folder) {
     const std::string name = authority_name(folder.cluster(), generation_of(now.name()) + 1);
     auto next = Identity::issue({Role::authority, folder.cluster(), name, {}, authority_days}, nullptr);
     if (!next) return next.failure();
-    // The key first: without its certificate the step has not begun.
+    // The key is written first, because the step counts as begun only once the certificate exists.
     if (auto done = write_all(folder.directory(), {{"authority.next.key", next->key_text()}}); !done) return done;
     return write_all(folder.directory(), {{"authority.crt", now.certificate_text() + next->certificate_text(), true}});
 }
@@ -97,7 +97,7 @@ bool is_ready(const KeyFolder& folder, const IssuedLine& line) {
         case ChangeStep::none:
             break;
     }
-    // Lines of earlier releases name no authority: there was only one.
+    // Records from earlier releases name no CA, because there was only one.
     return line.trusted.empty() ? generation_of(folder.authority().name()) == 1
                                 : line.trusted == std::vector{folder.authority().serial()};
 }

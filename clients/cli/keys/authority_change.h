@@ -1,10 +1,10 @@
-// From one authority to another, without a lost request. Nodes and clients need new files three times:
+// Rotates the cluster's CA without failing a request. Nodes and clients need new files in each of three steps:
 //
-//   1. the old one signs, and everybody learns to trust both
-//   2. the new one signs, and everybody still trusts both
-//   3. everybody trusts the new one alone
+//   1. The old CA signs, and everybody trusts both CAs.
+//   2. The new CA signs, and everybody still trusts both.
+//   3. Everybody trusts only the new CA.
 //
-// A step may begin when everybody has the files of the one before.
+// A step may begin once every node and client has the files of the previous step.
 #pragma once
 
 #include <string>
@@ -15,16 +15,17 @@ namespace ashlar::cli::keys {
 
 enum class ChangeStep : std::uint8_t { none, both_trusted, new_signs };
 
-/// The last one that was begun; none: there is one authority.
+/// Returns the rotation step in progress, or `none` if the directory has a single CA.
 ChangeStep step_of(const KeyFolder& folder);
-/// What happens in the step that was begun last, for people.
+/// Describes the most recently begun step for the user.
 std::string sentence_of(ChangeStep step);
-/// Begins the next step, and gives the folder as it is then. The files of nodes and clients are not written by it.
+/// Begins the next step and returns the updated directory. Does not reissue the files of nodes and clients.
 Result<KeyFolder> take_next_step(const KeyFolder& folder);
-/// A warning when the one that signs ends soon, since no certificate outlives it; empty: it does not, or another one is
-/// on its way.
+/// Returns a warning if the signing CA expires within a year, because no certificate outlives its CA. Returns an empty
+/// string otherwise, and during a rotation.
 std::string end_note(const KeyFolder& folder);
-/// What a certificate must be, so that the next step may begin, or, after the last, that the change is over.
+/// Whether a certificate was issued with the files of the latest step, as the next step or the end of the rotation
+/// requires.
 bool is_ready(const KeyFolder& folder, const IssuedLine& line);
 
 }  // namespace ashlar::cli::keys

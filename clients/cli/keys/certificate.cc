@@ -22,8 +22,8 @@
 namespace ashlar::cli::keys {
 namespace {
 
-/// As nodes allow for their names and that of their cluster. X.509 speaks of 64 characters, and no library that judges
-/// certificates counts them.
+/// The limit that nodes have for node and cluster names. X.509 specifies 64 characters, but TLS libraries do not
+/// enforce that when they verify a certificate.
 constexpr std::size_t name_max = 255;
 constexpr std::string_view authority_word = "authority ";
 
@@ -31,7 +31,7 @@ template <class T, auto Free>
 using Held = std::unique_ptr<T, host::OpensslFree<Free>>;
 using Bio = Held<BIO, BIO_free_all>;
 
-/// The first reason that OpenSSL has kept; forgets the others.
+/// Returns a failure with OpenSSL's first queued error, and clears the queue.
 Failure refusal(const std::string& what) {
     const char* reason = ERR_reason_error_string(ERR_get_error());
     ERR_clear_error();
@@ -51,7 +51,7 @@ std::string written(Write write) {
     return {bytes, static_cast<std::size_t>(size)};
 }
 
-/// Of any length, which a text that OpenSSL converts may not have.
+/// Adds the field as a raw UTF8String, because OpenSSL limits the length of a text that it converts itself.
 bool name_part(X509_NAME* name, const char* field, const std::string& text) {
     return X509_NAME_add_entry_by_txt(name, field, V_ASN1_UTF8STRING,
                                       reinterpret_cast<const unsigned char*>(text.data()),
@@ -79,7 +79,8 @@ bool add_addresses(X509* certificate, const std::vector<std::string>& addresses)
 bool add_serial(X509* certificate) {
     std::array<unsigned char, 16> bytes{};
     if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) return false;
-    bytes.front() = static_cast<unsigned char>((bytes.front() & 0x3f) | 0x40);  // positive, and of full length
+    // Makes the serial number positive and of full length.
+    bytes.front() = static_cast<unsigned char>((bytes.front() & 0x3f) | 0x40);
     const Held<BIGNUM, BN_free> number(BN_bin2bn(bytes.data(), static_cast<int>(bytes.size()), nullptr));
     return number && BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
 }
@@ -96,16 +97,16 @@ bool add_uses(X509* certificate, X509* issuer, Role role) {
                             role == Role::node ? "serverAuth,clientAuth" : "clientAuth"));
 }
 
-/// Seconds from now until the certificate ends.
+/// Returns the seconds until the certificate expires.
 std::int64_t left_s(const X509* certificate) {
     int days = 0, seconds = 0;
     ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate));
     return static_cast<std::int64_t>(days) * day_s + seconds;
 }
 
-/// Java takes a certificate in such a file for trusted only if it is marked so.
+/// Java trusts a certificate in a PKCS #12 file only if it has this attribute.
 bool mark_trusted(PKCS12_SAFEBAG* bag) {
-    const int any_length = -1;  // the value is an object, not bytes
+    const int any_length = -1;  // The value is an object, so it has no length.
     return PKCS12_add1_attr_by_txt(bag, "2.16.840.1.113894.746875.1.1", V_ASN1_OBJECT,
                                    reinterpret_cast<const unsigned char*>(OBJ_nid2obj(NID_anyExtendedKeyUsage)),
                                    any_length) == 1;
@@ -136,7 +137,8 @@ Result<Identity> Identity::issue(const Subject& subject, const Identity* authori
         if (name->empty()) return misused("the name in a certificate must not be empty");
         if (!is_utf8(*name))
             return misused("\"" + escape(*name) + "\" cannot be used in a certificate: it is not valid UTF-8");
-        if (name == &subject.name && subject.role == Role::authority) continue;  // it has the cluster's name in it
+        // A CA's name includes the cluster's name, and so may be longer.
+        if (name == &subject.name && subject.role == Role::authority) continue;
         if (name->size() > name_max)
             return misused("\"" + *name + "\" has " + std::to_string(name->size()) +
                            " bytes, but the limit for a name is " + std::to_string(name_max));
@@ -149,7 +151,7 @@ Result<Identity> Identity::issue(const Subject& subject, const Identity* authori
     if (!name_part(name, "O", subject.cluster) || !name_part(name, "OU", word_of(subject.role)) ||
         !name_part(name, "CN", subject.name))
         return refusal("\"" + subject.name + "\" cannot be used in a certificate");
-    // Clocks differ: one that is behind would refuse what was made just now.
+    // The validity starts a day early, because a machine whose clock is behind would reject a new certificate.
     long ends_s = static_cast<long>(subject.days) * day_s;
     if (authority != nullptr) ends_s = std::min<long>(ends_s, left_s(issuer));
     const bool is_whole = X509_set_version(certificate.get(), X509_VERSION_3) == 1 && add_serial(certificate.get()) &&
@@ -205,7 +207,7 @@ std::string Identity::java_store(const std::vector<Identity>& trusted) const {
     const int rounds = PKCS12_DEFAULT_ITER;
     unsigned int size = 0;
     std::array<unsigned char, EVP_MAX_MD_SIZE> id{};
-    // The key is found by the fingerprint of its certificate.
+    // The certificate's fingerprint links it to its key.
     bool done = X509_digest(certificate_.get(), EVP_sha1(), id.data(), &size) == 1;
     PKCS12_SAFEBAG* own = done ? PKCS12_add_cert(&bags, certificate_.get()) : nullptr;
     done = own != nullptr && PKCS12_add_localkeyid(own, id.data(), static_cast<int>(size)) == 1;

@@ -1,8 +1,7 @@
-// Certificates of a cluster: its own authority, which signs itself, and those that it issues. Pure but for chance and
-// the clock, which OpenSSL has of its own.
+// Creates and reads a cluster's certificates: its self-signed CA and those that the CA issues. Performs no file I/O.
 //
-// The node reads what is written here (kernel/host/security): the subject has the cluster as organisation, `node` or
-// `client` as unit, and the name as common name.
+// Nodes (kernel/host/security) expect the subject to have the cluster as its organisation, `node` or `client` as its
+// organisational unit, and the holder's name as its common name.
 #pragma once
 
 #include <cstdint>
@@ -25,40 +24,40 @@ inline constexpr std::int64_t day_s = 24 * 60 * 60;
 struct Subject {
     Role role = Role::client;
     std::string cluster, name;
-    std::vector<std::string> addresses;  ///< host names and IP addresses at which clients reach a node
-    int days = 365;                      ///< 0: what is usual, or as before
+    std::vector<std::string> addresses;  ///< The host names and IP addresses at which clients reach a node.
+    int days = 365;                      ///< 0 selects the default or, for a renewal, the previous validity.
 };
 
-/// Of the authority that is the cluster's first, second and so on: each has a name of its own.
+/// Returns the name of the cluster's first, second or later CA. Each generation has a different name.
 std::string authority_name(const std::string& cluster, int generation);
-/// The number in such a name.
+/// Returns the generation in a name that authority_name() produced.
 int generation_of(const std::string& authority_name);
 
 /// A private key and its certificate.
 class Identity {
 public:
-    /// Signed by `authority`, or by itself without one.
+    /// Creates a key and a certificate signed by `authority`, or self-signed if that is null.
     static Result<Identity> issue(const Subject& subject, const Identity* authority);
-    /// A key alone.
+    /// Reads a private key without a certificate.
     static Result<Identity> read_key(const std::string& text);
-    /// Every certificate of a PEM file, without their keys.
+    /// Reads every certificate in a PEM text, without keys.
     static Result<std::vector<Identity>> read_certificates(const std::string& text);
-    /// Whether this certificate belongs to the key of the other.
+    /// Whether this certificate matches the private key of `key`.
     bool is_of(const Identity& key) const;
-    /// The certificate of one, with the key of the other.
+    /// Combines this certificate with the private key of `other`.
     Identity with_key_of(const Identity& other) const { return Identity(other.key_, certificate_); }
 
     std::string key_text() const;
     std::string certificate_text() const;
-    /// Both and the authorities' certificates as Java's programs want them: a PKCS #12 file.
+    /// Returns a PKCS #12 file for Java programs with the key, the certificate and the CA certificates.
     std::string java_store(const std::vector<Identity>& trusted) const;
 
-    /// Of the certificate.
+    /// The following functions read fields of the certificate.
     std::string cluster() const;
     std::string name() const;
-    std::string serial() const;         ///< hex
-    std::string end_day() const;        ///< 2027-12-22, UTC
-    std::int64_t ends_in_days() const;  ///< below 0: it has ended
+    std::string serial() const;         ///< In hex.
+    std::string end_day() const;        ///< The expiry date in UTC, such as 2027-12-22.
+    std::int64_t ends_in_days() const;  ///< Negative if the certificate has expired.
 
 private:
     Identity(std::shared_ptr<EVP_PKEY> key, std::shared_ptr<X509> certificate)
@@ -68,7 +67,7 @@ private:
     std::shared_ptr<X509> certificate_;
 };
 
-/// Java's programs read no store without a password. The file's mode protects it, as that of the other keys.
+/// Java cannot read a key store without a password. The store is protected by its file mode, like the other keys.
 inline constexpr const char* java_password = "ashlar";
 
 }  // namespace ashlar::cli::keys

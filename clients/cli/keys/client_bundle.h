@@ -6,9 +6,9 @@
 namespace ashlar::cli::keys {
 
 struct ClientBundle {
-    std::string path;   ///< the client's directory
-    std::string until;  ///< the day on which its certificate expires
-    std::string text;   ///< the private key, the certificate and the CA certificates as PEM
+    std::string path;   ///< The client's directory.
+    std::string until;  ///< The certificate's expiry date.
+    std::string text;   ///< The private key, the certificate and the CA certificates as PEM.
 };
 
 bool has_client(const KeyFolder& folder, const std::string& name);

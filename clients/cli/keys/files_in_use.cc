@@ -22,7 +22,7 @@ Result<thrift::StatusResponse> ask(Route route, const Endpoint& endpoint) {
     return link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
 }
 
-/// What the node shows to whoever calls it at the address that clients have.
+/// Connects to the node's client address and reads the certificate that it presents.
 FileUser look_at(const thrift::NodeStanding& node, const std::shared_ptr<const TlsKeys>& keys) {
     FileUser out;
     out.name = node.name;
@@ -74,7 +74,7 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
     FilesInUse out;
     const Route route = operator_route(session, directory);
     thrift::StatusResponse newest;
-    std::map<std::string, bool> asked;  // by name: whether it tells its clients
+    std::map<std::string, bool> asked;  // Whether each node, by name, reports its clients.
     std::map<std::string, FileUser> clients;
     for (const Endpoint& endpoint : each_node(route.endpoints)) {
         const auto status = ask(route, endpoint);
@@ -106,7 +106,7 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
 std::vector<std::string> without_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issued,
                                             const FilesInUse& used) {
     if (step_of(folder) == ChangeStep::none && generation_of(folder.authority().name()) == 1) return {};
-    constexpr std::int64_t lately_s = 25 * 60 * 60;  // what runs once a day counts
+    constexpr std::int64_t lately_s = 25 * 60 * 60;  // Just over a day, so that daily jobs are included.
     const auto is_past = [&](const FileUser& user) {
         return user.role == Role::client && user.seen_s_ago > 0 &&
                (user.seen_s_ago > lately_s || std::ranges::any_of(used.users, [&](const FileUser& other) {

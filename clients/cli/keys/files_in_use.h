@@ -1,6 +1,7 @@
-// Which certificates the nodes and clients of a running cluster use.
+// Finds out which certificates the nodes and clients of a running cluster use.
 //
-// Nodes show theirs in a handshake. Those of clients are known to the nodes that they have connected to.
+// A node presents its certificate in the TLS handshake. Nodes report the certificates of the clients that have
+// connected.
 #pragma once
 
 #include <cstdint>
@@ -15,31 +16,30 @@ namespace ashlar::cli::keys {
 struct FileUser {
     Role role = Role::node;
     std::string name;
-    std::string serial;   ///< of the certificate; empty: not known
-    std::string issuer;   ///< name of its authority
-    std::string until;    ///< the day on which it ends
-    std::string trouble;  ///< why nothing is known of it
-    /// Of a client: when it left; 0: it is connected.
+    std::string serial;   ///< The certificate's serial number. Empty if unknown.
+    std::string issuer;   ///< The name of the certificate's CA.
+    std::string until;    ///< The certificate's expiry date.
+    std::string trouble;  ///< Why the certificate could not be determined.
+    /// How long ago a client disconnected, or 0 if it is connected.
     std::int64_t seen_s_ago = 0;
 };
-/// "connected", "3 min ago".
+/// Returns a text such as "connected" or "3 min ago".
 std::string seen_text(const FileUser& client);
 
 struct FilesInUse {
-    std::vector<FileUser> users;       ///< nodes first; a client has one for each certificate
-    std::vector<std::string> silent;   ///< admin ports that did not answer, each with the reason
-    std::vector<std::string> unasked;  ///< nodes whose clients are not known, each with the reason
-    bool is_asked = false;             ///< at least one node has answered
+    std::vector<FileUser> users;       ///< Nodes come first. A client appears once for each of its certificates.
+    std::vector<std::string> silent;   ///< The admin ports that did not answer, each with the reason.
+    std::vector<std::string> unasked;  ///< The nodes whose clients are unknown, each with the reason.
+    bool is_asked = false;             ///< At least one node has answered.
 };
 
-/// To the admin ports of the session, with the certificate of --keys or that of the first operator in `directory`.
+/// Returns the session's admin route, with the certificate from --tls-dir or else the first operator's in `directory`.
 Route operator_route(const Session& session, const std::string& directory);
-/// Asks the nodes of that route.
+/// Asks the nodes that operator_route() reaches.
 FilesInUse files_in_use(const Session& session, const std::string& directory);
 
-/// Who lacks the files of the last step to another authority, each with the reason. A client that has come back with
-/// its new file has it, and one that has not been there for a day does not count,
-/// nor does a revoked certificate.
+/// Lists the nodes and clients that lack the files of the latest CA rotation step, each with the reason. Ignores
+/// revoked certificates, clients that have reconnected with new files, and clients that have not been seen for a day.
 std::vector<std::string> without_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issued,
                                             const FilesInUse& used);
 

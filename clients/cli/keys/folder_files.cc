@@ -25,7 +25,7 @@ Result<Done> write_all(const std::string& directory, const std::vector<NewFile>&
     }
     for (const auto& file : files)
         if (auto done = file->finish(); !done) return done;
-    // Many shares and USB disks know no rights, and refuse to change them.
+    // Errors are ignored, because many network and USB file systems do not support permissions.
     for (const NewFile& one : all)
         if (one.is_public) static_cast<void>(::chmod((directory + "/" + one.name).c_str(), readable_by_all) == 0);
     return Done{};

@@ -1,4 +1,5 @@
-// Files of the folder with the keys: readable by their owner alone, also on shares and USB disks that know no rights.
+// Reads and writes the files of the CA directory. Private files are readable only by their owner, where the file system
+// supports permissions.
 #pragma once
 
 #include <string>
@@ -10,10 +11,10 @@
 
 namespace ashlar::cli::keys {
 
-/// For how long an authority holds.
+/// The validity of a CA.
 inline constexpr int authority_days = 3650;
 
-/// What is made meanwhile is for this user alone.
+/// While this object exists, new files are accessible only to this user.
 class OwnFilesOnly {
 public:
     OwnFilesOnly() : before_(::umask(077)) {}
@@ -28,10 +29,11 @@ private:
 struct NewFile {
     std::string name;
     std::string text;
-    bool is_public = false;  ///< a certificate says nothing that its holder does not tell everybody
+    bool is_public = false;  ///< Certificates contain no secrets, so everybody may read them.
 };
 
-/// All of them, or none if there is no room: they go together. Over those that are there.
+/// Writes files that belong together, replacing existing ones. Each file is replaced atomically, but a failure can
+/// leave only some of them replaced.
 Result<Done> write_all(const std::string& directory, const std::vector<NewFile>& all);
 Result<std::string> text_of(const std::string& path);
 

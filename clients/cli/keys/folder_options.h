@@ -1,4 +1,4 @@
-// The options that the verbs below `keys` have alike.
+// The options that the subcommands of `ashlar cert` share.
 #pragma once
 
 #include "arguments/verb.h"

@@ -90,7 +90,7 @@ Result<Done> IssuedList::append(std::string text) const {
     if (const off_t size = ::lseek(file, 0, SEEK_END);
         size > 0 && ::pread(file, &last, 1, size - 1) == 1 && last != '\n')
         text.insert(text.begin(), '\n');
-    // Some shares cannot sync.
+    // Some network file systems cannot sync.
     const bool is_whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                           (::fsync(file) == 0 || errno == EINVAL || errno == ENOTSUP || errno == ENOSYS);
     Result<Done> out = is_whole ? Result<Done>(Done{}) : cannot("write", path_);

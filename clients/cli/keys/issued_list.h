@@ -1,7 +1,7 @@
-// What an authority has issued: issued.jsonl, one line for each certificate, in the order in which they were made.
+// The file issued.jsonl records the certificates that a CA has issued, one per line, oldest first.
 //
-// Lines are only added; one with the role `revoked` marks an earlier certificate. Those of earlier releases have no
-// `days` and no authorities.
+// The file is append-only: a line with the role `revoked` marks an earlier certificate as revoked. Lines from earlier
+// releases lack `days` and the CA fields.
 #pragma once
 
 #include <cstdint>
@@ -18,11 +18,12 @@ struct IssuedLine {
     std::string serial;
     Role role = Role::client;
     std::string name;
-    std::string until;  ///< the day on which it ends
+    std::string until;  ///< The expiry date.
     std::vector<std::string> addresses;
-    int days = 0;                      ///< for which it was made; 0: not known
-    std::string authority;             ///< serial of the one that signed it; empty: of the first
-    std::vector<std::string> trusted;  ///< serials of those that its files trust; empty: the first
+    int days = 0;           ///< The validity that was requested. 0 if unknown.
+    std::string authority;  ///< The serial number of the signing CA. Empty means the first CA.
+    /// The serial numbers of the CAs that its files trust. Empty means the first CA.
+    std::vector<std::string> trusted;
     bool is_revoked = false;
 };
 
@@ -30,9 +31,9 @@ class IssuedList {
 public:
     explicit IssuedList(const std::string& directory) : path_(directory + "/issued.jsonl") {}
 
-    /// Lines that are damaged or of a later release's kind are passed over.
+    /// Skips lines that are damaged or have an unknown role.
     Result<std::vector<IssuedLine>> read() const;
-    /// On disk when it returns.
+    /// Appends the line and syncs the file.
     Result<Done> add(const IssuedLine& line) const;
     Result<Done> add_revocation(const std::string& serial) const;
 
@@ -42,13 +43,13 @@ private:
     std::string path_;
 };
 
-/// Such as 2027-12-22, of seconds since 1970.
+/// Formats seconds since 1970 as a date such as 2027-12-22.
 std::string day_of(std::int64_t seconds);
-/// By the rule of nodes: when a third of its life is left, and at most 30 days.
+/// Applies the same rule as the nodes: a certificate expires soon in the last third of its validity, up to 30 days.
 bool ends_soon(const IssuedLine& line, std::int64_t now);
-/// The last one of this role and name.
+/// Returns the latest certificate with this role and name.
 std::optional<IssuedLine> last_of(const std::vector<IssuedLine>& lines, Role role, const std::string& name);
-/// The last one of each role and name, without those that have ended before `today` (2027-12-22).
+/// Returns the latest certificate of each role and name, unless it expired before `today`, a date such as 2027-12-22.
 std::vector<IssuedLine> current(const std::vector<IssuedLine>& lines, const std::string& today);
 
 }  // namespace ashlar::cli::keys

@@ -19,7 +19,7 @@ namespace files = std::filesystem;
 
 constexpr int usual_days = 365;
 
-/// A folder that gets its name when all is in it.
+/// A directory that is filled under a temporary name and then renamed.
 class NewFolder {
 public:
     explicit NewFolder(std::string path) : path_(std::move(path)), beside_(path_ + ".XXXXXX") {}
@@ -37,9 +37,9 @@ public:
     }
     const std::string& path() const { return beside_; }
     Result<Done> finish() {
-        // Not over an empty folder either: whoever made it may have other plans for it.
+        // Not even an empty directory is replaced, because somebody else has created it.
         int done = ::renameat2(AT_FDCWD, beside_.c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE);
-        // Many shares and USB disks know only the plain call.
+        // Many network and USB file systems support only a plain rename().
         const bool is_unknown = done != 0 && (errno == EINVAL || errno == ENOSYS || errno == ENOTSUP);
         if (is_unknown && ::access(path_.c_str(), F_OK) != 0) done = ::rename(beside_.c_str(), path_.c_str());
         if (done != 0) return cannot("create", path_);
@@ -156,7 +156,7 @@ Result<Issued> KeyFolder::issue(const Subject& subject, Files files) const {
     }
     auto issued = Identity::issue(whole, &authority_);
     if (!issued) return issued.failure();
-    // First the note: no certificate is in use that the folder does not know.
+    // The record is written before the files, so that no certificate can be in use without being recorded.
     if (auto done = note(whole, *issued); !done) return done.failure();
     const auto done = whole.role == Role::node ? write_node(path, *issued) : write_client(path, *issued);
     if (!done) return done.failure();

@@ -1,13 +1,13 @@
-// The folder with the authority of a cluster and all that it has issued:
+// The CA directory holds a cluster's CA and everything that it has issued:
 //
-//   authority.key                  signs certificates; whoever has it can let in anybody
-//   authority.crt                  its certificate, and that of another while one takes the other's place
-//   authority.next.key             of the one that will sign next (authority_change.h)
+//   authority.key                  the CA's private key, whose holder can admit anybody
+//   authority.crt                  the CA's certificate, and during a rotation that of the other CA too
+//   authority.next.key             the private key of the CA that will sign next (authority_change.h)
 //   issued.jsonl                   one line for each certificate
-//   node-NAME.pem                  key, certificate and authorities of a node, one file to copy
-//   client-NAME/                   client.key, client.crt, authority.crt; client.p12 for Java
+//   node-NAME.pem                  a node's key and certificate and the CA certificates, in one file
+//   client-NAME/                   client.key, client.crt, authority.crt, and client.p12 for Java
 //
-// A file or folder appears whole or not at all, and none is written over but by renew().
+// Files and directories are created atomically, and only renew() overwrites those of a node or client.
 #pragma once
 
 #include <string>
@@ -20,11 +20,11 @@ namespace ashlar::cli::keys {
 
 struct Issued {
     std::string path;
-    std::string until;  ///< the day on which it ends
+    std::string until;  ///< The expiry date.
     std::vector<std::string> addresses;
 };
 
-/// What an operator types, in backticks: `ashlar keys WORDS`, with the folder where it is not the usual one.
+/// Returns `ashlar cert WORDS` in backticks for a message, with --dir unless the directory is the default.
 std::string command_for(const std::string& directory, const std::string& words);
 
 class KeyFolder {
@@ -34,20 +34,20 @@ public:
 
     const std::string& directory() const { return directory_; }
     const std::string& cluster() const { return cluster_; }
-    /// The one that signs.
+    /// The CA that signs new certificates.
     const Identity& authority() const { return authority_; }
-    /// Whose certificates the files trust that are issued now; the one that signs comes first.
+    /// The CAs that newly issued files trust, beginning with the signing CA.
     const std::vector<Identity>& trusted() const { return trusted_; }
     Result<std::vector<IssuedLine>> issued() const { return IssuedList(directory_).read(); }
     /// The file of a node, or the directory of a client.
     std::string path_of(Role role, const std::string& name) const;
-    /// The file system knows no rights, as many USB disks: whoever reaches it can read the keys.
+    /// Whether other users can read the CA's key, as happens on USB disks that do not support permissions.
     bool is_open_to_others() const;
 
-    /// Empty subject.cluster: that of the authority.
+    /// Issues a first certificate. An empty subject.cluster stands for the CA's cluster.
     Result<Issued> issue(Subject subject) const;
-    /// Over the files of the last one of this name, which may be gone, with the addresses that it had and those of
-    /// `subject`. Without subject.days it holds for as long as that did.
+    /// Reissues the latest certificate of this name, and replaces its files if they still exist. The new certificate
+    /// has the old addresses and those of `subject`. Unless subject.days is set, it has the old validity period.
     Result<Issued> renew(Subject subject) const;
 
 private:

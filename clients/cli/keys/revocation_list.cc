@@ -115,7 +115,7 @@ Result<std::vector<RevocationList>> read_revocation_lists(const std::string& pat
 
 std::string apply_list(const RevocationList& list, std::set<std::string>& entries) {
     std::vector<std::pair<std::string, kit::Revocation>> of_issuer;
-    bool owns_plain = !list.issuer_hash.empty();  // without an issuer, a plain entry is one of --serial
+    bool owns_plain = !list.issuer_hash.empty();  // Without an issuer, an unstamped entry comes from --serial.
     for (const std::string& entry : entries) {
         const auto one = kit::Revocation::read(entry);
         if (!one || !one->name.empty() || one->issuer_hash != list.issuer_hash) continue;

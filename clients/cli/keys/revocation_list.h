@@ -17,21 +17,22 @@ struct ssl_ctx_st;
 namespace ashlar::cli::keys {
 
 struct RevocationList {
-    std::string issuer;         ///< for messages
-    std::string issuer_hash;    ///< as in an entry
-    std::int64_t source = 0;    ///< a hash of at most eight digits
-    std::int64_t issued_s = 0;  ///< thisUpdate, in seconds since 1970
+    std::string issuer;         ///< The issuer's name, for messages.
+    std::string issuer_hash;    ///< The hash of the issuer, as a revocation entry stores it.
+    std::int64_t source = 0;    ///< A hash of the list's source, with at most eight digits.
+    std::int64_t issued_s = 0;  ///< The field thisUpdate, in seconds since 1970.
     bool is_delta = false;
-    bool has_bad_signature = false;    ///< its issuer is a known CA, whose key has not signed it
-    std::set<std::string> revoked{};   ///< serial numbers, as kit::plain_serial() gives them
-    std::set<std::string> released{};  ///< the same, of entries with the reason removeFromCRL
+    bool has_bad_signature = false;    ///< The issuer is a known CA, but its key did not sign the list.
+    std::set<std::string> revoked{};   ///< Serial numbers, in the form of kit::plain_serial().
+    std::set<std::string> released{};  ///< The serial numbers of entries with the reason removeFromCRL.
 };
 
-/// One list as DER, or any number as PEM; oldest first. `trust`: the CAs that signatures are checked against, or
-/// nullptr.
+/// Reads one list in DER or any number in PEM, and returns them oldest first. Signatures are checked against the CAs in
+/// `trust` unless it is null.
 Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path, ssl_ctx_st* trust);
 
-/// Applies the list to the entries of a cluster. Returns why it could only add entries, or an empty text.
+/// Applies the list to a cluster's revocation entries. If the list may add entries but not remove any, returns the
+/// reason, and otherwise an empty string.
 std::string apply_list(const RevocationList& list, std::set<std::string>& entries);
 
 }  // namespace ashlar::cli::keys

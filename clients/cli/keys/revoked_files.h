@@ -1,4 +1,4 @@
-// Which of the certificates that a folder has issued are revoked, so that a renewal does not let their holders back in.
+// Tracks which certificates of a CA directory are revoked, so that a renewal does not readmit their holders.
 #pragma once
 
 #include <string>
@@ -10,11 +10,12 @@
 
 namespace ashlar::cli::keys {
 
-/// Notes in the folder which of its certificates these revocations refuse. Does nothing if there is no such folder.
+/// Records in the directory which of its certificates these revocations cover. Does nothing if it is not a CA
+/// directory.
 Result<Done> record_revoked(const std::string& directory, const kit::Revocations& revocations);
 
-/// What the folder has issued. If the admin port of a node was named, certificates that were revoked without this
-/// folder are marked, too; a remark says so if the node does not answer.
+/// Returns the certificates that the directory has issued. If the user named an admin port, the cluster's own
+/// revocations are marked too, and a remark is printed if the node does not answer.
 Result<std::vector<IssuedLine>> issued_with_revocations(const KeyFolder& folder, Session& session);
 
 }  // namespace ashlar::cli::keys

@@ -24,7 +24,7 @@ bool is_there(const FilePath& path) {
     return std::filesystem::exists(path, unknown);
 }
 
-/// With these rights whatever the umask: the user of the service must get through.
+/// Sets the mode regardless of the umask, because the service's user needs access.
 Result<Done> make_folder(const std::string& path, mode_t mode) {
     if (is_there(path)) return Done{};
     if (::mkdir(path.c_str(), mode) != 0 || ::chmod(path.c_str(), mode) != 0) return cannot("create", path);
@@ -49,7 +49,7 @@ std::string_view below_heading(std::string_view text) {
     return text;
 }
 
-/// Beside its name and this machine's own addresses.
+/// Returns the node's configured hosts for its certificate. The caller adds its name and the loopback addresses.
 std::vector<std::string> hosts_of(const NodeFile& node, const Installed& installed) {
     std::vector<std::string> out;
     for (const char* setting : {"listen.advertise", "listen.clients", "listen.admin"}) {
@@ -115,7 +115,7 @@ Result<Done> provide_keys(const MachinePlan& plan, const Installed& installed, c
         for (const char* setting : {"security.certificate", "security.key"})
             if (node.settings.contains(setting) && !is_there(node.settings.at(setting)))
                 missing.push_back(node.settings.at(setting));
-        // A name without a slash is a credential of systemd.
+        // A name without a slash refers to a systemd credential.
         const std::string& bundle = node.text(installed, "security.bundle");
         if (bundle.find('/') == std::string::npos || is_there(bundle)) continue;
         if (!folder.empty()) {
@@ -155,7 +155,8 @@ Result<Done> write_nodes(const MachinePlan& plan, const Installed& installed, co
         }
         for (const NodeFile& node : plan.nodes)
             if (auto good = check_node(files, node.number); !good) return good;
-        // A node makes its directory only if the one above is there, and the first node may be the last to start.
+        // A node creates its data directory but not the parent, which may belong to a first node that has not started
+        // yet.
         constexpr mode_t passable = 0711;
         for (const NodeFile& node : plan.nodes) {
             const FilePath above = FilePath(node.text(installed, "node.data_directory")).parent_path();

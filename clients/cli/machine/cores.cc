@@ -10,7 +10,7 @@
 namespace ashlar::cli::machine {
 
 std::vector<unsigned> by_nearness(std::vector<unsigned> processors, const std::string& root) {
-    std::map<unsigned, std::pair<int, int>> places;  // socket, core
+    std::map<unsigned, std::pair<int, int>> places;  // Each CPU's socket and core.
     for (const unsigned processor : processors) {
         const std::string folder = root + "/sys/devices/system/cpu/cpu" + std::to_string(processor) + "/topology/";
         std::ifstream(folder + "physical_package_id") >> places[processor].first;
@@ -31,7 +31,7 @@ std::vector<unsigned> processors_here(const std::string& root) {
 }
 
 std::string cores_of(const std::vector<unsigned>& processors, std::size_t index, std::size_t nodes) {
-    // On a single processor the loop would wait for its own compactions.
+    // A node needs two CPUs, or its event loop would wait for its own compactions.
     if (nodes == 1 || processors.size() < 2 * nodes) return {};
     const auto border = [&](std::size_t node) {
         return processors.begin() + static_cast<std::ptrdiff_t>(processors.size() * node / nodes);

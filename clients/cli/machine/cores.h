@@ -1,4 +1,4 @@
-// The processors of this machine, and how they are dealt to its nodes.
+// Lists the CPUs of this machine and divides them among its nodes.
 #pragma once
 
 #include <string>
@@ -6,12 +6,13 @@
 
 namespace ashlar::cli::machine {
 
-/// Those that this process may use, so ordered that neighbours share most: the threads of a core, then a socket.
-/// `root` is where the system's files are; tests have their own.
+/// Returns the CPUs that this process may use, sorted by socket and core so that neighbours share the most hardware.
+/// `root` is a prefix for /sys, for tests.
 std::vector<unsigned> processors_here(const std::string& root = "");
 std::vector<unsigned> by_nearness(std::vector<unsigned> processors, const std::string& root);
 
-/// node.cores for node `index` of `nodes`, from 0: "0-1,8-9". Empty where there is nothing to deal out. Pure.
+/// Returns the value of node.cores, such as "0-1,8-9", for node `index` (from 0) of `nodes`. Returns an empty string if
+/// the nodes should not be pinned.
 std::string cores_of(const std::vector<unsigned>& processors, std::size_t index, std::size_t nodes);
 
 }  // namespace ashlar::cli::machine

@@ -1,4 +1,4 @@
-// The nodes that are set up on this machine, as ashlard reads them: the command has no reader of its own for settings.
+// Reads the configuration of this machine's nodes by running ashlard, because the CLI has no parser for settings.
 #pragma once
 
 #include <sys/types.h>
@@ -13,41 +13,41 @@ namespace ashlar::cli::machine {
 
 struct SettingInForce {
     std::string text;
-    std::int64_t number = 0;  ///< of a size, in bytes
+    std::int64_t number = 0;  ///< For a size, the number of bytes.
     bool is_default = false;
-    bool is_own = false;     ///< it stands in the file of this node
-    bool is_memory = false;  ///< it limits a cache or a buffer
+    bool is_own = false;     ///< The value comes from the node's own file.
+    bool is_memory = false;  ///< The setting limits a cache or a buffer.
 };
 
 struct InstalledNode {
     std::map<std::string, SettingInForce> settings;
-    /// Its data directory belongs to a ring of this cluster, or to something that cannot be read.
+    /// The data directory holds a ring of this cluster, or it cannot be read.
     bool has_data = false;
-    std::string stored_name;  ///< with data: as the ring knows it
-    pid_t process = 0;        ///< 0: it does not run, or only root can tell
+    std::string stored_name;  ///< If the node has data, its name in the ring.
+    pid_t process = 0;        ///< 0 if the node is not running or this user cannot see it.
 
-    /// Empty: there is no such setting.
+    /// Returns the setting's value, or an empty string if there is no such setting.
     const std::string& text(const std::string& name) const;
-    /// Empty: its own file does not say.
+    /// Returns the setting's value if the node's own file sets it, and otherwise an empty string.
     std::string own(const std::string& name) const;
 };
 
 struct Installed {
-    InstalledNode shared;                     ///< the configuration without any file of a node; its data is the first's
-    std::map<unsigned, InstalledNode> nodes;  ///< those with a file, by number
-    std::uint64_t memory_bytes = 0;           ///< of the machine, or of this container
+    InstalledNode shared;  ///< The configuration without any node's file. Its data is the first node's.
+    std::map<unsigned, InstalledNode> nodes;  ///< The nodes that have a file, by number.
+    std::uint64_t memory_bytes = 0;           ///< The memory of the machine or container.
 };
 
 /// Where ashlard and its configuration are.
 struct MachineFiles {
     std::string ashlard;
-    std::string config;  ///< absolute
+    std::string config;  ///< An absolute path.
     std::string nodes_folder() const;
     std::string file_of(unsigned node) const;
 };
 
 Result<Installed> read_installed(const MachineFiles& files);
-/// Fails with what ashlard would refuse at the start of this node.
+/// Fails with the error that ashlard would report when starting this node.
 Result<Done> check_node(const MachineFiles& files, unsigned node);
 
 }  // namespace ashlar::cli::machine

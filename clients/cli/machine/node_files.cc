@@ -24,12 +24,14 @@ constexpr std::array address_settings{"listen.clients",
                                       "listen.advertise",
                                       "listen.advertise_peers",
                                       "listen.advertise_background"};
-/// Also worked out anew each time, so that they follow the shared configuration and the number of nodes.
+/// Like the addresses, these are recomputed each time, so that they follow the shared configuration and the number of
+/// nodes.
 constexpr std::array derived_settings{"node.name",     "node.cores",         "node.memory_bytes",
                                       "cluster.seeds", "security.bundle",    "security.certificate",
                                       "security.key",  "security.audit_file"};
 
-/// 10 for the usual ports. It does not depend on the number of nodes, so that none gets other ports when that changes.
+/// Returns the distance between the ports of consecutive nodes, which is 10 for the default ports. It does not depend
+/// on the number of nodes, so adding a node changes no other node's ports.
 unsigned port_step(const InstalledNode& shared) {
     const auto collides = [&shared](unsigned step) {
         for (const char* one : address_settings) {
@@ -78,7 +80,7 @@ public:
     }
 
 private:
-    /// As it is now. The first node is there without a file, too.
+    /// Returns the node's current state. The first node exists even without a file.
     const InstalledNode& present(unsigned number) const {
         static const InstalledNode none;
         const auto found = installed_.nodes.find(number);
@@ -145,7 +147,7 @@ private:
             node.settings["security.audit_file"] =
                 (audit.parent_path() / (audit.stem().string() + "-" + number + audit.extension().string())).string();
         if (shared_.text("security.mode") == "off") return;
-        // Other nodes believe a name only with its own certificate.
+        // Each node needs its own certificate, because its peers check the name in it.
         const std::string keys = folder_ + "/node-" + node.name;
         if (!shared_.text("security.bundle").empty()) {
             node.settings["security.bundle"] = keys + ".pem";
@@ -189,7 +191,7 @@ private:
         return host_of(address).empty() ? "127.0.0.1:" + std::to_string(port_of(address)) : address;
     }
 
-    /// How the node finds its cluster: it founds the first ring with the others, or waits to be taken in.
+    /// Sets how the node finds its cluster: it either forms the first ring with the others or waits to be added.
     void connect(NodeFile& node) {
         const InstalledNode& before = present(node.number);
         auto& settings = node.settings;
@@ -203,7 +205,8 @@ private:
         const bool is_decided =
             node.text(installed_, "cluster.join") != "no" || settings.contains("cluster.initial_size");
         if (!is_decided && has_ring_) {
-            // The first one, too: with an empty disk it shall wait for its old place, and form no ring of its own.
+            // This includes the first node, which after losing its disk must wait for its old place instead of forming
+            // a new ring.
             if (node.number != 1 || settings.contains("cluster.seeds")) settings["cluster.join"] = "manual";
         } else if (!is_decided) {
             const auto machines = static_cast<unsigned>(shared_.settings.at("cluster.initial_size").number);
@@ -219,7 +222,7 @@ private:
     const Hardware& hardware_;
     const std::string& folder_;
     unsigned count_ = 1;
-    bool has_ring_ = false;  ///< some node here is or was in a ring, so new ones must not found another
+    bool has_ring_ = false;  ///< A node here is or was in a ring, so new nodes must not form another.
     bool is_renamed_ = false;
     MachinePlan out_;
 };
@@ -249,7 +252,7 @@ std::string NodeFile::written() const {
         "# Node " + std::to_string(number) +
         " of this machine: overrides for ../ashlar.yaml and ../conf.d, written by `ashlar machine setup`.\n"
         "# Settings that you add here are kept; ports, certificate paths, cores and memory are recomputed each time.\n";
-    // JSON's strings are YAML's, too.
+    // A JSON string is also a valid YAML string.
     for (const auto& [setting, value] : settings)
         out += setting + ": " + boost::json::serialize(boost::json::string_view(value)) + "\n";
     return out;

@@ -1,7 +1,9 @@
-// What `ashlar machine setup` writes for each node of a machine, on top of the configuration that they share. Pure.
+// Plans the files that `ashlar machine setup` writes for each node, on top of the shared configuration. Performs no
+// I/O.
 //
-// The first node is the one that the machine has without any of this: it keeps its name, ports, keys and data. What
-// identifies a node is never changed once it has data, and settings that people have added to its file stay.
+// The first node is the one that the machine would run without this setup, and keeps its name, ports, certificate and
+// data. A node's identity never changes once it has data, and settings that the operator has added to its file are
+// kept.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +18,17 @@ namespace ashlar::cli::machine {
 inline constexpr unsigned nodes_most = 256;
 
 struct WantedMachine {
-    unsigned nodes = 0;                    ///< 0: as the hardware suggests, but no fewer than there are
-    std::string name;                      ///< empty: as before, or as its first node
-    unsigned initial_size = 0;             ///< nodes of the first ring; 0: each of its machines has as many as this
-    std::vector<std::string> directories;  ///< for new nodes but the first, in turn; none: below that of the first
+    unsigned nodes = 0;  ///< 0 chooses a number to suit the hardware, but no fewer than exist.
+    std::string name;    ///< Empty keeps the machine's name, or else uses its first node's.
+    /// The nodes of the first ring. 0 assumes that all its machines have as many as this one.
+    unsigned initial_size = 0;
+    /// The parent directories for the data of new nodes after the first, used in turn. The default is the first node's
+    /// data directory.
+    std::vector<std::string> directories;
 };
 
 struct Hardware {
-    std::vector<unsigned> processors;  ///< as processors_here()
+    std::vector<unsigned> processors;  ///< In the order of processors_here().
     std::string host_name;
 };
 
@@ -31,29 +36,29 @@ struct NodeFile {
     unsigned number = 0;
     std::string name;
     std::map<std::string, std::string> settings;
-    /// In force once it is written.
+    /// Returns the value that the setting will have once this file is written.
     const std::string& text(const Installed& installed, const std::string& setting) const;
-    /// YAML.
+    /// Returns the file's content as YAML.
     std::string written() const;
 };
 
 struct MachinePlan {
     std::string name;
     std::vector<NodeFile> nodes;
-    std::vector<unsigned> removed;  ///< of nodes without data that are no longer wanted
-    unsigned initial_size = 0;      ///< they form a first ring of so many; 0: they do not
-    bool waits = false;             ///< some nodes will wait for a plan
+    std::vector<unsigned> removed;  ///< The numbers of the nodes to remove, which have no data.
+    unsigned initial_size = 0;      ///< The size of the first ring that the nodes will form, or 0 if they form none.
+    bool waits = false;             ///< Some nodes will wait to be added by `ashlar cluster plan`.
 };
 
-/// A node for about four processors, and at least a GiB for each.
+/// Suggests one node for about four CPUs, with at least 1 GiB of memory each.
 unsigned suggested_nodes(std::size_t processors, std::uint64_t memory_bytes);
 
 Result<MachinePlan> plan_machine(const WantedMachine& wanted, const Installed& installed, const Hardware& hardware,
                                  const std::string& nodes_folder);
 
-/// Of "host:port"; 0: it has none.
+/// Returns the port of "host:port", or 0 if there is none.
 unsigned port_of(const std::string& address);
-/// Without brackets; empty if it is every address of the machine.
+/// Returns the host of "host:port" without brackets, or an empty string for a wildcard address.
 std::string host_of(const std::string& address);
 
 }  // namespace ashlar::cli::machine

@@ -24,8 +24,8 @@ Baseline baseline_of(Link& link, Lock& lock) {
 
 using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
-/// A tombstone has no time, so it proves a removal only in a table that nothing else can have damaged. In a failback,
-/// the removals of the target's other writers are the very ones to look for.
+/// A tombstone has no timestamp, so it proves a removal only if nothing else can have damaged the target. In a
+/// failback, the removals by the target's other writers are exactly what the audit looks for.
 bool has_reliable_tombstones(Link& link, Lock& lock) {
     const Record& record = lock.record();
     if (record.progress.is_incomplete || record.progress.is_repairing) return false;

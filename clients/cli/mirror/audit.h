@@ -1,5 +1,5 @@
-// Looks for signs that the source has lost data, before a snapshot makes the target equal to it, and copies such data
-// back. Both ask each table for the keys of the other, which takes no memory.
+// Looks for signs that the source has lost data before a snapshot makes the target equal to it, and can copy such data
+// back. Both operations scan one table and look its keys up in the other, so they need little memory.
 #pragma once
 
 #include <map>
@@ -17,7 +17,7 @@ struct Findings {
     bool has_many_removals() const;
     /// Returns the count for each Difference.
     std::vector<std::int64_t> counts() const;
-    /// Whether more has been lost than when the counts were these, beyond what an application's writes explain.
+    /// Whether more has been lost than the `earlier` counts show, beyond what an application's writes explain.
     bool exceed(const std::vector<std::int64_t>& earlier) const;
     /// Returns a sentence with the numbers and examples. `with_rewritten` includes the keys that were written again.
     std::string text(bool with_rewritten) const;
@@ -26,12 +26,13 @@ struct Findings {
         std::int64_t count = 0;
         std::string example;
     };
-    std::int64_t keys = 0;       ///< of the target
-    std::int64_t mergeable = 0;  ///< changed sets and maps in which the source lacks elements or fields
+    std::int64_t keys = 0;       ///< The number of keys at the target.
+    std::int64_t mergeable = 0;  ///< The changed sets and maps in which the source lacks elements or fields.
     std::map<Difference, Keys> by_difference;
 };
 
-/// Changes neither table. After a merge, a set or a map is harmless if the source has all that the target has.
+/// Compares the tables without changing them. After a merge, a set or map is harmless if the source has all that the
+/// target has.
 Result<Findings> audit(Link& link, Lock& lock, bool has_merged = false);
 
 /// Whether one of the record's witnesses shows that the source has gone back in time.

@@ -15,7 +15,7 @@ namespace {
 
 class ProcessHost final : public Host {
 public:
-    /// Without a report, the beginning of each outage is mentioned on standard error.
+    /// If `report` is null, the beginning of each outage is mentioned on standard error.
     ProcessHost(Output& out, Report* report) : out_(out), report_(report) {}
 
     Time now() override { return client::Clock::now(); }

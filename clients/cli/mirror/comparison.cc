@@ -123,7 +123,7 @@ private:
     const TakeMismatch& take_;
     Comparison result_;
     std::vector<std::string> suspects_;
-    std::vector<std::uint64_t> fingerprints_;  ///< of each suspect's state at the source
+    std::vector<std::uint64_t> fingerprints_;  ///< A fingerprint of each suspect's state at the source.
     std::size_t suspect_bytes_ = 0;
 };
 

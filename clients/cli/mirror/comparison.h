@@ -1,7 +1,7 @@
 // Compares the source with the target. It takes no lock and writes nothing, so it can run beside the mirror.
 //
-// A key that differs may merely be on its way. It is read again once the mirror's recovery point has passed the first
-// read, and is reported only if it still differs and has not changed at the source.
+// A difference may merely be a write that has not been mirrored yet. Such a key is read again once the mirror's
+// recovery point has passed the first read, and is reported only if it still differs and has not changed at the source.
 #pragma once
 
 #include "mirror/link.h"
@@ -12,8 +12,8 @@ enum class Mismatch : std::uint8_t { only_at_source, only_at_target, different }
 
 struct Comparison {
     std::int64_t keys = 0;
-    std::array<std::int64_t, 3> mismatches = {};  ///< by Mismatch
-    std::int64_t changing = 0;  ///< keys that were written during the comparison, and that it could not judge
+    std::array<std::int64_t, 3> mismatches = {};  ///< Indexed by Mismatch.
+    std::int64_t changing = 0;  ///< Keys that were written during the comparison, so that they could not be compared.
 };
 
 using TakeMismatch = std::function<void(const std::string& key, Mismatch mismatch)>;

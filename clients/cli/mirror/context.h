@@ -1,5 +1,5 @@
 // Reads the causal contexts that nodes give to clients. Only this file of the mirror knows their format, which
-// client_context.h in the kernel describes. tests/unit/server/mirrors checks it against the real encoder. Pure.
+// client_context.h in the kernel describes. tests/unit/server/mirrors checks it against the real encoder.
 #pragma once
 
 #include <optional>
@@ -31,7 +31,7 @@ struct OpenedContext {
 
     View table_id, resolver_tag;
     View causal;
-    std::int64_t stamp_us = 0;  ///< only where the latest write wins
+    std::int64_t stamp_us = 0;  ///< Set only in last-write-wins tables.
 };
 
 /// Returns nothing if the format is unknown.

@@ -61,7 +61,7 @@ bool has_several_writers(const Entry& entry) {
 bool shows_last_operation(const Entry& entry) {
     const std::vector<Dot> dots = last_dots_of(entry);
     if (entry.values.size() != 1 || dots.empty() || has_several_writers(entry)) return false;
-    // The actors of one node are in the order of time.
+    // The actors of one node are sorted chronologically.
     const Dot& last = dots.back();
     return entry.values.front().dot ==
            kit::text(kit::hex16(last.actor.node.value), ":", last.actor.incarnation, ":", last.counter);
@@ -82,7 +82,7 @@ std::optional<Gap> gap_between(const Entry& lacking, const Entry& whole) try {
     }
     return out;
 } catch (const std::exception&) {
-    return std::nullopt;  // Boost.JSON throws for a text that is not of this kind
+    return std::nullopt;  // Boost.JSON throws if the text is not a value of this kind.
 }
 
 }  // namespace ashlar::cli::mirror

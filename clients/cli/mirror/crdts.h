@@ -1,7 +1,7 @@
-// What a mirror can tell about a counter, a set or a map from a read. Pure.
+// Infers the history of a counter, a set or a map from a read.
 //
 // The write time of such a value is that of one of the operations that it still consists of. Removing an element does
-// not change it, and neither need an operation that another node has coordinated.
+// not change that time, and an operation that another node coordinated may not change it either.
 #pragma once
 
 #include "mirror/ports.h"
@@ -15,11 +15,11 @@ bool has_several_writers(const Entry& entry);
 /// Whether the context proves that no operation of any kind has followed the one whose write time the read shows.
 bool shows_last_operation(const Entry& entry);
 
-/// What one set or map lacks of another.
+/// What one set or map lacks compared with another.
 struct Gap {
     bool is_empty() const { return missing.empty() && !has_other_values; }
 
-    std::string missing;            ///< the elements and fields as the text of a value, or empty if there are none
+    std::string missing;  ///< The missing elements and fields as the text of a value, or empty if there are none.
     bool has_other_values = false;  ///< Both maps have a counter or a register, with different values.
 };
 

@@ -18,7 +18,7 @@ std::int64_t latest_write_us(const Versions& values) {
     return std::ranges::max_element(values, {}, &thrift::VersionValue::written_us)->written_us;
 }
 
-std::int64_t end_of_life_us(const thrift::VersionValue& version) {
+std::int64_t expiry_or_max_us(const thrift::VersionValue& version) {
     return version.__isset.expires_us ? version.expires_us : INT64_MAX;
 }
 
@@ -36,7 +36,7 @@ std::optional<std::int64_t> counter_in(const Versions& values) {
     return sum;
 }
 
-/// Whether a demoted table may have an operation that was never mirrored, although its write time is an early one.
+/// Whether a demoted table may have a CRDT operation that was never mirrored, although the value's write time is early.
 bool may_hide_write(const Entry& source, const Entry& target, const Fork& fork) {
     if (fork.is_lossless || !has_several_writers(target) || latest_write_us(target.values) >= fork.ended_us)
         return false;
@@ -94,7 +94,7 @@ bool is_revived(const Entry& source, const Baseline& baseline) {
 Difference difference_of(const Entry& source, const Entry& target, const Baseline& baseline) {
     const auto is_at_stake = [&](const thrift::VersionValue& version) {
         const auto preserves = [&version](const thrift::VersionValue& one) {
-            return one.value == version.value && end_of_life_us(one) >= end_of_life_us(version);
+            return one.value == version.value && expiry_or_max_us(one) >= expiry_or_max_us(version);
         };
         return is_lasting(version, baseline.source_clock_us) && std::ranges::none_of(source.values, preserves);
     };

@@ -1,4 +1,4 @@
-// Tells a cluster that is busy from an address that is wrong, when a mirror first connects to one of its ports.
+// Distinguishes a busy cluster from a wrong address when a mirror first connects to one of its ports.
 #pragma once
 
 #include <algorithm>
@@ -32,9 +32,9 @@ bool has_live_node(const client::Channel& usual, Greeting<Client, Answer, Reques
     });
 }
 
-/// Connects to a port, and waits for as long as its nodes refuse for a reason that may pass, such as their connection
+/// Connects to a port, and waits for as long as its nodes refuse for a transient reason, such as their connection
 /// limit. Fails at once if no node responds, because the address is then more likely to be wrong than the cluster to be
-/// down. A lasting refusal is not a failure here, and is left to the next request.
+/// down. A permanent refusal is not a failure here, and is left to the next request.
 template <class Client, class Answer, class Request>
 Result<Done> make_contact(Link& link, Side side, Connection<Client>& connection,
                           Greeting<Client, Answer, Request> greeting) {

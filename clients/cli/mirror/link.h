@@ -15,13 +15,13 @@ inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
 
 /// Whether a request that failed like this may succeed later without a change to the command.
 bool may_pass(const Failure& failure);
-/// Says in a failure which side it came from.
+/// Prefixes the failure's message with the side that it came from.
 Failure at_side(Side side, Failure why);
 /// A failure that running the same command again will not resolve.
 Failure needs_operator(std::string why);
 Failure promoted_target(const std::string& table);
 std::int64_t microseconds_between(Time earlier, Time later);
-/// Such as "42.7 s". It rounds up, so that a lag is never understated.
+/// Returns a text such as "42.7 s". It rounds up, so that a lag is never understated.
 std::string lag_text(std::int64_t lag_us);
 
 class Link : public Ports {
@@ -32,7 +32,7 @@ public:
     explicit Link(const Ports& ports) : Ports(ports) {}
 
     Table& table(Side side) const { return side == Side::source ? source : target; }
-    /// Repeats `attempt` for as long as its failure may pass, and reports that failure meanwhile.
+    /// Repeats `attempt` for as long as its failure is transient, and reports that failure meanwhile.
     Result<Done> persist(Side side, const Attempt& attempt);
     /// Returns one entry for each key, in the same order.
     Result<std::vector<Entry>> read(Side side, std::span<const std::string> keys);
@@ -40,7 +40,7 @@ public:
     Result<Done> each_page(Side side, const TakeKeys& take);
     Result<Done> refresh(Side side);
 
-    /// As of the last read or refresh.
+    /// The table's state as of the last read or refresh.
     const TableState& state(Side side) const { return states_[static_cast<std::size_t>(side)]; }
     /// Returns the earliest time that a side's clock may show at this moment. It is not known when, during a call, the
     /// node looked at its clock.
@@ -48,9 +48,9 @@ public:
     std::int64_t latest_clock_at(Side side, Time time) const;
     /// How far the target's clock is ahead of the source's.
     std::int64_t skew_us() const;
-    /// Fails, in a way that may pass, if the clocks have differed too much at any time since trust_clocks().
+    /// Fails with a transient error if the clocks have differed too much at any time since trust_clocks().
     Result<Done> check_clocks() const;
-    /// Forgets a difference that has ended.
+    /// Forgets an earlier clock skew if the clocks now agree.
     void trust_clocks();
     /// Rises whenever a request to the target has failed or has needed a new connection.
     std::int64_t target_failures() const { return target_failures_ + target.connections(); }
@@ -68,8 +68,9 @@ private:
     Result<Done> read_batch(Side side, std::span<const std::string> keys, std::vector<Entry>& out);
 
     std::array<TableState, 2> states_;
-    std::array<std::optional<std::int64_t>, 2> offsets_us_;  ///< of each side's clock from the steady clock
-    std::array<std::int64_t, 2> call_us_ = {};               ///< how long the call took that measured each offset
+    /// The offset of each side's clock from the steady clock.
+    std::array<std::optional<std::int64_t>, 2> offsets_us_;
+    std::array<std::int64_t, 2> call_us_ = {};  ///< how long the call took that measured each offset
     std::int64_t doubted_skew_us_ = 0;
     std::int64_t target_failures_ = 0;
 };

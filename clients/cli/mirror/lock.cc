@@ -42,7 +42,8 @@ std::optional<Time> point_of_chain(std::optional<Time> synced, const Progress& p
 
 Lock::Lock(Link& link, Record own) : link_(link), wanted_(own), own_(std::move(own)) {}
 
-/// Returns the records, of which the void ones keep only what is needed to replace them.
+/// Returns the records that are not void. Of a void record for this share, only the context that is needed to replace
+/// it is kept.
 Result<std::vector<Record>> Lock::read_link() {
     auto records = read_records(link_);
     if (!records) return records;
@@ -82,7 +83,8 @@ Result<Done> Lock::acquire(const Admit& admit) {
         if (rival == records->end()) {
             done = store_persistently(next);
         } else if (is_claimed) {
-            // Two overlapping shares were claimed at the same time. Both step back, for a random time.
+            // Two overlapping shares were claimed at the same time. Both processes release their claims and wait for a
+            // random time.
             stored->holder.clear();
             done = store_persistently(*stored);
             link_.host.pause(static_cast<std::int64_t>(kit::hash64(link_.host.new_request_id()) % standby_poll_ms));
@@ -177,7 +179,8 @@ Result<Done> Lock::renew() {
 }
 
 Result<Done> Lock::keep_alive() {
-    // A failback questions every write after the stored recovery point, and a problem may be the start of a failover.
+    // A failback treats every write after the stored recovery point as suspect, and a problem may be the start of a
+    // failover, so the record is then stored at once.
     const bool is_urgent = has_news_ || (covers_new_writes_ && !link_.status.problem().empty());
     const std::chrono::milliseconds interval(own_.lease_ms / (covers_new_writes_ ? 20 : 5));
     if (!is_held_ || (!is_urgent && link_.host.now() < renewed_ + interval)) return Done{};

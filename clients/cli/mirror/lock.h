@@ -26,7 +26,7 @@ public:
     Result<Done> acquire(const Admit& admit);
     /// Stores the record if that is due, and fails if the lock was lost. Call this before each write.
     Result<Done> renew();
-    /// The same with one attempt, whose failure is ignored if it may pass.
+    /// Like renew(), but makes a single attempt and ignores a transient failure.
     Result<Done> keep_alive();
     /// Stores the record now.
     Result<Done> save();
@@ -34,7 +34,7 @@ public:
     Result<Done> release();
     bool was_lost() const { return was_lost_; }
 
-    /// The caller changes the progress and the stop.
+    /// The caller may change the record's progress and its stop.
     Record& record() { return own_; }
     /// Where the feed is read next, or nothing for a snapshot. The record keeps its position until a page is applied.
     const std::optional<std::string>& cursor() const { return cursor_; }
@@ -43,14 +43,14 @@ public:
     void advance(const std::string& position);
     /// Call this before each write to the target.
     void note_write() { has_unsaved_writes_ = has_uncovered_writes_ = true; }
-    /// Whether the cursor has been moved back since the last call of end_rewind(). The page in hand must not count
-    /// then.
+    /// Whether the cursor has been moved back since the last end_rewind(). The current page must then not count as
+    /// applied.
     bool is_rewound() const { return is_rewound_; }
     bool end_rewind() { return std::exchange(is_rewound_, false); }
     Fence fence() const;
     /// When the target last had all that the source had, even if it has lost data since.
     std::optional<Time> synced() const { return synced_; }
-    /// The same for the first source in a chain of mirrors.
+    /// Like synced(), but relative to the first source in a chain of mirrors.
     std::optional<Time> recovery_point() const;
     /// `limit` is the recovery point that the source itself had before `time`, if any.
     void set_synced(Time time, std::optional<Time> limit);
@@ -60,9 +60,9 @@ public:
     void doubt_target();
 
 private:
-    /// One attempt. Returns false if the stored record has changed since it was read.
+    /// Makes one attempt to store the record. Returns false if the stored record has changed since it was read.
     Result<bool> store(Record& record, bool protects = false);
-    /// The caller reads the records again to learn the outcome.
+    /// Retries transient failures. The caller reads the records again to learn the outcome.
     Result<Done> store_persistently(Record& record);
     /// One attempt to rewrite the record of this process with this holder.
     Result<Done> store_own(const std::string& holder);
@@ -90,14 +90,15 @@ private:
     bool has_uncovered_writes_ = false;  ///< There have been writes since the last recovery point.
     bool covers_new_writes_ = false;     ///< The recovery point covers writes that the stored one does not.
     bool has_unsaved_writes_ = false, is_rewound_ = false;
-    bool saves_next_page_ = false;    ///< Otherwise frequent interruptions could undo all progress.
+    /// Saves the record after the next page, or frequent interruptions could undo all progress.
+    bool saves_next_page_ = false;
     Time renewed_;                    ///< when the last successful write of the record began
     std::int64_t failures_seen_ = 0;  ///< Link::target_failures() at that time
     /// The generation and sequence of that write. An earlier record shows that the target has gone back in time.
     std::pair<std::int64_t, std::int64_t> acknowledged_;
     bool is_held_ = false, was_lost_ = false, has_seen_records_ = false, has_gone_back_ = false;
     bool has_news_ = false;     ///< The copy has become complete or incomplete since the record was stored.
-    bool may_protect_ = false;  ///< No mirror of version 0.11.0 would be shut out.
+    bool may_protect_ = false;  ///< Making the table a mirror target would not shut out a mirror of version 0.11.0.
     /// For each rival's key, the context of its record and when that was first read.
     std::map<std::string, std::pair<std::string, Time>> seen_;
 };

@@ -61,7 +61,7 @@ private:
     Progress& progress() { return lock_.record().progress; }
     std::string new_stop_id() { return kit::hex(link_.host.new_request_id().substr(12)); }
 
-    /// Only a command that an operator has typed for this stop gets past it.
+    /// A stopped mirror runs only with --copy-back, or with --accept-loss and the ID of this stop.
     Result<Done> admit(const Record& record) {
         if (record.stop.reason.empty() && plan_.task == Task::accept_loss && !has_begun_)
             return misused("the mirror has not stopped, so there is no loss to accept: run it without --accept-loss");
@@ -208,7 +208,7 @@ private:
     /// Only a call that did not wait proves that no write before it is missing. `source_clock_us` was read before it.
     void note_progress(const thrift::ChangesResponse& page, Time began, std::int64_t source_clock_us, bool was_empty) {
         if (progress().needs_copy) {
-            // The feed has vouched for everything up to here, so the audit has little to judge.
+            // The feed is followed to its end before the new snapshot, so that the audit finds few differences.
             if (!page.caught_up || (progress().has_expiries && !link_.check_clocks())) return;
             progress().needs_copy = false;
             progress().is_repairing = true;
@@ -315,7 +315,7 @@ private:
             write(std::move(changes), is_in_snapshot && link_.source.kind != client::TableKind::serial);
         const bool is_full = !applied && applied.failure().error_code == client::api.ERROR_NO_SPACE;
         if (!is_full || link_.host.now() < next_room_search_) return applied;
-        // The removals that would make room may be behind this page.
+        // The removals that would make room may come later in the feed, so apply them now.
         const auto removed = remove_strays();
         next_room_search_ = link_.host.now() + room_search_pause;
         return removed ? applied : removed;
@@ -353,14 +353,15 @@ private:
     bool has_merged_ = false;  ///< This process has added to the source's sets and maps.
     bool has_begun_ = false;   ///< The lock has been taken at least once.
     bool has_snapshot_begun_ = false;
-    bool has_gone_back_ = false;  ///< The feed or a witness has shown that, and no audit has passed since.
+    /// The feed or a witness has shown that the source went back in time, and no audit has passed since.
+    bool has_gone_back_ = false;
     bool may_wait_ = false;
     int caught_up_pages_ = 0;
     /// The source's recoveries at the stop that --accept-loss names, for as long as that consent lasts. It is never
     /// stored, so an interrupted run leaves the mirror stopped.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
-    Time settled_from_;  ///< The last snapshot had ended by then.
+    Time settled_from_;  ///< The time by which the last snapshot had ended.
 };
 
 }  // namespace

@@ -19,7 +19,7 @@ enum class Task : std::uint8_t {
 struct Plan {
     Task task = Task::follow;
     Record own;                   ///< The link, the share and the lease. The holder is the name of this process.
-    std::string accepted_stop;    ///< for Task::accept_loss: the ID of the stop
+    std::string accepted_stop;    ///< For Task::accept_loss, the ID of the stop.
     std::int32_t wait_ms = 1000;  ///< how long a call waits for changes at most
     /// Called whenever the lock has been taken.
     Link::Attempt check_direction = [] { return Done{}; };

@@ -49,8 +49,8 @@ public:
     /// Reads up to `batch_max` keys from a strict quorum. Without keys, it returns only the state.
     virtual Result<Reading> read(std::span<const std::string> keys) = 0;
     virtual Result<KeyPage> list(const std::optional<std::string>& page) = 0;
-    /// Replaces what the context of each entry has seen with its values. An outcome of ERROR_CONFLICT means that the
-    /// key must be read again. Without a fence, the writes are those of an ordinary client.
+    /// Writes each entry's values, replacing what its context covers. An outcome of ERROR_CONFLICT means that the key
+    /// must be read again. Without a fence, the writes are those of an ordinary client.
     virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                                    const std::string& request_id) = 0;
     virtual void try_another_node() = 0;
@@ -92,7 +92,7 @@ struct Status {
     const std::string& problem() const { return retrying.empty() ? delay : retrying; }
 
     Phase phase = Phase::starting;
-    std::string holder;    ///< while waiting: the process that has the lock
+    std::string holder;    ///< While waiting, the process that has the lock.
     std::string retrying;  ///< why the current request is being retried, or empty
     std::string delay;     ///< why the last page could not be fetched or applied, or empty
     /// The recovery point: the target has all writes that the source had acknowledged at this time. In a chain of
@@ -100,10 +100,10 @@ struct Status {
     std::optional<Time> synced;
     /// The part of the lag that is due to the mirrors into the source. It is unset if they have no recovery point.
     std::optional<std::int64_t> upstream_lag_us = 0;
-    bool is_source_closed = false;  ///< It has been demoted, and no mirror writes to it.
-    bool is_level = false;          ///< At that time, the source had nothing that was not already at the target.
+    bool is_source_closed = false;  ///< The source has been demoted, and no mirror writes to it.
+    bool is_level = false;  ///< At the recovery point, the source had nothing that was not already at the target.
     std::int32_t snapshot_milli = 0, unreachable = 0;
-    std::int64_t written = 0, removed = 0, unchanged = 0;  ///< keys, since the process started
+    std::int64_t written = 0, removed = 0, unchanged = 0;  ///< Counts of keys since the process started.
 };
 
 /// The process in which the mirror runs.

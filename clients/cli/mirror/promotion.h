@@ -1,7 +1,7 @@
-// The note that a promotion leaves in `ashlar-mirrors`. It lets a later mirror between the same two tables tell the
-// writes that were copied from those that only one of the tables has had.
+// The note that a promotion leaves in `ashlar-mirrors`. It lets a later mirror between the same two tables distinguish
+// the writes that were copied from those that only one of the tables has had.
 //
-// A note has the form of a record whose table and target do not exist, so that nodes and older mirrors pass over it.
+// A note has the form of a record whose table and target do not exist, so that nodes and older mirrors ignore it.
 #pragma once
 
 #include "mirror/record.h"
@@ -17,7 +17,7 @@ std::string note_name(const std::string& table_id);
 Record promotion_note(std::vector<Record> records, const TableState& target);
 /// Whether the source of a new mirror was a copy of its target, directly or through other mirrors.
 bool is_failback(const std::vector<Record>& source_records, const Record& own);
-/// Returns when the tables of a new mirror parted, according to the latest note that either cluster has about them.
+/// Returns when the tables of a new mirror diverged, according to the latest note that either cluster has about them.
 std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own);
 
 }  // namespace ashlar::cli::mirror

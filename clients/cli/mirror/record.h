@@ -11,19 +11,20 @@ namespace ashlar::cli::mirror {
 /// How far the keys of a share have been mirrored. A share that is split passes this on to its parts.
 struct Progress {
     std::optional<std::string> position;
-    std::int64_t started_us = 0;             ///< when the first snapshot began, by the target's clock
-    std::int64_t synced_us = 0;              ///< the last recovery point by the target's clock, or 0
-    std::int64_t source_synced_us = 0;       ///< the same by the source's clock
-    std::int64_t lag_us = 0;                 ///< the age of that point when the record was stored
-    bool is_incomplete = false;              ///< The target may have lost data since then.
-    bool needs_copy = false;                 ///< A new snapshot is due once the feed has caught up.
-    bool has_expiries = false;               ///< A value with a TTL has been seen.
-    bool may_replace = false;                ///< The first snapshot needs no audit, because of --force.
-    std::optional<std::int32_t> recoveries;  ///< of the source, at the last audit
-    std::int32_t lost_nodes = 0;             ///< of the target, when that was last looked at
-    bool is_forked = false;                  ///< No snapshot has ended since the record's fork.
-    bool is_repairing = false;               ///< The present snapshot was begun because the target may be damaged.
-    bool is_settling = false;                ///< There has been no recovery point since the last snapshot ended.
+    std::int64_t started_us = 0;        ///< when the first snapshot began, by the target's clock
+    std::int64_t synced_us = 0;         ///< the last recovery point by the target's clock, or 0
+    std::int64_t source_synced_us = 0;  ///< The last recovery point by the source's clock.
+    std::int64_t lag_us = 0;            ///< The age of the recovery point when the record was stored.
+    bool is_incomplete = false;         ///< The target may have lost data since then.
+    bool needs_copy = false;            ///< A new snapshot is due once the feed has caught up.
+    bool has_expiries = false;          ///< A value with a TTL has been seen.
+    bool may_replace = false;           ///< The first snapshot needs no audit, because of --force.
+    /// The source's number of recoveries from a lost majority, at the last audit.
+    std::optional<std::int32_t> recoveries;
+    std::int32_t lost_nodes = 0;  ///< The target's number of lost nodes, at the last check.
+    bool is_forked = false;       ///< No snapshot has ended since the record's fork.
+    bool is_repairing = false;    ///< The present snapshot was begun because the target may be damaged.
+    bool is_settling = false;     ///< There has been no recovery point since the last snapshot ended.
     std::vector<Witness> witnesses;
 
     // In a chain of mirrors, the members above describe only the last step (upstream.h).
@@ -34,7 +35,7 @@ struct Progress {
     std::optional<std::int32_t> closed_term;
 };
 
-/// Why a mirror waits for an operator.
+/// A stop is a mirror's refusal to continue until an operator has decided about possible data loss.
 struct Stop {
     std::string reason;            ///< empty if the mirror has not stopped
     std::string id;                ///< names the stop in --accept-loss, and is valid for one attempt
@@ -47,7 +48,7 @@ struct Stop {
 };
 
 struct Record {
-    /// Such as "carts/3/8".
+    /// Returns a key such as "carts/3/8".
     std::string key() const { return table + "/" + share.text(); }
     std::string text() const;
     /// Whether the target has been promoted since the record was written.
@@ -68,10 +69,10 @@ struct Record {
     Progress progress;
     Stop stop;
 
-    std::string context;  ///< of the stored value, or empty if there is none
+    std::string context;  ///< The causal context of the stored record, or empty if there is none.
 };
 
-/// Fails if one of them is damaged.
+/// Fails if any record is damaged.
 Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries);
 /// Returns the records of the link's target, including void ones.
 Result<std::vector<Record>> read_records(Link& link);

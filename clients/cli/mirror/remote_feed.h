@@ -23,7 +23,7 @@ public:
 
 private:
     Result<thrift::ChangesResponse> ask(thrift::ChangesRequest request);
-    /// Leaves a node that cannot read enough change logs, because another may reach more of them.
+    /// Switches to another node if this one cannot read enough change logs, because another may reach more of them.
     Result<Done> judge_node(const thrift::ChangesResponse& page, bool has_moved);
 
     RemoteTable& source_;

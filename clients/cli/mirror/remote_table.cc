@@ -165,7 +165,8 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
     rules.options.__isset.mirror_term = false;
     // Where the latest write wins, a context does not protect what was written after the read.
     rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
-    // An interrupted rescue must not leave a tombstone, which a failback would take for a removal.
+    // --copy-back into a promoted table replaces a CRDT in one step. If it were interrupted after removing the key, a
+    // failback would mistake the tombstone for an application's removal.
     if (is_promoted_) rules.replacement_bytes_max = entry_bytes_max_;
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {

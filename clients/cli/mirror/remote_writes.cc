@@ -8,7 +8,7 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-using Life = import::Life;
+using Expiry = import::Expiry;
 
 /// The number of requests that are sent before their responses are read.
 constexpr std::size_t writes_in_flight = 200;
@@ -17,7 +17,7 @@ struct KeyWrite {
     enum class Kind : std::uint8_t { remove, put, put_if, operation };
     Kind kind = Kind::remove;
     std::string value = {};
-    Life life = {0, {}};
+    Expiry expiry = {0, {}};
 };
 
 /// The writes of one entry. Each is sent after the one before it has been acknowledged.
@@ -28,7 +28,7 @@ struct KeyWrites {
     std::size_t next = 0;
 };
 
-Life life_of_version(const thrift::VersionValue& version) {
+Expiry expiry_of_version(const thrift::VersionValue& version) {
     if (!version.__isset.expires_us) return {0, {}};
     return {import::seconds_left(version.expires_us, import::now_us()), version.expires_us};
 }
@@ -65,7 +65,7 @@ Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& en
     const auto kind = is_conditional ? KeyWrite::Kind::put_if : KeyWrite::Kind::put;
     for (thrift::VersionValue& version : values)
         if (!rules.holds_crdts || crdt_kind(version).empty())
-            out->push_back({kind, std::move(version.value), life_of_version(version)});
+            out->push_back({kind, std::move(version.value), expiry_of_version(version)});
     return out;
 }
 
@@ -96,7 +96,7 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
         address(request);
         request.__set_value(write.value);
         request.__set_expected(one.context);
-        write.life.set(request);
+        write.expiry.set(request);
         client.send_put_if(request);
     } else {
         thrift::PutRequest request;
@@ -104,7 +104,7 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
         request.__set_value(write.value);
         request.__set_context(one.context);
         if (write.kind == KeyWrite::Kind::operation) request.__set_operation(true);
-        write.life.set(request);
+        write.expiry.set(request);
         client.send_put(request);
     }
 }
@@ -158,7 +158,7 @@ Result<Done> send_as_batch(Session& session, const WriteRules& rules, std::vecto
         item.key = std::move(one.key);
         item.__set_value(one.writes.front().value);
         item.__set_context(one.context);
-        one.writes.front().life.set(item);
+        one.writes.front().expiry.set(item);
     }
     const auto answer = session.data.ask(Repeat::never, &thrift::AshlarClient::multi_put, request);
     if (!answer) return answer.failure();

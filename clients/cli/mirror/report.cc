@@ -14,8 +14,8 @@ namespace {
 
 using Phase = Status::Phase;
 
-/// An older moment is not worth reporting, even if the lag was 0 then. One that the mirror has only just learnt of may
-/// be older, because its requests may be slow.
+/// A moment without lag is reported only if it is this recent. One that the mirror has only just learnt of may be
+/// older, because its requests may be slow.
 constexpr std::chrono::milliseconds level_age_most(300), new_level_age_most(2000);
 
 /// Returns the time that a report describes.

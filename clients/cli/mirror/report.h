@@ -31,8 +31,8 @@ private:
     std::mutex mutex_;
     std::condition_variable wake_;
     Status status_;
-    Time due_;                     ///< of the next regular report
-    std::optional<Status> level_;  ///< the first status since then that has a lag of 0
+    Time due_;                     ///< The time of the next regular report.
+    std::optional<Status> level_;  ///< The first status since `due_` that has a lag of 0.
     bool has_changed_ = false, is_ending_ = false;
     std::thread thread_;
 };

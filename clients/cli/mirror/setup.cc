@@ -150,7 +150,8 @@ Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record
     return out;
 }
 
-/// The same for a target that has not been demoted. Returns nothing unless it may be the source's old source.
+/// Like find_fork(), for a target that has not been demoted. Returns nothing unless the source may once have been a
+/// mirror of it.
 Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, const Record& own) {
     std::optional<Fork> out;
     if (remotes.may_read_source_records) {

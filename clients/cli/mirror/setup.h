@@ -14,7 +14,7 @@ struct Remotes {
     RemoteTable source, target;
     RemoteFeed feed;
     RemoteRecords records;
-    RemoteRecords source_records;  ///< of all mirrors into the source's cluster
+    RemoteRecords source_records;  ///< The records of all mirrors into the source's cluster.
     bool may_read_source_records = true;
 };
 

@@ -3,7 +3,7 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// A table that is not a mirror target is looked at too, because version 0.11.0 does not mark its targets.
+/// A table that is not a mirror target is checked too, because version 0.11.0 does not mark its targets.
 constexpr std::chrono::seconds chain_look_pause(1), origin_look_pause(30);
 
 }  // namespace
@@ -14,14 +14,14 @@ Result<Done> Upstream::start() {
         entries = link_.feed.source_records();
         return entries || !may_pass(entries.failure()) ? Result<Done>(Done{}) : entries.failure();
     });
-    return done ? take(entries) : done;
+    return done ? apply_records(entries) : done;
 }
 
 Result<Done> Upstream::look_if_due() {
-    return is_due_ ? take(link_.feed.source_records()) : Done{};
+    return is_due_ ? apply_records(link_.feed.source_records()) : Done{};
 }
 
-Result<Done> Upstream::take(const Result<std::vector<Entry>>& entries) {
+Result<Done> Upstream::apply_records(const Result<std::vector<Entry>>& entries) {
     const std::int64_t connections = link_.source.connections();
     // A table is promoted before its records are removed, so its state is read after them.
     if (auto fresh = link_.refresh(Side::source); !fresh) return fresh;

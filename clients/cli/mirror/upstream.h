@@ -1,8 +1,8 @@
 // Limits the recovery point of a mirror whose source is itself the target of a mirror.
 //
 // In a chain from A through B to C, the table C has a write of A only if B had it before C read B's feed. The mirror
-// into C therefore looks at B's records, and counts what they showed once it has caught up beyond the time of that
-// look. It takes B's lag by B's own clock, so the clocks of the clusters need not agree.
+// into C therefore reads B's records, and counts what they showed once it has caught up beyond the time of that
+// reading. It measures B's lag by B's own clock, so the clocks of the clusters need not agree.
 #pragma once
 
 #include "mirror/lock.h"
@@ -15,13 +15,13 @@ public:
 
     /// Reads the source's records, and retries until that succeeds. Call this whenever the lock has been taken.
     Result<Done> start();
-    /// The same with one attempt, and only if the last look has been used. Call this before a page is fetched.
+    /// Like start(), but makes a single attempt, and only if a new reading is due. Call this before a page is fetched.
     Result<Done> look_if_due();
     /// Call this when the target has all that the source had at `time`, and the source's state has been read since.
     void set_synced(Time time);
 
 private:
-    Result<Done> take(const Result<std::vector<Entry>>& entries);
+    Result<Done> apply_records(const Result<std::vector<Entry>>& entries);
     std::optional<Time> point_in(std::vector<Record> records);
     /// Whether the source has kept its role, and cannot have lost what its records showed.
     bool is_current() const;
@@ -29,15 +29,15 @@ private:
 
     Link& link_;
     Lock& lock_;
-    /// The source's recovery point at the last look, if it had one. It is Time::max() if no mirror writes to the
+    /// The source's recovery point at the last reading, if it had one. It is Time::max() if no mirror writes to the
     /// source.
     std::optional<Time> point_;
-    Time seen_;  ///< when that look ended
+    Time seen_;  ///< When that reading ended.
     TableState state_;
     std::int64_t connections_ = 0;
     Time next_look_;
     bool is_due_ = false;
-    std::map<std::string, Time> first_seen_;  ///< by the context of each record
+    std::map<std::string, Time> first_seen_;  ///< When each record's context was first seen.
 };
 
 }  // namespace ashlar::cli::mirror

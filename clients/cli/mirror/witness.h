@@ -1,7 +1,7 @@
-// Tells whether the source has gone back in time, from a few of the latest writes that the mirror has copied.
+// Detects that the source has gone back in time, using a few of the latest mirrored writes as witnesses.
 //
 // An old tombstone looks like a new removal, and so does a value whose touch was lost. But a source that has gone back
-// has lost its latest writes, and the causal contexts of their keys show that. Pure.
+// has lost its latest writes, and the causal contexts of their keys show that.
 #pragma once
 
 #include "mirror/ports.h"
@@ -10,8 +10,8 @@ namespace ashlar::cli::mirror {
 
 struct Witness {
     std::string key, context;
-    std::int64_t changed_us = 0;  ///< by the source's clock
-    std::int64_t expires_us = 0;  ///< or 0
+    std::int64_t changed_us = 0;  ///< By the source's clock.
+    std::int64_t expires_us = 0;  ///< 0 if the value does not expire.
 };
 
 /// Updates the witnesses with a page of the feed. In a snapshot, only the write times tell which changes are recent.

@@ -8,7 +8,8 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// A key that still differs after this many writes is one that the target cannot represent, or that others write.
+/// A key that still differs after this many writes cannot be represented at the target, or is being written by other
+/// clients.
 constexpr int rounds_max = 10;
 constexpr std::size_t shown_key_bytes = 80;
 

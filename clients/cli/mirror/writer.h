@@ -1,16 +1,17 @@
 // Makes keys of a mirror's target equal to their state at the source.
 //
 // Each round reads the target, skips the keys that are equal, and writes the others with the context of that read. A
-// key is read again unless one acknowledged write has settled it, so applying the same changes twice is harmless.
+// key is read again unless a single acknowledged write has made it equal, so applying the same changes twice is
+// harmless.
 #pragma once
 
 #include "mirror/lock.h"
 
 namespace ashlar::cli::mirror {
 
-/// Writes entries, and sends those whose failure may pass again under the same request ID. Otherwise a write could
-/// surface later, from a replica that the next read has missed, as a sibling of its own retry. Returns for each entry
-/// whether it was acknowledged, or else why it must be read again. Fails with ERROR_NO_SPACE if the table is full.
+/// Writes entries, and retries transient failures with the same request ID. Otherwise a write could surface later, from
+/// a replica that the next read has missed, as a sibling of its own retry. Returns for each entry whether it was
+/// acknowledged, or else why it must be read again. Fails with ERROR_NO_SPACE if the table is full.
 Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries);
 
 class Writer {
@@ -35,7 +36,7 @@ private:
 
     Result<std::optional<std::string>> apply_batch(std::span<Entry> changes, Removes removes);
     Result<Done> compare(const Tasks& tasks);
-    /// Returns why the last key that was refused must be read again, or Done if there is none, in `refusal`.
+    /// Sets `refusal` to the reason for the last key that was refused, or to Done if none was.
     Result<Done> write(const Tasks& tasks, Result<Done>& refusal);
 
     Link& link_;

@@ -7,7 +7,7 @@ namespace {
 
 namespace json = boost::json;
 
-/// Only the form that is needed: an export is for machines and may be large.
+/// Adds the bytes either as text or in base64, but not as both, because an export may be large.
 void add_lean(json::object& into, std::string_view name, std::string_view bytes) {
     if (is_utf8(bytes)) {
         into[name] = bytes;
@@ -23,7 +23,7 @@ void add_version(json::object& into, const thrift::VersionValue& version) {
     } else if (version.__isset.expires_us) {
         into["expires_us"] = version.expires_us;
     } else {
-        into["expires"] = "never";  // else a table with a time to live would give it that
+        into["expires"] = "never";  // Otherwise an import would apply the table's default TTL.
     }
 }
 

@@ -1,4 +1,4 @@
-// An entry as a line of an export, which import reads back: docs/import_export.md. Pure.
+// Formats an entry as a line of an export, which import reads back (docs/import_export.md).
 #pragma once
 
 #include <string>

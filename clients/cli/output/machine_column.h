@@ -1,4 +1,4 @@
-// The column MACHINE of a table of nodes, which is there only if some of them share one.
+// The MACHINE column in a table of nodes, which is shown only if some node has a machine name.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@ class MachineColumn {
 public:
     using Cells = std::vector<std::string>;
 
-    /// `nodes`: each with a member `machine`. `place`: so many columns stand before this one.
+    /// Each element of `nodes` has a member `machine`. `place` is the index of the column.
     template <class Nodes>
     MachineColumn(const Nodes& nodes, std::ptrdiff_t place)
         : is_shown_(std::ranges::any_of(nodes, [](const auto& node) { return !node.machine.empty(); })),

@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t buffer_bytes = 64 * 1024;
 
-/// Signs a terminal has in a line; `otherwise` where it does not say, or there is none.
+/// Returns the terminal's width in columns, or `otherwise` if that is unknown or the descriptor is not a terminal.
 std::size_t width_of(int descriptor, std::size_t otherwise) {
     winsize window{};
     return ioctl(descriptor, TIOCGWINSZ, &window) == 0 && window.ws_col > 0 ? window.ws_col : otherwise;
@@ -48,14 +48,15 @@ bool wait_writable(int descriptor) {
     return true;
 }
 
-/// The bytes that the reader of a pipe or socket has not taken yet. Over TCP, they count as taken once the reader's
-/// machine has acknowledged them.
+/// Returns the number of bytes that the reader of a pipe or socket has not consumed yet. Over TCP, bytes count as
+/// consumed once the reader's machine has acknowledged them.
 int unread_bytes(int descriptor, bool is_socket) {
     int unread = 0;
     return ::ioctl(descriptor, is_socket ? SIOCOUTQ : FIONREAD, &unread) == 0 ? unread : 0;
 }
 
-/// A reader that closes a socket discards the unread bytes, so they vanish from the count. Only the error tells.
+/// A reader that closes a socket discards the unread bytes, so they vanish from the count. Only POLLERR reveals the
+/// loss.
 bool has_discarded_bytes(int socket) {
     pollfd output{socket, 0, 0};
     return ::poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
@@ -79,7 +80,8 @@ int write_all(int descriptor, std::string_view bytes) {
 void hold_standard_descriptors() {
     for (int number = STDIN_FILENO; number <= STDERR_FILENO; ++number) {
         if (::fcntl(number, F_GETFD) >= 0) continue;
-        // The lowest free number is taken, which is this one. Not /dev/null: what is lost there would count as printed.
+        // open() returns the lowest free descriptor, which is this one. /dev/null would not do, because writes must
+        // fail.
         (void)::open("/", O_PATH);
     }
 }
@@ -158,14 +160,14 @@ void Output::complain(std::string_view text) {
 void Output::remark(std::string_view text) {
     flush();
     progress("");
-    // Nothing can be said about a standard error that cannot be written.
+    // A failure to write to standard error cannot be reported.
     static_cast<void>(write_all(STDERR_FILENO, std::string(text) + "\n"));
 }
 
 void Output::progress(std::string_view text) {
     if (!error_terminal_ || (text.empty() && progress_width_ == 0)) return;
-    // The last column stays free: some terminals go to the next line there. Blanks clear, since not every terminal
-    // knows escape codes.
+    // The last column stays free, because some terminals wrap there. Old text is cleared with spaces, because not every
+    // terminal supports escape codes.
     const std::string shown = broken_into(text, std::max<std::size_t>(width_of(STDERR_FILENO, 80), 2) - 1).front();
     const std::size_t width = shown_width(shown);
     std::string line = "\r" + shown;

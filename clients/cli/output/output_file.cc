@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t piece_bytes = 256 * 1024;
 constexpr int links_most = 40;
 
-/// Also of a link whose target is not there yet.
+/// Resolves symbolic links, even if their target does not exist yet.
 std::string followed(const std::string& path) {
     std::filesystem::path at = path;
     std::error_code bad;
@@ -37,7 +37,7 @@ bool is_full(int error) {
 }
 
 mode_t usual_mode() {
-    // Several threads may write files.
+    // Reading the umask changes it briefly, and several threads may be creating files.
     static std::mutex mutex;
     const std::scoped_lock lock(mutex);
     const mode_t mask = ::umask(0);
@@ -45,7 +45,7 @@ mode_t usual_mode() {
     return 0666 & ~mask;
 }
 
-/// What was renamed is there after a crash only once the directory is on disk, too.
+/// A rename survives a crash only once the directory has been synced.
 void sync_directory(const std::string& of) {
     const std::string parent = std::filesystem::path(of).parent_path().string();
     const int directory = ::open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -66,7 +66,7 @@ Result<std::unique_ptr<OutputFile>> OutputFile::open(const std::string& path) {
     struct stat facts {};
     const bool there = ::stat(path.c_str(), &facts) == 0;
     if (!there && errno != ENOENT) return out->trouble();
-    // /dev/stdout and its like may lead to a regular file that somebody else has open: theirs is the place in it.
+    // /dev/stdout and similar paths may refer to a regular file that another process has open, so append to it.
     const bool others = path.starts_with("/dev/") || path.starts_with("/proc/");
     auto opened = others                             ? out->open_in_place(O_APPEND)
                   : there && !S_ISREG(facts.st_mode) ? out->open_in_place(0)
@@ -84,9 +84,9 @@ Result<Done> OutputFile::open_beside() {
     target_ = followed(path_);
     struct stat facts {};
     const bool there = ::stat(target_.c_str(), &facts) == 0;
-    // A rename asks for rights on the directory only: a file that is protected stays.
+    // A rename needs only permission on the directory, so check that the file itself is not write-protected.
     if (there && ::faccessat(AT_FDCWD, target_.c_str(), W_OK, AT_EACCESS) != 0) return trouble();
-    // From here on a signal must not leave it behind, nor that of a file over the size that the user may write.
+    // From here on, no signal may leave the temporary file behind, including SIGXFSZ at the file size limit.
     watch_interrupts();
     std::signal(SIGXFSZ, SIG_IGN);
     beside_ = target_ + ".XXXXXX";
@@ -94,12 +94,12 @@ Result<Done> OutputFile::open_beside() {
     if (descriptor_ < 0) {
         beside_.clear();
         if (is_full(errno)) return trouble();
-        // Such as a single file that is mounted into a container whose own files cannot be changed.
+        // The directory may be read-only, as when a single file is mounted into a read-only container.
         if (there) return open_over();
         return failed("cannot write " + path_ + ": cannot create a temporary file in its directory (" +
                       std::strerror(errno) + ")");
     }
-    // Many shares and USB disks know no owners and rights, and refuse both.
+    // Errors are ignored, because many network and USB file systems support neither owners nor permissions.
     if (there) static_cast<void>(::fchown(descriptor_, facts.st_uid, facts.st_gid) == 0);
     static_cast<void>(::fchmod(descriptor_, there ? facts.st_mode & 07777 : usual_mode()) == 0);
     return Done{};
@@ -112,7 +112,7 @@ Result<Done> OutputFile::open_over() {
 }
 
 OutputFile::~OutputFile() {
-    // A part must not be taken for the whole.
+    // A partly written file must not be mistaken for a complete one.
     if (descriptor_ >= 0 && over_) static_cast<void>(::ftruncate(descriptor_, 0) == 0);
     if (descriptor_ >= 0) ::close(descriptor_);
     if (!beside_.empty()) ::unlink(beside_.c_str());
@@ -132,7 +132,7 @@ Result<Done> OutputFile::flush() {
 Result<Done> OutputFile::finish() {
     if (auto closed = close_synced(); !closed) return closed;
     if (beside_.empty()) return Done{};
-    // A file that is mounted by itself cannot be replaced.
+    // A file that is itself a mount point cannot be replaced by a rename.
     if (::rename(beside_.c_str(), target_.c_str()) != 0) return errno == EBUSY ? copy_over() : trouble();
     beside_.clear();
     sync_directory(target_);
@@ -147,10 +147,10 @@ Result<Done> OutputFile::close_synced() {
     return ::close(std::exchange(descriptor_, -1)) == 0 ? Result<Done>(Done{}) : trouble();
 }
 
-/// From the file beside it, which is removed with this object.
+/// Copies the temporary file over the target. The destructor removes the temporary file.
 Result<Done> OutputFile::copy_over() {
     const int from = ::open(beside_.c_str(), O_RDONLY | O_CLOEXEC);
-    Result<Done> done = from < 0 ? Result<Done>(trouble()) : take_room(from);
+    Result<Done> done = from < 0 ? Result<Done>(trouble()) : reserve_space(from);
     if (done) done = open_over();
     for (ssize_t count = 1; done && count > 0;) {
         buffer_.resize(piece_bytes);
@@ -162,8 +162,9 @@ Result<Done> OutputFile::copy_over() {
     return done ? close_synced() : done;
 }
 
-/// Its disk may be another than that of the file beside it. If that has no room, the older content stays.
-Result<Done> OutputFile::take_room(int from) const {
+/// Reserves space for the new content before the old is destroyed, because the target may be on another disk than the
+/// temporary file.
+Result<Done> OutputFile::reserve_space(int from) const {
     struct stat newer {};
     struct stat older {};
     const int target = ::open(target_.c_str(), O_WRONLY | O_CLOEXEC);

@@ -1,9 +1,9 @@
-// A file that appears whole or not at all.
+// An output file that is written atomically wherever the file system allows that.
 //
-// A regular file is written beside its place, synced, given the rights of the one it replaces, and renamed over it;
-// until then the older one stays as it was. Where the place allows no rename, the file is written into, and emptied
-// after a failure. A device or a pipe is written into, too; a link stands for the file it leads to. Without finish()
-// nothing is left behind: Ctrl-C becomes something to look at (common/signals.h).
+// A regular file is written under a temporary name, given the permissions of the file that it replaces, synced and
+// renamed. If renaming is impossible, the file is written in place and truncated after a failure. Devices and pipes are
+// written directly, and symbolic links are followed. Without finish() the temporary file is removed. So that Ctrl-C
+// cannot prevent this, open() calls watch_interrupts(), and the caller must check interrupted().
 #pragma once
 
 #include <memory>
@@ -32,15 +32,15 @@ private:
     Result<Done> flush();
     Result<Done> close_synced();
     Result<Done> copy_over();
-    Result<Done> take_room(int from) const;
+    Result<Done> reserve_space(int from) const;
     Failure trouble() const;
 
-    std::string path_;    ///< as given
-    std::string target_;  ///< links followed
-    std::string beside_;  ///< the name until it is whole; empty: written in place
+    std::string path_;    ///< The path as the user gave it.
+    std::string target_;  ///< The path with symbolic links resolved.
+    std::string beside_;  ///< The temporary file. Empty if the file is written in place.
     std::string buffer_;
     int descriptor_ = -1;
-    bool over_ = false;  ///< descriptor_ is an older file, which was emptied
+    bool over_ = false;  ///< descriptor_ refers to an existing file that has been truncated.
 };
 
 }  // namespace ashlar::cli

@@ -18,7 +18,7 @@ void Progress::show(const Extent& extent, const std::string& text, const std::st
     std::string line;
     if (extent.end > 0) {
         constexpr std::size_t width = 24;
-        const double share = std::min(1.0, extent.at / extent.end);  // a file may grow while it is read
+        const double share = std::min(1.0, extent.at / extent.end);  // A file may grow while it is read.
         const auto filled = static_cast<std::size_t>(share * width);
         line = "[" + std::string(filled, '#') + std::string(width - filled, '.') + "] " +
                std::to_string(static_cast<int>(share * 100)) + " %  ";

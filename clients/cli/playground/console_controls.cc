@@ -12,9 +12,9 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t told_max = 12;
+constexpr std::size_t events_max = 12;
 constexpr std::size_t history_s = 120;
-constexpr double load_of_nodes_max = 1.5;  ///< so many times what all nodes are there for
+constexpr double load_of_nodes_max = 1.5;  ///< The highest load, as a multiple of all nodes' capacity.
 
 std::string clock_text(double seconds) {
     const auto all = static_cast<int>(seconds);
@@ -36,7 +36,7 @@ Result<std::unique_ptr<ConsoleControls>> ConsoleControls::open(const Layout& lay
 }
 
 std::optional<double> ConsoleControls::look(double rate) {
-    for (const ConsoleOrder& order : server_->take()) {
+    for (const ConsoleOrder& order : server_->take_orders()) {
         if (order.wave) rate_ = *order.wave ? std::nullopt : std::optional(rate);
         if (order.load) rate_ = std::max(*order.load, 1.0);
         for (std::size_t i = 0; i < layout_.nodes.size(); ++i) {
@@ -54,8 +54,8 @@ std::optional<double> ConsoleControls::look(double rate) {
 }
 
 void ConsoleControls::note(double now, const std::string& sentence) {
-    told_.insert(told_.begin(), json::object{{"at", clock_text(std::max(now, 0.0))}, {"text", sentence}});
-    if (told_.size() > told_max) told_.pop_back();
+    events_.insert(events_.begin(), json::object{{"at", clock_text(std::max(now, 0.0))}, {"text", sentence}});
+    if (events_.size() > events_max) events_.pop_back();
 }
 
 std::string ConsoleControls::scene(const std::vector<std::string>& dead) const {
@@ -66,7 +66,7 @@ std::string ConsoleControls::scene(const std::vector<std::string>& dead) const {
                 : " are down. The other nodes serve the requests that they can and store hints for the missed writes.");
 }
 
-void ConsoleControls::tell(double now, const Figures& figures) {
+void ConsoleControls::publish(double now, const Figures& figures) {
     if (now - noted_at_ >= 1) {
         noted_at_ = now;
         add(have_, static_cast<double>(figures.nodes));
@@ -76,23 +76,23 @@ void ConsoleControls::tell(double now, const Figures& figures) {
     std::vector<std::string> dead;
     for (std::size_t i = 0; i < layout_.nodes.size(); ++i)
         if (daemons_.is_dead(i)) dead.push_back(layout_.nodes[i].name);
-    server_->tell({{"load", figures.rate},
-                   {"load_max", most},
-                   {"wave", !rate_.has_value()},
-                   {"requests_s", figures.answered_s},
-                   {"answered", figures.answered},
-                   {"missing", figures.lost},
-                   {"failed", figures.failed},
-                   {"p99_us", figures.p99_us},
-                   {"dead", json::array(dead.begin(), dead.end())},
-                   {"text", scene(dead)},
-                   {"told", told_},
-                   {"history", {{"step_s", 1}, {"have", have_}, {"load", asked_}}}});
+    server_->publish({{"load", figures.rate},
+                      {"load_max", most},
+                      {"wave", !rate_.has_value()},
+                      {"requests_s", figures.answered_s},
+                      {"answered", figures.answered},
+                      {"missing", figures.lost},
+                      {"failed", figures.failed},
+                      {"p99_us", figures.p99_us},
+                      {"dead", json::array(dead.begin(), dead.end())},
+                      {"text", scene(dead)},
+                      {"told", events_},
+                      {"history", {{"step_s", 1}, {"have", have_}, {"load", asked_}}}});
 }
 
 void open_in_browser(const std::string& link) {
     if (std::getenv("DISPLAY") == nullptr && std::getenv("WAYLAND_DISPLAY") == nullptr) return;
-    // The browser outlives the playground, and must not write between its lines.
+    // The browser outlives the playground, and its output must not mix with the playground's.
     constexpr int none = SpawnOptions::null_device;
     spawn({"xdg-open", link},
           {.in = none, .out = none, .error = none, .closes_others = true, .leads = SpawnOptions::Leads::session});

@@ -1,5 +1,5 @@
-// Somebody at the console of a playground: kills nodes, starts them again, sets the load, and is told what follows. One
-// thread.
+// Carries out the requests from a playground's web console, such as killing nodes and setting the load, and supplies
+// the page with metrics and events. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -15,23 +15,24 @@ namespace ashlar::cli::play {
 
 class ConsoleControls {
 public:
-    /// What the page shows of the load.
+    /// The load metrics that the page shows.
     struct Figures {
-        double rate = 0;  ///< that the applications shall make, a second
-        double each = 0;  ///< of it: what one node is there for
+        double rate = 0;  ///< The target rate in requests per second.
+        double each = 0;  ///< The rate that one node is meant to serve.
         double answered_s = 0;
         std::int64_t p99_us = 0;
-        std::int64_t answered = 0, failed = 0, lost = 0;  ///< since the beginning
-        std::size_t nodes = 0;                            ///< members that are up
+        std::int64_t answered = 0, failed = 0, lost = 0;  ///< Totals since the start.
+        std::size_t nodes = 0;                            ///< The number of members that are up.
     };
 
     static Result<std::unique_ptr<ConsoleControls>> open(const Layout& layout, Daemons& daemons);
 
     std::string link() const { return server_->link(); }
-    /// Does what was asked for. Gives the rate that somebody has set there; nothing: it rises and falls by itself.
+    /// Carries out the pending requests. Returns the rate that the user has set, or nothing if the load follows the
+    /// wave.
     std::optional<double> look(double rate);
-    void tell(double now, const Figures& figures);
-    /// A sentence of the playground, which the page lists.
+    void publish(double now, const Figures& figures);
+    /// Adds a message to the page's event list.
     void note(double now, const std::string& sentence);
 
 private:
@@ -43,12 +44,12 @@ private:
     const Layout& layout_;
     Daemons& daemons_;
     std::optional<double> rate_;
-    boost::json::array told_;          ///< the newest first
-    boost::json::array have_, asked_;  ///< nodes, and the load in nodes, of each second
+    boost::json::array events_;        ///< Newest first.
+    boost::json::array have_, asked_;  ///< For each second, the number of nodes and the number that the load needs.
     double noted_at_ = -1;
 };
 
-/// With the desktop's program, if there is a desktop.
+/// Opens the link with xdg-open if there is a graphical desktop.
 void open_in_browser(const std::string& link);
 
 }  // namespace ashlar::cli::play

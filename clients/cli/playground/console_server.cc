@@ -40,7 +40,7 @@ host::HttpResponse error_response(unsigned status, const std::string& why) {
     return hardened(status, json::serialize(json::object{{"error", why}}) + "\n");
 }
 
-/// The page then shows the way to the playground.
+/// Adds the flag that makes the console link to the playground page.
 std::string with_playground(const std::string& overview) {
     beast::error_code bad;
     json::value seen = json::parse(overview, bad);
@@ -49,7 +49,7 @@ std::string with_playground(const std::string& overview) {
     return json::serialize(seen) + "\n";
 }
 
-/// Nothing: the node did not answer in time.
+/// Returns nothing if the node does not answer in time.
 std::optional<http::response<http::string_body>> ask(const Endpoint& node,
                                                      const http::request<http::string_body>& request) {
     asio::io_context io;
@@ -81,10 +81,10 @@ public:
 
     Result<Done> start();
     std::string link() const override { return "http://" + address_ + "/#/playground"; }
-    void tell(const json::object& facts) override {
+    void publish(const json::object& facts) override {
         post([this, text = json::serialize(facts) + "\n"] { facts_ = text; });
     }
-    std::vector<ConsoleOrder> take() override {
+    std::vector<ConsoleOrder> take_orders() override {
         const std::lock_guard lock(lock_);
         return std::exchange(orders_, {});
     }
@@ -104,12 +104,13 @@ private:
     host::Metrics metrics_;
     /// A response can take as long as trying every node.
     host::HttpServer server_{reactor_, metrics_, {}, {.reply = seconds(180)}};
-    std::mutex lock_;  ///< protects the next four members
+    std::mutex lock_;  ///< Protects the next four members.
     std::vector<std::function<void()>> posted_;
     std::vector<ConsoleOrder> orders_;
-    std::size_t asked_ = 0;                       ///< the node that answered last
-    std::map<std::size_t, std::string> tickets_;  ///< by node
-    asio::thread_pool relays_{relay_threads};     ///< ends before the members that it uses
+    std::size_t asked_ = 0;                       ///< The node that answered last.
+    std::map<std::size_t, std::string> tickets_;  ///< The console tickets, by node.
+    /// Declared late, so that it is destroyed before the members that it uses.
+    asio::thread_pool relays_{relay_threads};
     std::thread thread_;
 };
 
@@ -195,7 +196,7 @@ host::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool is_
         first = asked_;
     }
     for (std::size_t i = 0; i <= layout_.nodes.size(); ++i) {
-        // Then from the beginning: those at the end may wait to be taken in, and know less.
+        // After the last node that answered, try them in order, because the spare nodes at the end know less.
         const std::size_t node = i == 0 ? first : i - 1;
         const Endpoint& at = layout_.nodes[node].http;
         http::request<http::string_body> request(is_post ? http::verb::post : http::verb::get, target, 11);
@@ -209,7 +210,8 @@ host::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool is_
             request.set(http::field::authorization, "Bearer " + ticket);
             const auto found = ask(at, request);
             if (!found) break;
-            if (found->result() == http::status::forbidden && !is_new) continue;  // it has started again since
+            // The node has restarted, so a new ticket is needed.
+            if (found->result() == http::status::forbidden && !is_new) continue;
             const std::lock_guard lock(lock_);
             asked_ = node;
             return hardened(found->result_int(), is_overview ? with_playground(found->body()) : found->body());

@@ -1,7 +1,7 @@
-// The console of a playground: the page of its nodes, and one more on which somebody sets the load and kills nodes.
+// Serves a playground's web console: the nodes' usual pages, and one page for setting the load and killing nodes.
 //
-// It is served here, since any node may be killed, and takes its figures from one that answers. Threads of its own
-// serve it; all calls are for one thread.
+// The playground serves it because any node may be killed, and relays API requests to a node that answers. The server
+// runs its own threads, but its methods must be called from one thread.
 #pragma once
 
 #include <memory>
@@ -13,11 +13,11 @@
 
 namespace ashlar::cli::play {
 
-/// What somebody asks for on the page of the load.
+/// A request from the playground page.
 struct ConsoleOrder {
-    std::string kill, start;     ///< nodes, by name
-    std::optional<double> load;  ///< requests a second
-    std::optional<bool> wave;    ///< the load rises and falls by itself
+    std::string kill, start;     ///< Node names.
+    std::optional<double> load;  ///< Requests per second.
+    std::optional<bool> wave;    ///< Whether the load should rise and fall by itself.
 };
 
 /// The implementation is hidden, so that the rest of the command does not see the headers of the daemon.
@@ -27,11 +27,11 @@ public:
     static Result<std::unique_ptr<ConsoleServer>> open(const Layout& layout);
     virtual ~ConsoleServer() = default;
 
-    /// http://127.0.0.1:PORT/#/playground
+    /// Returns http://127.0.0.1:PORT/#/playground.
     virtual std::string link() const = 0;
-    /// What the route `playground` answers from now on.
-    virtual void tell(const boost::json::object& facts) = 0;
-    virtual std::vector<ConsoleOrder> take() = 0;
+    /// Sets the response of /api/v1/playground.
+    virtual void publish(const boost::json::object& facts) = 0;
+    virtual std::vector<ConsoleOrder> take_orders() = 0;
 };
 
 }  // namespace ashlar::cli::play

@@ -11,7 +11,7 @@
 namespace ashlar::cli::play {
 namespace {
 
-constexpr int applications = 32;  ///< so many that slow answers do not lessen the load
+constexpr int applications = 32;  ///< Enough that slow responses do not reduce the load.
 constexpr std::int32_t request_ms = 2000;
 
 }  // namespace
@@ -35,7 +35,7 @@ Load::~Load() {
 }
 
 void Load::run() {
-    // Only then is a read sure to find the last write (docs/consistency.md).
+    // Only a strict quorum guarantees that a read sees the last write (docs/consistency.md).
     thrift::Consistency quorum;
     quorum.level = thrift::g_ashlar_constants.LEVEL_QUORUM;
     quorum.__set_strict(true);
@@ -45,7 +45,7 @@ void Load::run() {
     const auto protocol = bench::ashlar_protocol(table_name, options);
     const bench::Workload workload{.keys = 60 * applications, .value_bytes = 200, .key_begins = "load:"};
     bench::Driver driver(*protocol, workload, {nodes_, keys_, request_ms, applications}, std::random_device()());
-    (void)driver.connect();  // what fails here is tried again by the requests
+    (void)driver.connect();  // The driver retries failed connections later.
     driver.apply([this](const bench::Tally& tally) -> std::optional<double> {
         note(tally);
         if (stops_) return std::nullopt;

@@ -1,7 +1,7 @@
-// Applications that use a playground's table: each reads a key, checks the value, and writes the next one with the
-// context of the read, so that every write is read back.
+// Simulates applications on a playground's table. Each reads a key, checks the value, and writes the next value with
+// the causal context of the read, so that every write is read back.
 //
-// They are the driver of `ashlar bench`, in a thread of its own. All else is for one thread.
+// The driver of `ashlar bench` runs them on a background thread. The methods must be called from one thread.
 #pragma once
 
 #include <atomic>
@@ -16,21 +16,21 @@
 
 namespace ashlar::cli::play {
 
-/// What the applications have met.
+/// The results of the simulated applications.
 struct LoadCount {
-    bench::Latencies requests;  ///< that were answered
-    std::int64_t written = 0;   ///< values that the cluster has acknowledged
-    std::int64_t proven = 0;    ///< of them: read back
-    std::int64_t failed = 0;    ///< requests that were given up
-    std::int64_t lost = 0;      ///< reads that gave another value than the last one acknowledged
-    std::string trouble;        ///< the first failure or loss, in a sentence
+    bench::Latencies requests;  ///< The latencies of successful requests.
+    std::int64_t written = 0;   ///< Acknowledged writes.
+    std::int64_t proven = 0;    ///< Acknowledged writes that were read back.
+    std::int64_t failed = 0;    ///< Requests that were abandoned.
+    std::int64_t lost = 0;      ///< Reads that did not return the last acknowledged value.
+    std::string trouble;        ///< A description of the first failure or lost write.
 
     void add(const LoadCount& other);
 };
 
 class Load {
 public:
-    /// They begin at different endpoints, and turn to the next one when theirs fails.
+    /// The applications start at different endpoints, and fail over to the next one.
     Load(std::vector<Endpoint> nodes, std::shared_ptr<const TlsKeys> keys)
         : nodes_(std::move(nodes)), keys_(std::move(keys)) {}
     ~Load();
@@ -38,15 +38,15 @@ public:
     Load& operator=(const Load&) = delete;
 
     void begin();
-    /// Of all together.
+    /// Sets the total rate of all applications.
     void set_rate(double requests_a_second) { rate_ = requests_a_second; }
-    /// Since the last call.
+    /// Returns the counts since the last call.
     LoadCount take();
 
-    /// They write no more, and read what they have written once more. Then is_over().
+    /// Stops writing and reads the outstanding writes back, after which is_over() becomes true.
     void finish() { finishes_ = true; }
     bool is_over() const { return is_over_; }
-    /// At once: what was not read yet is not read.
+    /// Stops at once, without reading the outstanding writes back.
     void stop() { stops_ = true; }
 
 private:
@@ -58,7 +58,7 @@ private:
     std::atomic<double> rate_{0};
     std::atomic<bool> finishes_{false}, stops_{false}, is_over_{false};
     std::mutex lock_;
-    LoadCount count_;  ///< under lock_
+    LoadCount count_;  ///< Protected by lock_.
     std::thread thread_;
 };
 

@@ -7,7 +7,7 @@
 namespace ashlar::cli {
 
 std::optional<Failure> finish_playground(const TypedPlayground& typed, Playground& out) {
-    // Whoever only says --open sees the cluster grow and shrink, as far as there is room.
+    // --open without --waiting also demonstrates autoscaling, as far as the node limit allows.
     const bool shows_all = typed.open && !typed.waiting && typed.addresses.empty() && typed.datacentres > 0;
     if (typed.machines != 0 && (typed.nodes < typed.machines || typed.nodes % typed.machines != 0))
         return misused("--machines " + std::to_string(typed.machines) + " does not divide " +

@@ -1,4 +1,4 @@
-// What a command line asks of a playground, as values. Pure.
+// The options of `ashlar playground`.
 #pragma once
 
 #include <optional>
@@ -11,26 +11,26 @@
 namespace ashlar::cli {
 
 struct Playground {
-    int nodes = 3;             ///< in each data centre
-    int waiting = 0;           ///< more of them there, which wait to be taken in
-    bool any_waiting = false;  ///< as many as a kept directory has, should there be one
+    int nodes = 3;             ///< Per data centre.
+    int waiting = 0;           ///< Spare nodes per data centre, which wait to be added.
+    bool any_waiting = false;  ///< Accepts the number of spare nodes that an existing --keep directory has.
     int datacentres = 1;
-    int machines = 0;  ///< in each data centre, which share its `nodes`; 0: each node stands for a machine
-    std::string keep;  ///< the directory to use and leave; empty: a new one, removed at the end
-    std::vector<std::string> addresses;                         ///< one for each node; empty: loopback and free ports
-    std::vector<std::pair<std::string, std::string>> settings;  ///< of every node
-    std::string daemon;                                         ///< empty: the one that belongs to this program
-    bool prepare = false;                                       ///< write everything, start nothing
-    bool secure = false;                                        ///< with keys: security.mode is required
-    bool scales = false;                                        ///< takes in and lets go those that wait
+    int machines = 0;  ///< The machines per data centre, which share its `nodes`. If 0, each node is a machine.
+    std::string keep;  ///< The directory to use and keep. If empty, a temporary one is used.
+    std::vector<std::string> addresses;  ///< One for each node. If empty, free loopback ports are used.
+    std::vector<std::pair<std::string, std::string>> settings;  ///< Applied to every node.
+    std::string daemon;    ///< The path of ashlard. If empty, the one installed with this program.
+    bool prepare = false;  ///< Writes the files but starts no node.
+    bool secure = false;   ///< Creates certificates and sets security.mode to required.
+    bool scales = false;   ///< Adds and removes the spare nodes automatically.
     bool load = false;
-    bool open = false;  ///< with its console in a browser
+    bool open = false;  ///< Opens the console in a browser.
 };
 
-/// In all data centres together.
+/// The limit for all data centres together.
 inline constexpr int playground_nodes_max = 32;
 
-/// A playground, as typed: settings are NAME=VALUE.
+/// The playground's options before validation. Settings have the form NAME=VALUE.
 struct TypedPlayground {
     int nodes = 3, datacentres = 1;
     int machines = 0;
@@ -40,7 +40,7 @@ struct TypedPlayground {
     bool prepare = false, load = false, secure = false, open = false;
 };
 
-/// Fills `out` and gives nothing, or gives the usage failure to show.
+/// Validates the options and fills in `out`. Returns the usage error, if any.
 std::optional<Failure> finish_playground(const TypedPlayground& typed, Playground& out);
 
 }  // namespace ashlar::cli

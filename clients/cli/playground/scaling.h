@@ -1,8 +1,7 @@
-// The cluster of a playground as `ashlar cluster autoscale` sees it, and what that does to it: in a thread of its own,
-// so that nothing waits for the nodes' answers.
+// Runs the autoscaler for a playground on a background thread, so that the main loop never waits for a node.
 //
-// Nodes of a playground share one machine, so they are judged by requests, and within seconds. All but the thread is
-// for the one that made this.
+// The nodes of a playground share one machine, so the cluster is scaled by request rate, and within seconds. The
+// methods must be called from the thread that created the object.
 #pragma once
 
 #include <atomic>
@@ -18,27 +17,27 @@
 
 namespace ashlar::cli::play {
 
-/// A second, of one node as a replica.
+/// The capacity of one node, in replica requests per second.
 inline constexpr int requests_each = 200;
-/// For so long more nodes must be needed, and fewer must do.
+/// How long a shortage must last before nodes are added, and a surplus before they are removed.
 inline constexpr int short_for_s = 5, ample_for_s = 5;
 
 class Scaling {
 public:
     struct News {
-        std::vector<std::pair<std::string, std::string>> said;  ///< by whom, and the sentence
-        std::vector<std::string> left;                          ///< nodes that are no members any more, by name
-        std::size_t nodes = 0;                                  ///< members that are up
+        std::vector<std::pair<std::string, std::string>> said;  ///< Messages, each with its source.
+        std::vector<std::string> left;                          ///< The names of the nodes that have left the ring.
+        std::size_t nodes = 0;                                  ///< The number of members that are up.
         Wave::Size size;
     };
 
-    /// `acts`: else it only looks.
+    /// Unless `acts` is set, the cluster is only observed.
     Scaling(const Layout& layout, bool acts, Output& out);
     ~Scaling();
     Scaling(const Scaling&) = delete;
     Scaling& operator=(const Scaling&) = delete;
 
-    /// Sentences and names since the last call; the rest as of now.
+    /// Returns the messages and departed nodes since the last call, and the cluster's current size.
     News take();
     void stop() { stops_ = true; }
 
@@ -52,11 +51,11 @@ private:
     autoscale::Wanted rules_;
     Session session_;
     autoscale::Operator operator_;
-    std::vector<std::string> steps_;  ///< that were taken by the look that is under way
-    std::string advised_;             ///< the last advice but its figures
+    std::vector<std::string> steps_;  ///< The autoscaler's messages during the current poll.
+    std::string advised_;             ///< The last advice without its measurements, to detect changes.
     std::atomic<bool> stops_{false};
     std::mutex lock_;
-    News news_;  ///< under lock_
+    News news_;  ///< Protected by lock_.
     std::thread thread_;
 };
 

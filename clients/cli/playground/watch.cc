@@ -17,12 +17,13 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr int look_ms = 1000, look_under_load_ms = 200;
-constexpr double tell_every_s = 5, count_every_s = 1;
-/// To read all keys once more.
+constexpr double print_every_s = 5, count_every_s = 1;
+/// The time allowed for reading all keys back at the end.
 constexpr double check_patience_s = 10;
-/// So that the cluster does not jump to its full size at once.
+/// The load rises for this long per spare node, so that the cluster grows step by step.
 constexpr double rise_each_s = 12;
-/// So many join and leave again within three minutes (docs/internals/decisions/040-autoscale-keeps-no-state.md).
+/// This many nodes can join and leave again within three minutes
+/// (docs/internals/decisions/040-autoscale-keeps-no-state.md).
 constexpr int soon_shown_nodes = 3;
 
 std::string text_of(const char* form, double number) {
@@ -36,8 +37,8 @@ std::string milliseconds(std::int64_t microseconds) {
     return text_of(ms < 10 ? "%.1f ms" : "%.0f ms", ms);
 }
 
-/// Requests a second of the applications, for each node that they shall need: half are writes, which go to all
-/// replicas, and half reads, which go to a quorum.
+/// Returns the client request rate that keeps one node busy. Half of the requests are writes, which go to all replicas,
+/// and half are reads, which go to a quorum.
 double rate_each(const Layout& layout) {
     const auto replicas = std::min<std::size_t>(layout.founders() / static_cast<std::size_t>(layout.datacentres), 3);
     return 2.0 * requests_each / static_cast<double>(replicas + replicas / 2 + 1);
@@ -86,13 +87,13 @@ public:
             load_->set_rate(rate_);
         }
         if (load_ && now() - counted_at_ >= count_every_s) count_load();
-        if (load_ && now() - told_at_ >= tell_every_s) tell_load();
+        if (load_ && now() - printed_at_ >= print_every_s) print_load();
         out_.flush();
     }
 
     bool is_over() const { return load_ && wave_.part() == Wave::Part::over; }
 
-    /// Reads every value once more, and says how it went.
+    /// Reads the outstanding writes back, and prints the result.
     Exit finish() {
         if (!load_) return Exit::ok;
         finishes_ = true;
@@ -105,16 +106,16 @@ public:
         }
         load_->stop();
         total_.add(load_->take());
-        tell("result", grouped(total_.requests.count()) + " requests in " + text_of("%.0f s, p99 ", now()) +
-                           milliseconds(total_.requests.at_most(990)) + ": " + grouped(total_.failed) + " failed, " +
-                           grouped(total_.lost) + " lost. " + grouped(total_.proven) + " of " +
-                           grouped(total_.written) + " writes were read back.");
-        if (!total_.trouble.empty()) tell("trouble", total_.trouble);
+        print_event("result", grouped(total_.requests.count()) + " requests in " + text_of("%.0f s, p99 ", now()) +
+                                  milliseconds(total_.requests.at_most(990)) + ": " + grouped(total_.failed) +
+                                  " failed, " + grouped(total_.lost) + " lost. " + grouped(total_.proven) + " of " +
+                                  grouped(total_.written) + " writes were read back.");
+        if (!total_.trouble.empty()) print_event("trouble", total_.trouble);
         const bool has_followed = !is_over() || (has_grown_ && size_.is_least);
         if (!has_followed)
-            tell("trouble", "the cluster did not scale with its load: it has " + std::to_string(nodes_) +
-                                " nodes and " + (has_grown_ ? "had used" : "never used") +
-                                " all of the spare nodes. The last advice above explains why");
+            print_event("trouble", "the cluster did not scale with its load: it has " + std::to_string(nodes_) +
+                                       " nodes and " + (has_grown_ ? "had used" : "never used") +
+                                       " all of the spare nodes. The last advice above explains why");
         out_.flush();
         return total_.failed + total_.lost == 0 && has_followed ? Exit::ok : Exit::failed;
     }
@@ -127,7 +128,7 @@ private:
         size_ = news.size;
         has_grown_ = has_grown_ || size_.is_most;
         nodes_ = news.nodes;
-        for (const auto& [who, sentence] : news.said) tell(who, sentence);
+        for (const auto& [who, sentence] : news.said) print_event(who, sentence);
         for (const std::string& left : news.left) {
             for (std::size_t i = 0; i < layout_.nodes.size(); ++i)
                 if (layout_.nodes[i].name == left || layout_.nodes[i].machine == left) daemons_.renew(i);
@@ -138,17 +139,17 @@ private:
         const double passed = now() - std::exchange(counted_at_, now());
         const LoadCount count = load_->take();
         total_.add(count);
-        since_told_.add(count);
+        since_printed_.add(count);
         if (console_)
-            console_->tell(now(),
-                           {rate_, rate_each(layout_), static_cast<double>(count.requests.count()) / passed,
-                            count.requests.at_most(990), total_.requests.count(), total_.failed, total_.lost, nodes_});
+            console_->publish(
+                now(), {rate_, rate_each(layout_), static_cast<double>(count.requests.count()) / passed,
+                        count.requests.at_most(990), total_.requests.count(), total_.failed, total_.lost, nodes_});
     }
 
-    void tell_load() {
-        const double passed = now() - std::exchange(told_at_, now());
-        const LoadCount count = std::exchange(since_told_, {});
-        if (session_.json) return tell_json(count, passed);
+    void print_load() {
+        const double passed = now() - std::exchange(printed_at_, now());
+        const LoadCount count = std::exchange(since_printed_, {});
+        if (session_.json) return print_load_json(count, passed);
         std::string line = text_of("%4.0f s  ", now()) + std::to_string(nodes_) +
                            (nodes_ == 1 ? " node   " : " nodes  ") +
                            text_of("%5.0f requests/s  p99 ", static_cast<double>(count.requests.count()) / passed) +
@@ -158,7 +159,7 @@ private:
         out_.line(line);
     }
 
-    void tell_json(const LoadCount& count, double passed) {
+    void print_load_json(const LoadCount& count, double passed) {
         session_.document({{"seconds", now()},
                            {"nodes", nodes_},
                            {"requests_a_second", static_cast<double>(count.requests.count()) / passed},
@@ -167,8 +168,8 @@ private:
                            {"lost", count.lost}});
     }
 
-    /// "  autoscale  takes in n4", within the width of the terminal.
-    void tell(const std::string& who, const std::string& sentence) {
+    /// Prints a line such as "  autoscale  adding n4", wrapped to the width of the terminal.
+    void print_event(const std::string& who, const std::string& sentence) {
         if (console_) console_->note(now(), sentence);
         if (session_.json) return session_.document({{"seconds", now()}, {who, sentence}});
         constexpr std::size_t margin = 13;
@@ -189,11 +190,11 @@ private:
     Wave wave_;
     Wave::Size size_;
     std::size_t nodes_ = 0;
-    double rate_ = 0;  ///< of the load, a second
+    double rate_ = 0;  ///< The load in requests per second.
     std::unique_ptr<ConsoleControls> console_;
-    double told_at_ = 0, counted_at_ = 0;
+    double printed_at_ = 0, counted_at_ = 0;
     bool finishes_ = false, has_grown_ = false;
-    LoadCount total_, since_told_;
+    LoadCount total_, since_printed_;
     std::optional<Scaling> scaling_;
     std::optional<Load> load_;
 };
@@ -237,7 +238,7 @@ Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Ses
     Watch at(wanted, layout, daemons, std::move(console), session);
     while (!at.is_over() && !wait_for_interrupt(at.pause_ms())) at.look();
     Exit out = at.finish();
-    // Before the threads of the load are waited for, which may ask a node that hangs.
+    // The nodes are stopped before the load's threads are joined, because those may be waiting for a node that hangs.
     for (const auto& bad : daemons.stop()) {
         const NodePlace& node = layout.nodes[bad.node];
         session.out.complain(node.name + " exited " + how_it_ended(bad.status) + last_words(node, 5));

@@ -1,4 +1,4 @@
-// What happens in a playground that serves, told as it happens: nodes that end, its load, and how it grows and shrinks.
+// The main loop of a running playground, which reports node exits, the load and the scaling as they happen.
 #pragma once
 
 #include "connection/session.h"
@@ -7,14 +7,14 @@
 
 namespace ashlar::cli::play {
 
-/// Signs that a line of text may have: as many as the terminal shows, but not so many that it is hard to read.
+/// Returns the line width for text: the terminal's, but limited so that the text stays readable.
 std::size_t text_width(const Output& out);
 
-/// What will happen by itself, and by which rules, in a few sentences.
+/// Returns a few sentences that tell the user what the playground will do by itself.
 std::string scene_of(const Playground& wanted);
 
-/// Until somebody asks to end, or the load is over; then it stops the nodes. Fails when a request failed, a write was
-/// lost or a node does not end cleanly.
+/// Runs until the user interrupts or the load is over, and then stops the nodes. Fails if a request failed, a write was
+/// lost or a node does not exit cleanly.
 Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Session& session);
 
 }  // namespace ashlar::cli::play

@@ -5,9 +5,9 @@
 namespace ashlar::cli::play {
 namespace {
 
-/// Seconds.
+/// Durations in seconds.
 constexpr double begins_for = 6, falls_for = 8, stays_for = 8;
-/// For the cluster to follow.
+/// The longest time to wait for the cluster to grow or shrink.
 constexpr double follows_within = 120;
 
 }  // namespace

@@ -1,7 +1,6 @@
-// How many requests a second the load of a playground makes: they rise and fall. Pure: it is told the time.
+// The request rate of a playground's load, which rises and falls. The caller supplies the time.
 //
-// Where the cluster scales with it, the load stays high until it has grown, and low until it has shrunk, but not for
-// ever.
+// If the cluster scales, the load stays high until it has grown and low until it has shrunk, up to a time limit.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +10,17 @@ namespace ashlar::cli::play {
 class Wave {
 public:
     enum class Part : std::uint8_t { begins, rises, high, falls, low, over };
-    /// Whether the cluster is as small, or as large, as it can be. It may be both.
+    /// Whether the cluster has its minimum or its maximum size. Both may be true.
     struct Size {
         bool is_least = false, is_most = false;
     };
 
-    /// Requests a second, and seconds. `scales`: the cluster does. `repeats`: one wave follows the other.
+    /// The rates are in requests per second, and `rises_for` is in seconds. `scales` says that the cluster follows the
+    /// load, and `repeats` that the wave starts again when it ends.
     Wave(double low, double high, double rises_for, bool scales, bool repeats)
         : low_(low), high_(high), rises_for_(rises_for), scales_(scales), repeats_(repeats) {}
 
-    /// `now`: seconds. `size`: that of the cluster, of which nothing moves.
+    /// Returns the rate at the time `now`, in seconds. `size` must be all false while the cluster is rebalancing.
     double rate(double now, Size size);
     Part part() const { return part_; }
 

@@ -156,7 +156,7 @@ private:
     }
 
     /// Watches the restarted nodes, so that a version that crashes soon after its start reaches only one step. A
-    /// passing problem starts the period again.
+    /// transient problem starts the period again.
     Result<Done> wait_until_stable(const Step& step, const Members& started) const {
         if (options_.stable_s == 0) return Done{};
         const auto period = std::chrono::seconds(options_.stable_s);
@@ -195,7 +195,7 @@ private:
     const Route& admin_;
     const RollingOptions& options_;
     const Say& say_;
-    std::string down_before_;  ///< in a dry run, the first step that would have started a node that is down
+    std::string down_before_;  ///< In a dry run, the first step that would have started a node that is down.
 };
 
 }  // namespace

@@ -12,16 +12,17 @@ struct RollingOptions {
     std::string command;
     std::vector<std::string> ignored_tables;
     std::vector<std::string> skipped;
-    std::string from;  ///< the first node or machine to restart; empty for the first by name
+    std::string from;  ///< The first node or machine to restart. Empty for the first by name.
     bool by_machine = false;
     bool dry_run = false;
-    std::int64_t wait_s = 600;   ///< for each of: becoming safe to stop, the command, and becoming healthy
-    std::int64_t stable_s = 30;  ///< how long a restarted node must stay healthy before the next one is stopped
+    /// The limit for each wait: until a stop is safe, for the command, and until the node is healthy.
+    std::int64_t wait_s = 600;
+    std::int64_t stable_s = 30;  ///< How long a restarted node must stay healthy before the next one is stopped.
 };
 
 struct RollingOutcome {
-    std::vector<std::string> restarted;  ///< in a dry run, those that would be
-    std::vector<std::string> remaining;  ///< beginning with the one at which it stopped
+    std::vector<std::string> restarted;  ///< In a dry run, the nodes that would be restarted.
+    std::vector<std::string> remaining;  ///< Begins with the node at which the restart failed.
     std::optional<Failure> failure;
 };
 

@@ -16,7 +16,7 @@ using Say = std::function<void(const std::string&)>;
 /// Makes one check on a new connection, because the node that answered the last one may have restarted since.
 Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request);
 
-/// Says what is still missing in a response, or returns an empty text to end the wait.
+/// Describes what a response still lacks, or returns an empty string to end the wait.
 using Awaited = std::function<std::string(const thrift::CheckStopResponse&)>;
 
 /// Repeats the check until `awaited` is satisfied, the deadline has passed or the command is interrupted, and returns
@@ -28,8 +28,8 @@ Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::
 Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thrift::CheckStopRequest& request,
                                                   Clock::time_point deadline, const Say& say);
 
-/// Waits until every reason that can pass has passed, even if the nodes will never be safe to stop. This is for callers
-/// that stop the node whatever the result is, as Kubernetes does.
+/// Waits until every transient reason against the stop has cleared, even if the nodes will never be safe to stop. This
+/// is for callers that stop the node whatever the result is, as Kubernetes does.
 Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, const thrift::CheckStopRequest& request,
                                                            Clock::time_point deadline, const Say& say);
 

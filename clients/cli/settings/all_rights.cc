@@ -11,8 +11,8 @@ namespace json = boost::json;
 
 constexpr View rights_of_tables[] = {"readers", "writers", "named-only"};
 
-/// A misspelt member would leave open what its author believes closed. An item such as null, "a,b" or "+a" would be
-/// taken for other names than it has.
+/// Rejects unknown members, because a misspelt one could leave open a table that the author believes to be restricted.
+/// Also rejects list items such as null, "a,b" or "+a", which would be parsed as other names.
 Result<Done> only_members_of(const json::object& known, const json::object& given) {
     for (const auto& [name, value] : given) {
         if (!known.contains(name)) return failed("unknown permission or setting " + escape(name));
@@ -52,7 +52,7 @@ json::object rights_json(const AllRights& rights) {
     return {{"cluster", std::move(cluster)}, {"tables", std::move(tables)}};
 }
 
-Result<thrift::Confirmation> apply_rights(Session& session, const json::object& document, bool anyway) {
+Result<thrift::Confirmation> apply_rights(Session& session, const json::object& document, bool force) {
     const auto object_at = [](const json::object& from, std::string_view name) {
         const json::value* value = from.if_contains(name);
         return value == nullptr ? nullptr : value->if_object();
@@ -73,7 +73,7 @@ Result<thrift::Confirmation> apply_rights(Session& session, const json::object& 
     if (added.empty()) texts->erase("revoked");
     thrift::SetClusterRequest request;
     request.settings = facts_of(*texts);
-    request.anyway = anyway;
+    request.anyway = force;
     const auto now = ask_rights(session);
     if (!now) return now.failure();
     for (const auto& [name, value] : *tables) {

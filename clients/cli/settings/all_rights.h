@@ -1,4 +1,4 @@
-// Who may do what in a whole cluster, as one JSON document: to review, to keep with a backup, and to put back.
+// All permissions of a cluster as one JSON document, which can be reviewed, kept with a backup and applied again.
 #pragma once
 
 #include <map>
@@ -14,12 +14,12 @@ struct AllRights {
     std::map<std::string, kit::TableSettings> tables;
 };
 
-/// Needs the right `status`.
+/// Requires the `status` permission.
 Result<AllRights> ask_rights(Session& session);
-/// {"cluster": {...}, "tables": {"carts": {...}}}
+/// Returns a document of the form {"cluster": {...}, "tables": {"carts": {...}}}.
 boost::json::object rights_json(const AllRights& rights);
-/// Sets what the document says in one step. Tables that the cluster lacks are passed over with a remark. Revocations
-/// are only added: an older file must not let a thief in again.
-Result<thrift::Confirmation> apply_rights(Session& session, const boost::json::object& document, bool anyway);
+/// Applies the document in one step, skipping tables that do not exist with a remark. Revocations are only added, so
+/// that an old file cannot readmit a stolen certificate. `force` skips the lock-out check.
+Result<thrift::Confirmation> apply_rights(Session& session, const boost::json::object& document, bool force);
 
 }  // namespace ashlar::cli

@@ -12,7 +12,8 @@ namespace ashlar::cli {
 namespace {
 
 template <class Owner, std::size_t count>
-void take_known(const kit::Setting<Owner> (&rows)[count], const std::vector<thrift::Fact>& facts, Owner& into) {
+void apply_known_settings(const kit::Setting<Owner> (&rows)[count], const std::vector<thrift::Fact>& facts,
+                          Owner& into) {
     for (const thrift::Fact& fact : facts) (void)kit::apply_texts(rows, {{fact.name, fact.text}}, into);
 }
 
@@ -50,13 +51,13 @@ kit::TableSettings settings_of(const thrift::TableDescription& table) {
     out.write = {static_cast<Level>(table.write_level), count(table.write_replicas)};
     out.owners_only = table.owners_only;
     out.blind_puts = !table.__isset.blind_puts || table.blind_puts;
-    take_known(kit::table_settings, table.settings, out);
+    apply_known_settings(kit::table_settings, table.settings, out);
     return out;
 }
 
 kit::ClusterSettings settings_of(const thrift::ClusterResponse& cluster) {
     kit::ClusterSettings out;
-    take_known(kit::cluster_settings, cluster.settings, out);
+    apply_known_settings(kit::cluster_settings, cluster.settings, out);
     return out;
 }
 
@@ -96,7 +97,7 @@ Result<thrift::CreateTableResponse> set_table(Session& session, const TableChang
     request.name = change.name;
     request.settings = facts_of(change.settings);
     request.create = change.create;
-    request.anyway = change.anyway;
+    request.anyway = change.force;
     request.__set_timeout_ms(agreement_time(session));
     auto answer = session.admin.ask(Repeat::never, &Admin::set_table, request);
     if (!answer) return older_node(answer.failure(), session);
@@ -127,11 +128,11 @@ void add_confirmation(boost::json::object& into, const thrift::Confirmation& con
     if (!confirmation.notes.empty()) into["notes"] = boost::json::value_from(confirmation.notes);
 }
 
-void tell_notes(const thrift::Confirmation& confirmation, Session& session) {
+void print_confirmation_notes(const thrift::Confirmation& confirmation, Session& session) {
     for (const std::string& note : confirmation.notes) session.out.remark(escape(note));
 }
 
-Exit tell_confirmed(const thrift::Confirmation& confirmation, Session& session) {
+Exit print_confirmation(const thrift::Confirmation& confirmation, Session& session) {
     if (session.json) {
         auto document = json_document();
         add_confirmation(document, confirmation);
@@ -142,7 +143,7 @@ Exit tell_confirmed(const thrift::Confirmation& confirmation, Session& session) 
         session.out.line(
             confirmed_text(confirmation) +
             (confirmation.unconfirmed.empty() ? "" : ": the change takes effect on each node when it arrives there"));
-    tell_notes(confirmation, session);
+    print_confirmation_notes(confirmation, session);
     return Exit::ok;
 }
 

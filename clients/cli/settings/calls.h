@@ -1,4 +1,4 @@
-// The admin calls that carry settings of tables and of the cluster.
+// Wraps the admin calls that read and change the settings of tables and of the cluster.
 #pragma once
 
 #include "connection/session.h"
@@ -7,10 +7,10 @@
 
 namespace ashlar::cli {
 
-/// For the members to agree on a change.
+/// The default time to wait for the members to agree on a change.
 inline constexpr std::int64_t agreement_ms = 10'000;
 
-/// Those of a later release are passed over.
+/// Ignores the settings that only a later release knows.
 kit::TableSettings settings_of(const thrift::TableDescription& table);
 kit::ClusterSettings settings_of(const thrift::ClusterResponse& cluster);
 
@@ -18,20 +18,21 @@ struct TableChange {
     std::string name;
     kit::SettingTexts settings{};
     bool create = false;
-    bool anyway = false;
+    bool force = false;
 };
-/// The same as fields of create_table and alter_table. Nothing: it has a setting that these cannot say.
+/// Expresses the change as the fields of create_table and alter_table. Returns nothing if a setting has no such field.
 std::optional<thrift::CreateTableRequest> with_fields(const TableChange& change);
-/// By the calls that nodes of every release know, where these will do.
+/// Uses create_table or alter_table where possible, because nodes of every release know those calls.
 Result<thrift::CreateTableResponse> set_table(Session& session, const TableChange& change);
 Result<thrift::ClusterResponse> set_cluster(Session& session, thrift::SetClusterRequest request);
 
-/// "all 3 nodes know", or which do not. Empty: nobody was asked.
+/// Returns a text such as "confirmed by all 3 nodes", or names the nodes that have not confirmed. Empty if no node was
+/// asked.
 std::string confirmed_text(const thrift::Confirmation& confirmation);
 void add_confirmation(boost::json::object& into, const thrift::Confirmation& confirmation);
-/// To standard error.
-void tell_notes(const thrift::Confirmation& confirmation, Session& session);
-/// All of a verb whose answer is no more than that.
-Exit tell_confirmed(const thrift::Confirmation& confirmation, Session& session);
+/// Prints the confirmation's notes to standard error.
+void print_confirmation_notes(const thrift::Confirmation& confirmation, Session& session);
+/// Prints the complete output of a command whose only result is a confirmation.
+Exit print_confirmation(const thrift::Confirmation& confirmation, Session& session);
 
 }  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-// Settings as members of JSON objects, by their rows (kit/setting.h). Pure.
+// Converts settings to and from the members of JSON objects, using their definitions (kit/setting.h).
 #pragma once
 
 #include <boost/json.hpp>
@@ -8,14 +8,14 @@
 
 namespace ashlar::cli {
 
-/// All members of one setting, also those that are as usual.
+/// Adds all members of one setting, even those with default values.
 template <class Owner>
 void add_setting(boost::json::object& into, const kit::Setting<Owner>& row, const std::type_identity_t<Owner>& owner) {
     kit::json_of(row, owner,
                  [&](const std::string& name, const auto& value) { boost::json::value_from(value).swap(into[name]); });
 }
 
-/// Of those settings that `from` has, as a command line would say them. Fails on a value of another kind.
+/// Returns the settings that `from` contains, spelt as on a command line. Fails on a value of the wrong type.
 template <class Owner, std::size_t count>
 Result<kit::SettingTexts> texts_in(const boost::json::object& from, const kit::Setting<Owner> (&rows)[count]) {
     namespace json = boost::json;
@@ -26,7 +26,7 @@ Result<kit::SettingTexts> texts_in(const boost::json::object& from, const kit::S
     for (const kit::Setting<Owner>& row : rows) {
         json::object usual;
         add_setting(usual, row, Owner{});
-        // Of replicas and per_datacentre the second one counts, unless it is empty.
+        // If a setting has two members, such as replicas and per_datacentre, the second one wins unless it is empty.
         for (const auto& [name, kind] : usual) {
             const json::value* value = from.if_contains(name);
             if (value == nullptr) continue;

@@ -1,4 +1,4 @@
-// The options of a verb that follow from rows of settings (kit/setting.h).
+// Generates a command's options from the definitions of settings (kit/setting.h).
 #pragma once
 
 #include "arguments/aliases.h"
@@ -9,7 +9,7 @@ namespace ashlar::cli {
 
 enum class Sets : std::uint8_t { of_new_one, of_existing_one };
 
-/// What is typed comes into `typed`, and is checked before any node is asked.
+/// The values that the user gives are stored in `typed`, and are validated before any node is contacted.
 template <class Owner, std::size_t count>
 void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets sets, kit::SettingTexts& typed) {
     for (const kit::Setting<Owner>& row : rows) {
@@ -22,7 +22,8 @@ void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets 
             verb.option(option, &is_on, about);
         else
             verb.option(option, &text, about + (row.is_list() ? " (a,b replaces the list; +a,-b edits it)" : ""));
-        // An empty value may be a variable that was not set, and is refused.
+        // An empty value is rejected because it may come from an unset shell variable, so clearing a list needs its own
+        // flag.
         if (row.is_list() && sets == Sets::of_existing_one)
             verb.option("--no-" + option.substr(2), &is_emptied, "Clear the " + option + " list").excludes(option);
         verb.check([&, name](const Common&) {

@@ -12,7 +12,7 @@ namespace {
 namespace json = boost::json;
 using Admin = thrift::AshlarAdminClient;
 
-/// All members that an export can have.
+/// Returns all members that an export can have.
 json::object exported(const kit::TableSettings& table) {
     json::object out;
     for (const auto& row : kit::table_settings)
@@ -20,7 +20,7 @@ json::object exported(const kit::TableSettings& table) {
     return out;
 }
 
-/// What a table has of which a file says nothing. Not written, so that earlier releases can make the table, too.
+/// Returns the default values that an export omits, so that earlier releases can create the table too.
 json::object unwritten() {
     json::object out{{"per_datacentre", json::object()}};
     for (const auto& row : kit::table_settings)
@@ -28,7 +28,7 @@ json::object unwritten() {
     return out;
 }
 
-/// Which node it is, and the table if it has it.
+/// Returns the responding node's ID, and the table if it exists.
 Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std::string& table) {
     thrift::DescribeTablesRequest request;
     request.__set_name(table);
@@ -38,7 +38,7 @@ Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std:
         if (out) out->tables.clear();
     }
     if (!out || out->__isset.node) return out;
-    // Older nodes say that in their status alone, for which they ask no right.
+    // Older nodes report their ID only in their status, which needs no permission there.
     const auto status = session.admin.ask(Repeat::elsewhere, &Admin::status);
     if (!status) return status.failure();
     out->node = status->node;
@@ -63,7 +63,7 @@ TableFacts table_facts(Session& session, const std::string& table, const std::ve
         out.why_not = described.failure().sentence;
         return out;
     }
-    // The two ports are named apart from each other: they may belong to two clusters.
+    // The client and admin addresses are given separately, so they may belong to different clusters.
     if (std::find(nodes.begin(), nodes.end(), described->node) == nodes.end()) {
         out.why_not = "the node at " + session.admin.where().text() + " (--admin) is not part of the cluster at " +
                       session.data.where().text() + " (--endpoints)";

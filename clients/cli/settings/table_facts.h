@@ -1,4 +1,4 @@
-// What belongs to a table beside its entries: asked of the admin port, written into an export, and made of it again.
+// Fetches a table's settings from the admin port, writes them into an export, and recreates the table from them.
 #pragma once
 
 #include <optional>
@@ -12,23 +12,23 @@
 namespace ashlar::cli {
 
 struct TableFacts {
-    /// The admin endpoints answer, and for the ring that the client endpoints belong to.
+    /// An admin endpoint answered, and it belongs to the same cluster as the client endpoints.
     bool told = false;
     std::string why_not;
-    std::optional<thrift::TableDescription> table;  ///< told, and nothing: there is no such table
+    std::optional<thrift::TableDescription> table;  ///< Empty if the table does not exist or `told` is false.
 };
 
-/// Ids of the ring's nodes by the client endpoints, sorted; empty when they do not say.
+/// Returns the sorted IDs of the ring's nodes as the client endpoints report them, or an empty list on failure.
 std::vector<std::string> ring_nodes(Session& session);
 TableFacts table_facts(Session& session, const std::string& table, const std::vector<std::string>& nodes);
 
-/// Those that mean something in another cluster.
+/// Returns the settings that are meaningful in another cluster.
 boost::json::object json_settings(const thrift::TableDescription& table);
-/// How to make a table of that name with settings that json_settings() wrote. Those that this version does not know are
-/// passed over: differences() names them.
+/// Returns the request that creates a table with settings from json_settings(). Settings that this version does not
+/// know are ignored here and reported by differences().
 Result<TableChange> request_from(const boost::json::object& settings, const std::string& name);
-/// "ttl_s 0 instead of 60, owners_only false instead of true": what a table has, and what the settings say; also what
-/// this version does not know. Empty: all is as they say. A setting of which they say nothing is as is usual.
+/// Describes how the table differs from `settings`, as in "ttl_s 0 instead of 60", including settings that this version
+/// does not know. Returns an empty string if they match. A newer setting that is absent stands for its default.
 std::string differences(const thrift::TableDescription& table, const boost::json::object& settings);
 
 }  // namespace ashlar::cli
