@@ -23,26 +23,27 @@ using Ttl = std::optional<std::chrono::seconds>;
 /// One stored value of a key. Concurrent writes leave several, which are called siblings.
 struct Version {
     std::string value;
-    Time written;  ///< in a serial table, this rises with every change and can serve as a fencing token
-    Time expires;  ///< Time::max() if the value never expires
+    Time written;  ///< In a serial table, this rises with every change and can serve as a fencing token.
+    Time expires;  ///< Time::max() if the value never expires.
 };
 
 /// The result of reading a key. Change `value`, and pass the entry to Table::save().
 struct Entry {
     std::string key;
-    std::optional<std::string> value;  ///< empty if the key does not exist
-    std::optional<Time> expires;       ///< what save() preserves; empty for a new key, which gets the table's TTL
-    std::vector<Version> versions;     ///< what the read returned, oldest first
+    std::optional<std::string> value;  ///< Empty if the key does not exist.
+    /// The expiry that save() preserves. Empty for a new key, which gets the table's TTL.
+    std::optional<Time> expires;
+    std::vector<Version> versions;  ///< The versions that the read returned, oldest first.
     bool exists = false;
-    std::string context;  ///< the causal context, which determines what a save replaces
-    std::string origin;   ///< identifies the store and the table that the context belongs to
+    std::string context;  ///< The causal context, which determines what a save replaces.
+    std::string origin;   ///< Identifies the store and the table that the context belongs to.
 };
 
 /// The base class of the library's exceptions. Their messages contain no keys or values.
 struct Error : std::runtime_error {
     explicit Error(const std::string& message, int error_code = 0) : runtime_error(message), code(error_code) {}
-    int code;                              ///< the ERROR_* constant of ashlar.thrift, or 0 if no node answered
-    std::vector<std::string> failed_keys;  ///< set by calls that take several keys
+    int code;                              ///< The ERROR_* constant of ashlar.thrift, or 0 if no node answered.
+    std::vector<std::string> failed_keys;  ///< Set by calls that take several keys.
 };
 /// The request cannot succeed as it is, and nothing was written.
 struct Rejected : Error {
@@ -69,37 +70,38 @@ enum class Level { table_default, one = 2, two, three, quorum, all, local_one, l
 struct StoreOptions {
     /// A directory from `ashlar cert client`. The default is $ASHLAR_TLS_BUNDLE, or else $ASHLAR_TLS_DIR.
     std::string tls = {};
-    std::size_t connections = 64;  ///< how many calls can be in progress; further calls wait
+    std::size_t connections = 64;  ///< How many calls can be in progress; further calls wait.
 };
 
 struct TableOptions {
-    std::chrono::milliseconds timeout{2000};  ///< for a whole call including its retries, or for one page or batch
+    /// The limit for a whole call including its retries, or for one page or batch.
+    std::chrono::milliseconds timeout{2000};
     Level consistency = Level::table_default;
     /// Combines siblings into one value, which expires with the last of them.
     std::function<std::string(const std::vector<Version>&)> merge = {};
-    bool take_latest = false;  ///< without `merge`: use the most recent sibling instead of throwing Siblings
+    bool take_latest = false;  ///< Without `merge`, uses the most recent sibling instead of throwing Siblings.
 };
 
 /// A set of keys. An empty field does not restrict it.
 struct KeyRange {
     std::string prefix = {};
-    std::string from = {}, to = {};  ///< the inclusive lower bound and the exclusive upper bound
+    std::string from = {}, to = {};  ///< The inclusive lower bound and the exclusive upper bound.
 };
 
 struct ScanOptions {
-    std::uint64_t limit = 0;  ///< the maximum number of entries, or 0 for all
+    std::uint64_t limit = 0;  ///< The maximum number of entries, or 0 for all.
     bool reverse = false;
-    bool keys_only = false;  ///< the entries have no value
+    bool keys_only = false;  ///< The entries have no value.
 };
 
 struct IncrementOptions {
-    std::optional<std::int64_t> min = {}, max = {};  ///< inclusive bounds on the result
-    Ttl ttl = {};                                    ///< applies only if the key is new or has no expiry time
+    std::optional<std::int64_t> min = {}, max = {};  ///< Inclusive bounds on the result.
+    Ttl ttl = {};                                    ///< Applies only if the key is new or has no expiry time.
 };
 
 struct IncrementResult {
-    bool applied = false;    ///< false if the result would have been out of bounds
-    std::int64_t value = 0;  ///< the new value, or else the unchanged one
+    bool applied = false;    ///< False if the result would have been out of bounds.
+    std::int64_t value = 0;  ///< The new value, or else the unchanged one.
     /// The time until the key expires. It is empty if the key has no expiry time, and with nodes before 0.13.0.
     std::optional<std::chrono::milliseconds> expires_in;
 };
@@ -131,10 +133,10 @@ private:
 /// One event of a change feed.
 struct Change {
     enum class Kind {
-        change,          ///< `entry` is the current state of a key, which may not exist
-        snapshot_begin,  ///< all keys follow; this replaces a snapshot that has not ended
-        snapshot_end,    ///< a key that was not delivered since snapshot_begin does not exist
-        progress,        ///< only the position has changed
+        change,          ///< `entry` is the current state of a key, which may not exist.
+        snapshot_begin,  ///< All keys follow. This supersedes a snapshot that has not ended.
+        snapshot_end,    ///< A key that was not delivered since snapshot_begin does not exist.
+        progress,        ///< Only the position has changed.
     };
     Kind kind = Kind::change;
     Entry entry;
@@ -143,11 +145,11 @@ struct Change {
 };
 
 struct ChangesOptions {
-    std::optional<std::string> since = {};  ///< without a position, the feed begins with a snapshot
-    int share = 1, shares = 1;              ///< follows one of `shares` equal parts of the table, counting from 1
-    bool from_now = false;                  ///< without a position: skips the first snapshot
-    bool follow = true;                     ///< if false, the feed ends once it has caught up
-    std::stop_token stop = {};              ///< ends the feed, also while it waits
+    std::optional<std::string> since = {};  ///< Without a position, the feed begins with a snapshot.
+    int share = 1, shares = 1;              ///< Follows one of `shares` equal parts of the table, counting from 1.
+    bool from_now = false;                  ///< Without a position, skips the first snapshot.
+    bool follow = true;                     ///< If false, the feed ends once it has caught up.
+    std::stop_token stop = {};              ///< Ends the feed, also while it waits.
 };
 
 /// An input iterator that is also its own range. It fetches its items as it advances, the first one on construction.
@@ -188,11 +190,11 @@ private:
         }
         std::function<std::optional<Item>()> next;
         std::optional<Item> item;
-        bool is_delivered = false;  ///< a loop has seen `item`
+        bool is_delivered = false;  ///< A loop has seen `item`.
     };
 
     std::shared_ptr<Position> at_;
-    bool delivers_ = false;  ///< this copy came from begin(); reading the stream itself only peeks
+    bool delivers_ = false;  ///< This copy came from begin(); reading the stream itself only peeks.
 };
 
 using Scan = Stream<Entry>;
@@ -241,7 +243,8 @@ public:
     /// Serial tables only. Returns the new value, or nothing if that would be out of bounds.
     std::optional<std::int64_t> increment(const std::string& key, std::int64_t amount = 1,
                                           const IncrementOptions& options = {}) const;
-    /// Serial tables only. The same, but it also reports a value that was left unchanged, and when the key expires.
+    /// Serial tables only. Like increment(), but also reports a value that was left unchanged, and when the key
+    /// expires.
     [[nodiscard]] IncrementResult try_increment(const std::string& key, std::int64_t amount = 1,
                                                 const IncrementOptions& options = {}) const;
     /// Serial tables only. Returns whether the write was applied; if it was not, it never will be.

@@ -50,7 +50,7 @@ std::vector<Endpoint> each_node(const std::vector<Endpoint>& endpoints) {
         try {
             if (!named.shares_host) addresses = resolve(named.host);
         } catch (const Fault&) {
-            // The attempt to connect reports it.
+            // The error is reported later, by the attempt to connect.
         }
         if (addresses.size() < 2 || has_both_families(addresses))
             out.push_back(named);

@@ -121,8 +121,8 @@ private:
     Call& call_;
     const std::vector<std::string>& keys_;
     std::vector<bool> is_done_;
-    std::optional<Fault> failure_;  ///< of the last item that failed for good
-    bool is_in_doubt_ = false;      ///< such an item may have been written
+    std::optional<Fault> failure_;  ///< The fault of the last item that failed permanently.
+    bool is_in_doubt_ = false;      ///< An item that failed permanently may have been written.
 };
 
 /// Reads the contexts that the removes of these keys need. A key that is left out has to be removed by name: the table
@@ -197,7 +197,8 @@ void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) c
 }
 
 std::size_t Table::remove_many(const std::vector<std::string>& keys) const {
-    // The protocol has no batch of removes, but their reads can be batched. Unlike a single one, that returns values.
+    // The protocol has no batch of removes, but their reads can be batched. Unlike a single read, a batch also
+    // transfers the values.
     constexpr std::ptrdiff_t read_min = 10, read_max = 100;
     std::map<std::string, Entry> read;
     std::size_t removed = 0;

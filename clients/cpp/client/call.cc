@@ -87,7 +87,8 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
     const Level level = is_read && options_.consistency == Level::any ? Level::one : options_.consistency;
     options.consistency.level = static_cast<std::int32_t>(level);
     options.__isset.consistency = level != Level::table_default;
-    // One node gets a quarter of the timeout, and is told less so that its own timeout error can still arrive.
+    // One attempt gets a quarter of the timeout. The node is given slightly less, so that its own timeout error can
+    // still arrive.
     constexpr std::int64_t travel_ms = 100;
     const std::int64_t share_ms = std::max<std::int64_t>(options_.timeout.count() / 4, 250) + travel_ms;
     const auto once = [&](const std::shared_ptr<Wire>& wire) {
@@ -104,9 +105,9 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
                      [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {
-        // A request that every node refuses says nothing against the first one.
+        // A refusal is no reason for other calls to leave the first node, because every node may refuse this request.
         if (!fault.is_unanswered()) moves_store_ = false;
-        // A user who may not write either can be granted both permissions at any moment.
+        // If writing is denied too, forget that reading was: the user may be granted both permissions at any moment.
         if (!is_read && fault.refusal.error_code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, {}});
         raise(fault, retries.doubt.has_value(), options.request_id);
     }
@@ -115,7 +116,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
 }
 
 bool Call::go_on(const Fault& fault, Retries& retries) {
-    // A rate limit is the same on all nodes, so the call first waits where it is, and that uses up no budget.
+    // A rate limit is the same on all nodes, so the call first waits on the same node, which uses no retry budget.
     const bool is_limited = fault.refusal.error_code == api.ERROR_OVERLOADED && fault.refusal.retry_after_ms > 0;
     if (!is_limited && pool.budget < 10) backoff.attempts = 0;
     if (!retries.go_on(fault, backoff)) return false;

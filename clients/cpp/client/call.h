@@ -61,7 +61,7 @@ public:
 
     /// Runs `attempt` until it succeeds, or throws the Error that describes the outcome. It fills in the options.
     void run(Retries& retries, const std::function<std::int32_t(thrift::AshlarClient&)>& attempt);
-    /// The same for a single request.
+    /// Calls run() for a single request, and returns the response.
     template <class Request, class Response>
     Response send(void (thrift::AshlarClient::*method)(Response&, const Request&), Request& request, Resend resend) {
         request.__set_table(table);
@@ -86,7 +86,7 @@ public:
     Entry read(const std::string& key, bool without_values, Ttl touch = {});
     /// Runs a read that makes a write safe to retry. Returns false if the user has no permission to read the table.
     bool read_if_allowed(const std::function<void()>& work);
-    /// The table's kind, for which it reads this key unless the store already knows.
+    /// Returns the table's kind. Unless the store knows it already, this reads the given key to find out.
     TableKind kind(const std::string& key);
     Entry entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const {
         return make_entry(pool.id + table, std::move(key), values, std::move(context));

@@ -30,7 +30,7 @@ std::optional<Fault> fault_of(const std::function<void()>& work) {
     }
 }
 
-/// Whether the node did nothing, for a reason of its own: it is stopping, or it reaches too few others.
+/// Whether the node refused without applying the request, because it is stopping or reaches too few other nodes.
 bool may_be_served_elsewhere(const thrift::StoreError& error) {
     return error.retry_safe && !error.may_have_landed &&
            (error.error_code == api.ERROR_UNAVAILABLE || error.error_code == api.ERROR_CLOSED);
@@ -55,13 +55,13 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
     for (std::size_t tried = 1;; ++tried) {
         if (!wire_) connect(true);
         wire_->socket.timeout = timeout;
-        // The channel lets go of the connection meanwhile, so that an unexpected exception closes it.
+        // The connection is moved out of the channel during the attempt, so that an unexpected exception closes it.
         auto wire = std::move(wire_);
         auto fault = fault_of([&, received = wire->received] {
             if (attempt(wire) == 0) throw Fault(Fault::Kind::empty, "the response is empty");
             if (wire->received != received) losses_ = 0;
         });
-        // After a failure, a response that is still due would be taken for that of the next call.
+        // After a failure, an outstanding response would be mistaken for that of the next call.
         const bool is_in_step =
             wire->sent == wire->received || (fault && fault->kind == Fault::Kind::refused && repeat == Repeat::answer);
         if (!fault || is_in_step) wire_ = std::move(wire);

@@ -12,9 +12,9 @@ namespace ashlar::client {
 
 /// When a call moves on to the next node. It always does if it cannot connect.
 enum class Repeat : std::uint8_t {
-    never,      ///< only if this node refused the request without applying it
-    elsewhere,  ///< also if the connection broke, which is safe for reads
-    answer      ///< not at all, because the call only reads the response to a pipelined request
+    never,      ///< Only if this node refused the request without applying it.
+    elsewhere,  ///< Also if the connection broke, which is safe for reads.
+    answer      ///< Not at all, because the call only reads the response to a pipelined request.
 };
 
 class Channel {
@@ -24,7 +24,7 @@ public:
     /// Decides whether to try again after a failure, and pauses first if it says yes.
     using GoOn = std::function<bool(const Fault&)>;
 
-    /// Names a node for all channels with the same endpoints, in whichever order they have resolved its host.
+    /// Identifies a node for all channels with the same endpoints, even if they resolved its host in a different order.
     struct Place {
         std::size_t endpoint = 0;
         std::string address = {};  ///< empty for any node of the endpoint
@@ -46,8 +46,8 @@ public:
 
     std::vector<Endpoint> endpoints;
     std::shared_ptr<const TlsKeys> keys;  ///< null for plaintext
-    /// If set, this opens each connection, so that no write goes to a process that hangs. It returns false for a node
-    /// that has not joined a cluster, which is then used only if no other node has.
+    /// If set, this is the first call on each connection, so that no write goes to a process that hangs. It returns
+    /// false for a node that has not joined a cluster, which is then used only if no other node has.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
     bool greets_only_node = true;  ///< whether `greet` is also used if there is no other node to turn to
     Socket::Timeout timeout;       ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting
@@ -65,7 +65,8 @@ private:
     void pass_over(const std::string& why);
 
     Place at_;
-    std::map<std::size_t, std::vector<Endpoint>> nodes_;  ///< by endpoint, as its host was last resolved
+    /// For each endpoint, the nodes that its host last resolved to.
+    std::map<std::size_t, std::vector<Endpoint>> nodes_;
     int losses_ = 0;  ///< connections that have broken since the last complete response
     std::shared_ptr<Wire> wire_;
     std::map<std::string, std::string> passed_over_;

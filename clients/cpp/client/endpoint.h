@@ -17,7 +17,7 @@ struct Endpoint {
     bool shares_host = false;                 ///< the host has several nodes, and this is the one at its only address
 
     bool operator==(const Endpoint&) const = default;
-    /// What tells this node from the others of its host. It is empty if there are no others.
+    /// The address that distinguishes this node from the others of its host. Empty if there are no others.
     std::string own_address() const { return shares_host ? addresses.front() : std::string(); }
     /// "host:port", followed by " at ADDRESS" if the host has other nodes.
     std::string text() const;
@@ -25,7 +25,7 @@ struct Endpoint {
 
 /// Whether the host is an IP address rather than a name.
 bool is_address(const std::string& host);
-/// Whether the host means this machine, wherever it is used.
+/// Whether the host is a loopback name or address.
 inline bool is_loopback(const std::string& host) {
     return host == "localhost" || host == "::1" || host.starts_with("127.");
 }

@@ -1,4 +1,4 @@
-// Reads the pages of a change feed, one after another, and leaves a node that cannot bring it up to date.
+// Reads the pages of a change feed in order, and switches nodes if the current one cannot bring the feed up to date.
 #pragma once
 
 #include "ashlar/client.h"
@@ -22,7 +22,8 @@ private:
     PatientChannel channel_;
     thrift::ChangesRequest request_;
     bool is_stalled_ = false;  ///< the last page brought nothing although the feed has not caught up
-    std::optional<Clock::time_point> lacking_since_;  ///< since when this node's pages have lacked the logs of others
+    /// Since when this node has been unable to read all other nodes' change logs.
+    std::optional<Clock::time_point> lacking_since_;
 };
 
 }  // namespace ashlar::client

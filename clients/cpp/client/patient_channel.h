@@ -35,7 +35,7 @@ public:
     }
     /// Makes the next call go to another node.
     void move_on() { channel_.move_on(); }
-    /// Reports a problem that successful calls do not end, or with nothing, that it is over.
+    /// Reports a problem that persists although calls succeed. An empty `problem` reports that it is over.
     void set_problem(std::optional<Fault> problem);
     /// Sleeps, unless it is cancelled first.
     void pause(std::int64_t ms) const;

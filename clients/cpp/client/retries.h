@@ -17,7 +17,7 @@ struct Backoff {
     /// Pauses, for at least as long as a node has asked. Returns false when it is time to give up.
     bool wait(std::int64_t not_before_ms = 0);
 
-    int attempts = 8;  ///< how many are left, including the one that has just failed
+    int attempts = 8;  ///< The attempts left, including the one that has just failed.
     std::function<bool()> is_cancelled = {};
     Clock::time_point deadline = Clock::time_point::max();
     std::int64_t pause_ms = 50;
@@ -27,10 +27,10 @@ enum class TableKind : std::uint8_t { unknown, keeps_siblings, latest_wins, seri
 
 /// In which tables a request that may have arrived can be sent again with the same request ID.
 enum class Resend : std::uint8_t {
-    never,               ///< a CRDT operation, which another node would apply a second time
-    if_serial,           ///< it replaces whatever it finds, so a second attempt could undo another client's write
-    unless_latest_wins,  ///< it replaces only what its causal context names
-    always,              ///< a read
+    never,               ///< A CRDT operation, which another node would apply a second time.
+    if_serial,           ///< An overwrite, whose second attempt could undo another client's write.
+    unless_latest_wins,  ///< A write that replaces only what its causal context covers.
+    always,              ///< A read.
 };
 
 /// The state of one request across its attempts.
@@ -42,7 +42,7 @@ struct Retries {
     thrift::RequestOptions& options;
     Resend resend;
     std::optional<TableKind> kind = {};
-    /// Finds out `kind` if it is not set when it matters. It returns nothing if it should be asked again.
+    /// Looks up `kind` when it is needed but not set. Returns nothing if the lookup should be repeated.
     std::function<std::optional<TableKind>()> look_up = {};
     std::optional<Fault> doubt = {};  ///< the first failure after which a write may have been applied
 };

@@ -13,7 +13,7 @@ void check_origin(const Call& call, const Entry& entry) {
                        "' of this store: use put() to copy a value");
 }
 
-/// An older node would ignore the request's own check, and let two clients win.
+/// Checks the table's kind first, because an older node would ignore `only_serial` and let two clients win.
 void require_serial(Call& call, const std::string& key) {
     if (call.facts.kind != TableKind::serial) call.read(key, true);
     if (call.facts.kind != TableKind::serial)

@@ -87,7 +87,7 @@ std::string handshake_failure(SSL* ssl, int kind, const NodeFlaw& flaw, const st
     if (const long verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK)
         return flaw_of(verdict, flaw, host, option);
     if (is_plain(error)) return "does not use TLS; omit " + option + ", or enable TLS on the node (security.mode)";
-    // Nodes of earlier releases close the connection instead.
+    // Nodes of earlier releases close the connection if they do not use TLS.
     if (kind == SSL_ERROR_SYSCALL || ERR_GET_REASON(error) == SSL_R_UNEXPECTED_EOF_WHILE_READING)
         return "closed the connection during the TLS handshake; if it does not use TLS, omit " + option;
     return "TLS failed, " + host::openssl_reason();

@@ -11,7 +11,7 @@ public:
         std::string table;
         std::string key;  ///< for a group, a prefix within it
         bool is_group = false;
-        thrift::RequestOptions options = {};  ///< of the reads
+        thrift::RequestOptions options = {};  ///< The options for the reads.
     };
 
     Watcher(PatientChannel channel, Subject subject);

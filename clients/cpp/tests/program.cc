@@ -1,4 +1,4 @@
-// The library's test program for the shared suite. tests/clients/README.md says what it reads and answers.
+// The library's test program for the shared client suite. tests/clients/README.md describes its input and output.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -32,9 +32,10 @@ struct Reply {
 
 std::optional<Store> store;
 json::object connected;
-std::mutex mutex;  // guards the two below
+std::mutex mutex;  // Guards the next two variables.
 std::map<std::string, Entry> entries;
-std::optional<std::pair<std::string, OutcomeUnknown>> unknown;  // with its table
+// The last write with an unknown outcome, and its table.
+std::optional<std::pair<std::string, OutcomeUnknown>> unknown;
 
 /// In the suite's strings, each character stands for one byte.
 std::string bytes_of(const json::value& value) {
@@ -257,7 +258,7 @@ json::value run_forked(const std::string& key) {
     const pid_t child = ::fork();
     if (child == 0) {
         const std::string line = json::serialize(reply_to(get));
-        store.reset();  // which must leave the parent's connections intact
+        store.reset();  // This must leave the parent's connections intact.
         ::_exit(::write(ends[1], line.data(), line.size()) < 0 ? 1 : 0);
     }
     ::close(ends[1]);
