@@ -1,5 +1,4 @@
-// Checkpoints of a node, asked for as a backup does: what they hold, what cannot be read through them, and when they
-// go.
+// Tests a node's checkpoints as a backup uses them: their content, the limits on reading, and their removal.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -32,7 +31,7 @@ protected:
         node_.settle();
         return begun.checkpoint ? begun.checkpoint->number : 0;
     }
-    /// In steps that are not taken for a pause of the node.
+    /// Advances the time in small steps, which the node does not mistake for a pause of its process.
     void wait(Duration time) {
         for (; time.us > 0; time = time - milliseconds(500)) {
             node_.pass(milliseconds(500));
@@ -49,7 +48,7 @@ protected:
     TestNode node_;
 };
 
-TEST_F(CheckpointsTest, HasWhatWasThereAndNothingLater) {
+TEST_F(CheckpointsTest, ContainsEarlierWritesButNoLaterOnes) {
     const std::uint64_t number = made();
     ASSERT_TRUE(node_.put("later", "value").ok());
     const Answer told = ask(number);
@@ -77,7 +76,7 @@ TEST_F(CheckpointsTest, EqualContentHasEqualMarks) {
     EXPECT_EQ(differing, 1u);
 }
 
-TEST_F(CheckpointsTest, NothingElseCanBeRead) {
+TEST_F(CheckpointsTest, RejectsReadsOutsideItsFiles) {
     const std::uint64_t number = made();
     const port::CheckpointFile file = ask(number).files.front();
     EXPECT_EQ(read(number, file.name, 0, 12).piece->size(), 12u);
@@ -90,7 +89,7 @@ TEST_F(CheckpointsTest, NothingElseCanBeRead) {
     EXPECT_EQ(read(number + 1, file.name, 0, 12).failure->error.code, Code::not_found);
 }
 
-TEST_F(CheckpointsTest, GoesWhenAskedTooOrWhenNobodyAsks) {
+TEST_F(CheckpointsTest, IsRemovedOnRequestOrWhenIdle) {
     const std::uint64_t one = made(), two = made();
     EXPECT_EQ(directories(), 2u);
     EXPECT_TRUE(ask(one, {}, true).ok());
@@ -105,7 +104,7 @@ TEST_F(CheckpointsTest, GoesWhenAskedTooOrWhenNobodyAsks) {
     EXPECT_EQ(ask(two).failure->error.code, Code::not_found);
 }
 
-TEST_F(CheckpointsTest, GivesItsSpaceBackWhenTheDiskIsFull) {
+TEST_F(CheckpointsTest, IsRemovedWhenTheDiskIsFull) {
     const std::uint64_t number = made();
     node_.engine->refuse_writes = fail(Code::no_space, "the disk is full");
     wait(seconds(2));
@@ -114,7 +113,7 @@ TEST_F(CheckpointsTest, GivesItsSpaceBackWhenTheDiskIsFull) {
     EXPECT_EQ(ask(0).failure->error.code, Code::no_space);
 }
 
-TEST_F(CheckpointsTest, AreFewAndGoneAfterARestart) {
+TEST_F(CheckpointsTest, AreLimitedInNumberAndRemovedByARestart) {
     for (std::size_t i = 0; i < backup::Checkpoints::most; ++i) made();
     EXPECT_EQ(ask(0).failure->error.code, Code::overloaded);
     node_.restart();

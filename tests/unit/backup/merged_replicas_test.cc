@@ -1,4 +1,4 @@
-// Several nodes' entries as one: in order, joined, and past what is damaged at one of them.
+// Tests merging the entries of several nodes: their order, the merge of equal keys, and damage on one node.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -37,7 +37,7 @@ private:
     std::size_t at_ = 0;
 };
 
-/// Joins texts to the greater one.
+/// Merges two entries by keeping the greater text.
 class Greater final : public Joiner {
 public:
     Result<Bytes> join(TableId, View a, View b) const noexcept override { return Bytes(std::max(a, b)); }
@@ -56,7 +56,7 @@ std::vector<Bytes> merged(std::vector<std::vector<Line>> nodes, std::vector<std:
     return out;
 }
 
-TEST(MergedReplicas, EachKeyComesOnceInOrderAndJoined) {
+TEST(MergedReplicas, YieldsEachKeyOnceInOrderWithItsEntriesMerged) {
     std::vector<std::uint64_t> damage;
     EXPECT_EQ(merged({{{1, 1, "a", "1"}, {1, 2, "a", "5"}, {7, 1, "c", "2"}},
                       {},

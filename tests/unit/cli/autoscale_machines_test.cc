@@ -1,4 +1,4 @@
-// Machines that autoscale asks for and returns, with commands that fail, hang and work twice.
+// Tests how the autoscaler requests and releases machines when its commands fail, hang or start two machines.
 #include <gtest/gtest.h>
 
 #include "autoscale/machine_commands.h"
@@ -7,10 +7,10 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-TEST(AutoscaleMachines, AsksForMachinesThatAreMissingAndWaitsForAll) {
+TEST(AutoscaleMachines, RequestsTheMissingMachinesAndAddsThemInOnePlan) {
     East east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 5);
+    east.set_advice("short", 3, 5);
     std::vector<Step> steps = scale.next(east.seen, 0);
     ASSERT_EQ(steps.size(), 2u) << sentences(steps);
     EXPECT_EQ(steps[0].kind, Kind::add);
@@ -29,11 +29,11 @@ TEST(AutoscaleMachines, AsksForMachinesThatAreMissingAndWaitsForAll) {
     EXPECT_EQ(steps[0].nodes, (std::vector<std::string>{"east-4", "east-5"}));
 }
 
-TEST(AutoscaleMachines, ACommandThatFailsIsRepeatedForTheSameNameAfterLongerPauses) {
+TEST(AutoscaleMachines, AFailedCommandIsRetriedForTheSameNameWithBackoff) {
     East east(3);
     for (thrift::NodeStanding& node : east.seen.nodes) node.rack = "r1";
     Autoscale scale(growing);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     std::int64_t now = 0;
     for (const std::int64_t pause : {60, 120, 240, 480, 960, 1800, 1800}) {
         const std::vector<Step> steps = scale.next(east.seen, now);
@@ -47,10 +47,10 @@ TEST(AutoscaleMachines, ACommandThatFailsIsRepeatedForTheSameNameAfterLongerPaus
     }
 }
 
-TEST(AutoscaleMachines, ANodeThatTheAdviceDoesNotNameYetIsWaitedFor) {
+TEST(AutoscaleMachines, WaitsForANewNodeThatTheAdviceDoesNotListYet) {
     East east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     ASSERT_EQ(scale.next(east.seen, 0).size(), 1u);
     (void)scale.added("east-4", true, "", 5);
     east.add("east-4", false);
@@ -58,10 +58,10 @@ TEST(AutoscaleMachines, ANodeThatTheAdviceDoesNotNameYetIsWaitedFor) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty()) << "no machine east-5";
 }
 
-TEST(AutoscaleMachines, NobodyComesThoughTheCommandEndedWell) {
+TEST(AutoscaleMachines, ReportsANodeThatNeverAppearsAfterASuccessfulCommand) {
     East east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     ASSERT_EQ(scale.next(east.seen, 0).size(), 1u);
     (void)scale.added("east-4", true, "", 10);
     EXPECT_TRUE(scale.next(east.seen, 900).empty());
@@ -72,10 +72,10 @@ TEST(AutoscaleMachines, NobodyComesThoughTheCommandEndedWell) {
               "racks first, otherwise retrying this rack in 1 min. Check that machine's log, then stop it");
 }
 
-TEST(AutoscaleMachines, WhatWaitsIsTakenInThoughACommandFails) {
+TEST(AutoscaleMachines, AWaitingNodeIsAddedEvenIfACommandFails) {
     East east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 5);
+    east.set_advice("short", 3, 5);
     east.add("spare", false);
     ASSERT_EQ(scale.next(east.seen, 0).front().kind, Kind::add);
     (void)scale.added("east-4", false, "with exit code 1 after 1 s", 5);
@@ -85,7 +85,7 @@ TEST(AutoscaleMachines, WhatWaitsIsTakenInThoughACommandFails) {
     EXPECT_EQ(steps[0].nodes, std::vector<std::string>{"spare"});
 }
 
-TEST(AutoscaleMachines, ACommandThatHangsIsEndedAndCountsAsFailed) {
+TEST(AutoscaleMachines, ACommandThatHangsIsKilledAndCountsAsFailed) {
     MachineCommands commands(std::chrono::seconds(0));
     ASSERT_TRUE(commands.start("sleep 600", true, "east-4", "east", "r1"));
     const std::vector<MachineCommands::Ended> ended = commands.ended();
@@ -95,26 +95,26 @@ TEST(AutoscaleMachines, ACommandThatHangsIsEndedAndCountsAsFailed) {
     EXPECT_TRUE(commands.ended().empty());
 }
 
-TEST(AutoscaleMachines, RacksFillEvenlyWithWhatWaitsAndIsAwaited) {
+TEST(AutoscaleMachines, RacksFillEvenlyCountingWaitingAndRequestedNodes) {
     East east(3);
     Autoscale scale(growing);
     east.add("spare", false).rack = "r1";
-    east.says("short", 3, 5);
+    east.set_advice("short", 3, 5);
     EXPECT_EQ(scale.next(east.seen, 0).at(0).rack, "r2");
     (void)scale.added("east-4", true, "", 5);
-    east.says("short", 3, 7);
+    east.set_advice("short", 3, 7);
     const std::vector<Step> steps = scale.next(east.seen, 15);
     ASSERT_EQ(steps.size(), 2u) << sentences(steps);
     EXPECT_EQ(steps[0].rack, "r3");
     EXPECT_EQ(steps[1].rack, "r1");
 }
 
-TEST(AutoscaleMachines, MachinesOfNodesThatHaveLeftCountTowardsTheMost) {
+TEST(AutoscaleMachines, MachinesOfRemovedNodesCountTowardsMaxNodes) {
     East east(5);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.epoch = 7;
     east.seen.nodes[3].member = east.seen.nodes[4].member = false;
-    east.says("short", 3, 5);
+    east.set_advice("short", 3, 5);
     Autoscale scale({.most = 6, .adds = true});
     std::vector<Step> steps = scale.next(east.seen, 0);
     ASSERT_EQ(steps.size(), 3u) << sentences(steps);
@@ -123,7 +123,7 @@ TEST(AutoscaleMachines, MachinesOfNodesThatHaveLeftCountTowardsTheMost) {
     (void)scale.added("east-6", true, "", 5);
     east.add("east-6", false).member = true;
     east.seen.advice[0].waiting.clear();
-    east.says("short", 4, 5);
+    east.set_advice("short", 4, 5);
     EXPECT_EQ(sentences(scale.next(east.seen, 15)),
               "east needs 5 nodes and has 4, but --max-nodes is 6. The machines of removed nodes are still running and "
               "count towards it: stop east-4, east-5\n"
@@ -133,10 +133,10 @@ TEST(AutoscaleMachines, MachinesOfNodesThatHaveLeftCountTowardsTheMost) {
     EXPECT_EQ(scale.next(east.seen, 45).at(0).nodes.front(), "east-4");
 }
 
-TEST(AutoscaleMachines, NoMachineFollowsOneThatCameToAnotherDataCentre) {
+TEST(AutoscaleMachines, StopsRequestingAfterAMachineStartsInTheWrongDataCentre) {
     East east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     ASSERT_EQ(scale.next(east.seen, 0).size(), 1u);
     (void)scale.added("east-4", true, "", 5);
     east.add("east-4", false).datacentre = "dc1";
@@ -149,7 +149,7 @@ TEST(AutoscaleMachines, NoMachineFollowsOneThatCameToAnotherDataCentre) {
     EXPECT_EQ(scale.next(east.seen, 45).at(0).nodes.front(), "east-4");
 }
 
-TEST(AutoscaleMachines, AMachineIsReturnedOnceItsNodeHasLeft) {
+TEST(AutoscaleMachines, AMachineIsReleasedOnceItsNodeHasLeft) {
     East east(4);
     Autoscale scale({.most = 9, .least = 3});
     scale.leaves("east-4");
@@ -170,7 +170,7 @@ TEST(AutoscaleMachines, AMachineIsReturnedOnceItsNodeHasLeft) {
     EXPECT_TRUE(scale.next(east.seen, 60).empty()) << "once";
 }
 
-TEST(AutoscaleMachines, AMachineThatPeopleNamedIsTheirsToStop) {
+TEST(AutoscaleMachines, AMachineThatAnOperatorNamedIsLeftToTheOperator) {
     East east(4);
     east.seen.nodes[3].name = "shop-4";
     east.seen.nodes[3].member = false;
@@ -183,11 +183,11 @@ TEST(AutoscaleMachines, AMachineThatPeopleNamedIsTheirsToStop) {
     EXPECT_FALSE(steps[0].is_own);
 }
 
-TEST(AutoscaleMachines, AMachineStaysWhenItsNameWasAnothersBefore) {
+TEST(AutoscaleMachines, AMachineThatReusesARemovedNodesNameIsNotReleased) {
     East east(5);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.epoch = 7;
-    // Who has just started takes the former east-5 for alive.
+    // A node that has just started assumes that the former east-5 is alive.
     thrift::NodeStanding& former = *east.seen.nodes.insert(east.seen.nodes.begin(), east.seen.nodes[4]);
     former.member = false;
     former.epoch = 3;
@@ -201,17 +201,17 @@ TEST(AutoscaleMachines, AMachineStaysWhenItsNameWasAnothersBefore) {
     EXPECT_EQ(Autoscale({.most = 9, .least = 3}).next(east.seen, 0).at(0).kind, Kind::remove);
 }
 
-TEST(AutoscaleMachines, AMachineStaysWhenSomebodyCancelsThatItLeaves) {
+TEST(AutoscaleMachines, AMachineIsNotReleasedIfItsRemovalIsCancelled) {
     East east(4);
     Autoscale scale({.most = 9, .least = 3});
     scale.leaves("east-4");
     EXPECT_TRUE(scale.next(east.seen, 0).empty());
-    // A node that has just started may not know it yet.
+    // A node that has just started may not know east-4 yet.
     east.seen.nodes.pop_back();
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(AutoscaleMachines, AMachineIsReturnedOnceWhateverNodesStillTakeItForAlive) {
+TEST(AutoscaleMachines, AMachineIsReleasedOnlyOnceEvenIfItSeemsAliveAgain) {
     East east(4);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.epoch = 7;
@@ -226,19 +226,19 @@ TEST(AutoscaleMachines, AMachineIsReturnedOnceWhateverNodesStillTakeItForAlive) 
 
 TEST(AutoscaleMachines, TheNameOfANodeThatHasLeftIsFreeAgain) {
     East east(5);
-    east.seen.nodes[3].state = "down";  // a member that will come back
+    east.seen.nodes[3].state = "down";  // This member will come back.
     east.seen.nodes[4].state = "down";
     east.seen.nodes[4].member = false;
-    east.says("short", 4, 5);
+    east.set_advice("short", 4, 5);
     EXPECT_EQ(Autoscale(growing).next(east.seen, 0).at(0).nodes.front(), "east-5");
 }
 
-TEST(AutoscaleMachines, AMachineThatIsAwaitedKeepsTheNameThatAnotherHadBefore) {
+TEST(AutoscaleMachines, ARequestedMachineIsNotConfusedWithAFormerNodeOfItsName) {
     East east(4);
-    east.says("short", 4, 5);
+    east.set_advice("short", 4, 5);
     Autoscale scale(growing);
     EXPECT_EQ(scale.next(east.seen, 0).at(0).nodes.front(), "east-5");
-    // Who has just started takes the former east-5 for alive.
+    // A node that has just started assumes that the former east-5 is alive.
     thrift::NodeStanding& former = east.add("east-5", false);
     former.epoch = 3;
     east.seen.epoch = 7;

@@ -1,4 +1,4 @@
-// What autoscale makes of racks that give no machines and of machines that never join, over hours.
+// Tests over simulated hours how the autoscaler handles racks that supply no machines and machines that never join.
 #include <gtest/gtest.h>
 
 #include "autoscale/memory.h"
@@ -9,20 +9,21 @@ namespace {
 
 using Asked = std::vector<std::string>;
 
-/// East with a cloud, whose commands end at once unless they hang, and an autoscale that looks once a minute.
+/// The data centre East with a simulated cloud and an autoscaler that polls once a minute. Commands end at once unless
+/// they hang.
 struct Cloud : East {
     enum class Does { works, fails, hangs, never_joins };
 
-    Cloud(Rules wished, std::int32_t wanted) : East(3), rules(wished), scale(wished) { says("short", 3, wanted); }
+    Cloud(Rules wished, std::int32_t wanted) : East(3), rules(wished), scale(wished) { set_advice("short", 3, wanted); }
 
     void pass(std::int64_t minutes) {
         for (const std::int64_t end = minute + minutes; minute < end; ++minute) {
             for (const auto& [name, since] : hanging)
                 if (minute - since == 10) (void)scale.added(name, false, "with a timeout after 10 min", now());
-            for (const Step& step : scale.next(seen, now())) take(step);
+            for (const Step& step : scale.next(seen, now())) carry_out(step);
         }
     }
-    /// As after a new start of its machine, whose clock begins anew.
+    /// Restarts the autoscaler as after a reboot, which resets its monotonic clock.
     void restart() {
         const std::int64_t time_of_day = 1'800'000'000;
         const std::string text = memory_text(scale.memory(), now(), time_of_day);
@@ -36,10 +37,10 @@ struct Cloud : East {
         seen.nodes[node].state = "down";
         seen.nodes[node].heard_ms_ago = 700'000;
         seen.advice[0].down.push_back(seen.nodes[node].name);
-        says("blocked", 3, 3);
+        set_advice("blocked", 3, 3);
     }
 
-    void take(const Step& step) {
+    void carry_out(const Step& step) {
         said += step.sentence + "\n";
         if (step.kind == Kind::none) return;
         const std::string& name = step.nodes.front();
@@ -65,7 +66,7 @@ struct Cloud : East {
         const auto have =
             static_cast<std::int32_t>(std::ranges::count(seen.nodes, true, &thrift::NodeStanding::member));
         const std::int32_t wanted = seen.advice[0].wanted;
-        says(have < wanted ? "short" : "steady", have, wanted);
+        set_advice(have < wanted ? "short" : "steady", have, wanted);
     }
 
     Rules rules;
@@ -74,13 +75,13 @@ struct Cloud : East {
     bool returns_well = true;
     std::int64_t began = 5000, minute = 0;
     std::vector<std::pair<std::string, std::int64_t>> hanging;
-    Asked asked;  ///< "MINUTE NAME RACK"
+    Asked asked;  ///< Each element has the form "MINUTE NAME RACK".
     std::string said;
 };
 using Does = Cloud::Does;
 const Rules returning{.most = 9, .adds = true, .replace_dead_after = 600, .returns = true};
 
-TEST(AutoscaleMemory, AZoneWithoutMachinesIsPassedOverAfterThreeTries) {
+TEST(AutoscaleMemory, AZoneWithoutMachinesIsAvoidedAfterThreeAttempts) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::fails;
     cloud.pass(3);
@@ -92,21 +93,21 @@ TEST(AutoscaleMemory, AZoneWithoutMachinesIsPassedOverAfterThreeTries) {
               "autoscale cannot start nodes in rack r1 (the add command for east-4 ended with exit code 1 after 2 s) "
               "and is trying the other racks first");
     cloud.asked.clear();
-    cloud.says("short", 4, 6);
+    cloud.set_advice("short", 4, 6);
     cloud.pass(5);
     EXPECT_EQ(cloud.asked, (Asked{"10 east-5 r3", "10 east-6 r2"})) << "the next rise does not wait for it again";
 }
 
-TEST(AutoscaleMemory, AZoneThatComesBackGetsTheNextMachineAndOneThatDoesNotCostsOneTry) {
+TEST(AutoscaleMemory, AFailedZoneGetsOneAttemptLaterAndIsUsedOnceItRecovers) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::fails;
     cloud.pass(40);
     EXPECT_EQ(cloud.status(), "");
     cloud.asked.clear();
-    cloud.says("short", 4, 5);
+    cloud.set_advice("short", 4, 5);
     cloud.pass(40);
     cloud.racks.clear();
-    cloud.says("short", 5, 6);
+    cloud.set_advice("short", 5, 6);
     cloud.pass(5);
     EXPECT_EQ(cloud.asked, (Asked{"40 east-5 r1", "41 east-5 r3", "80 east-6 r1"}));
     EXPECT_EQ(memory_text(cloud.scale.memory(), 0, 0), "") << "all is forgiven";
@@ -126,16 +127,16 @@ TEST(AutoscaleMemory, WithTwoZonesDownTheThirdIsFoundHoweverTheyFail) {
               (Asked{"0 east-4 r1", "10 east-4 r2", "25 return east-4 r2", "25 east-5 r3"}));
 }
 
-TEST(AutoscaleMemory, ZonesThatTakeLongToFailAreNotAskedInTurn) {
+TEST(AutoscaleMemory, ZonesThatFailSlowlyDoNotStarveAWorkingZone) {
     Cloud cloud(returning, 6);
     for (const char* name : {"a", "b"}) cloud.add(name, true);
-    cloud.says("short", 5, 6);
+    cloud.set_advice("short", 5, 6);
     for (const char* rack : {"r1", "r2", "r3", "r4"}) cloud.racks[rack] = Does::never_joins;
     cloud.pass(65);
     EXPECT_EQ(cloud.asked.back(), "60 east-8 r5");
 }
 
-TEST(AutoscaleMemory, MachinesThatFailTogetherAreOneTry) {
+TEST(AutoscaleMemory, MachinesThatFailTogetherCountAsOneAttempt) {
     Cloud cloud(growing, 6);
     for (thrift::NodeStanding& node : cloud.seen.nodes) node.rack = "r1";
     cloud.racks["r1"] = Does::fails;
@@ -144,7 +145,7 @@ TEST(AutoscaleMemory, MachinesThatFailTogetherAreOneTry) {
               (Asked{"0 east-4 r1", "0 east-5 r1", "0 east-6 r1", "1 east-4 r1", "1 east-5 r1", "1 east-6 r1"}));
 }
 
-TEST(AutoscaleMemory, WhereEveryZoneFailsEachIsAskedTwiceAnHourUntilOneWorks) {
+TEST(AutoscaleMemory, IfAllZonesFailEachIsRetriedTwiceAnHourUntilOneWorks) {
     Cloud cloud(growing, 4);
     cloud.racks = {{"r1", Does::fails}, {"r2", Does::fails}, {"r3", Does::fails}};
     cloud.pass(180);
@@ -159,23 +160,23 @@ TEST(AutoscaleMemory, WhereEveryZoneFailsEachIsAskedTwiceAnHourUntilOneWorks) {
     EXPECT_EQ(cloud.seen.advice[0].have, 4);
 }
 
-TEST(AutoscaleMemory, AMachineThatNeverJoinsIsReturnedAndTheNextHasAnotherNameAndRack) {
+TEST(AutoscaleMemory, AMachineThatNeverJoinsIsReleasedAndTheNextHasAnotherNameAndRack) {
     Cloud cloud(returning, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.pass(80);
     cloud.racks.clear();
-    cloud.says("short", 4, 5);
+    cloud.set_advice("short", 4, 5);
     cloud.pass(2);
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "15 return east-4 r1", "15 east-5 r2", "80 east-4 r1"}))
         << "after an hour the name is free again";
 }
 
-TEST(AutoscaleMemory, ItIsReturnedAlsoWhenNobodyNeedsItAnyMoreAndAgainIfThatFails) {
+TEST(AutoscaleMemory, ReleasingABrokenMachineIsRetriedEvenAfterTheShortageEnds) {
     Cloud cloud(returning, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.returns_well = false;
     cloud.pass(1);
-    cloud.says("steady", 3, 3);
+    cloud.set_advice("steady", 3, 3);
     cloud.pass(60);
     EXPECT_EQ(cloud.status(), "autoscale has not released machines that never joined: stop east-4");
     cloud.returns_well = true;
@@ -184,7 +185,7 @@ TEST(AutoscaleMemory, ItIsReturnedAlsoWhenNobodyNeedsItAnyMoreAndAgainIfThatFail
     EXPECT_EQ(cloud.status(), "");
 }
 
-TEST(AutoscaleMemory, BrokenMachinesThatRunOnCountTowardsTheMost) {
+TEST(AutoscaleMemory, UnreleasedBrokenMachinesCountTowardsMaxNodes) {
     Cloud cloud({.most = 5, .adds = true}, 4);
     cloud.racks = {{"r1", Does::never_joins}, {"r2", Does::never_joins}, {"r3", Does::never_joins}};
     cloud.pass(600);
@@ -192,20 +193,20 @@ TEST(AutoscaleMemory, BrokenMachinesThatRunOnCountTowardsTheMost) {
     for (const std::string& one : cloud.asked) names.insert(one.substr(one.find(' ') + 1, 6));
     EXPECT_EQ(names, (std::set<std::string>{"east-4", "east-5"}));
     EXPECT_NE(cloud.status().find("; it has not released machines that never joined: stop "), std::string::npos);
-    // Somebody mends one.
+    // The operator fixes one of the machines.
     cloud.add("east-5", false);
     cloud.pass(1);
     EXPECT_TRUE(cloud.seen.nodes.back().member);
 }
 
-TEST(AutoscaleMemory, AtTheMostTheNextMachineWaitsUntilTheBrokenOneIsReturned) {
+TEST(AutoscaleMemory, AtMaxNodesTheNextMachineWaitsUntilTheBrokenOneIsReleased) {
     Cloud cloud({.most = 4, .adds = true, .returns = true}, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.pass(20);
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "15 return east-4 r1", "16 east-5 r2"}));
 }
 
-TEST(AutoscaleMemory, ANodeThatComesWhileItsMachineIsReturnedIsNotTakenIn) {
+TEST(AutoscaleMemory, ANodeThatAppearsAfterItsMachineWasReleasedIsNotAdded) {
     Cloud cloud(returning, 4);
     cloud.racks = {{"r1", Does::never_joins}, {"r2", Does::never_joins}};
     cloud.pass(16);
@@ -214,7 +215,7 @@ TEST(AutoscaleMemory, ANodeThatComesWhileItsMachineIsReturnedIsNotTakenIn) {
     EXPECT_FALSE(cloud.seen.nodes.back().member);
 }
 
-TEST(AutoscaleMemory, TheSuccessorOfANodeThatDiedWithItsZoneComesElsewhereAndTheZoneIsNotForgotten) {
+TEST(AutoscaleMemory, ANodeOfAFailedZoneIsReplacedElsewhereAndTheZoneIsUsedAgainLater) {
     Cloud cloud(returning, 3);
     cloud.racks["r3"] = Does::fails;
     cloud.kill(2);
@@ -222,7 +223,7 @@ TEST(AutoscaleMemory, TheSuccessorOfANodeThatDiedWithItsZoneComesElsewhereAndThe
     EXPECT_NE(cloud.said.find("east-3 is down: replacing it with east-4"), std::string::npos) << cloud.said;
     cloud.restart();
     cloud.racks.clear();
-    cloud.says("short", 3, 4);
+    cloud.set_advice("short", 3, 4);
     cloud.pass(2);
     ASSERT_EQ(cloud.asked.size(), 5u);
     EXPECT_EQ(Asked(cloud.asked.begin(), cloud.asked.end() - 1),
@@ -230,7 +231,7 @@ TEST(AutoscaleMemory, TheSuccessorOfANodeThatDiedWithItsZoneComesElsewhereAndThe
     EXPECT_TRUE(cloud.asked.back().ends_with(" r3")) << "no node stands there, so it is the emptiest";
 }
 
-TEST(AutoscaleMemory, NodesThatDiedWithTwoZonesAreNotReplacedAndItSaysSo) {
+TEST(AutoscaleMemory, TwoDeadNodesAreNotReplacedAndTheStatusSaysWhy) {
     Cloud cloud(returning, 3);
     cloud.kill(1);
     cloud.kill(2);
@@ -241,7 +242,7 @@ TEST(AutoscaleMemory, NodesThatDiedWithTwoZonesAreNotReplacedAndItSaysSo) {
               "partition: restart or force-remove them");
 }
 
-TEST(AutoscaleMemory, OneThatStartsAnewEachMinuteDoesWhatOneThatRunsOnDoes) {
+TEST(AutoscaleMemory, RestartingEveryMinuteDoesNotChangeTheDecisions) {
     Cloud steady(returning, 4), restless(returning, 4);
     steady.racks = restless.racks = {{"r1", Does::fails}, {"r2", Does::never_joins}};
     steady.pass(25);
@@ -255,7 +256,7 @@ TEST(AutoscaleMemory, OneThatStartsAnewEachMinuteDoesWhatOneThatRunsOnDoes) {
     EXPECT_EQ(restless.status(), steady.status());
 }
 
-TEST(AutoscaleMemory, ACommandThatStillRanIsRunAgainByTheNextOne) {
+TEST(AutoscaleMemory, AnUnfinishedCommandIsRunAgainAfterARestart) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::hangs;
     cloud.pass(2);
@@ -264,7 +265,7 @@ TEST(AutoscaleMemory, ACommandThatStillRanIsRunAgainByTheNextOne) {
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "2 east-4 r1"}));
 }
 
-TEST(AutoscaleMemory, ItsTextHasAnyNamesAndWhatCannotBeReadIsPassedOver) {
+TEST(AutoscaleMemory, TheSavedStateQuotesNamesAndSkipsInvalidLines) {
     Memory memory;
     memory.racks[{"east", "hall \"b\" 2"}] = {4, 90, true, "it ended \\ badly"};
     const std::string text = memory_text(memory, 100, 5000);
@@ -282,7 +283,7 @@ TEST(AutoscaleMemory, ItsTextHasAnyNamesAndWhatCannotBeReadIsPassedOver) {
     EXPECT_EQ(read.orders.at("east-5").since, 20) << "by a clock that is ahead";
 }
 
-TEST(AutoscaleMemory, AStepThatTheClusterRefusesIsInTheStatusWhileItIsTried) {
+TEST(AutoscaleMemory, ARejectedStepIsInTheStatusUntilTheNextPoll) {
     East east(3);
     Autoscale scale(growing);
     scale.refused("east", "a cannot be added: its disk is too small");

@@ -1,4 +1,4 @@
-// A data centre as `ashlar cluster autoscale` sees it, for its tests.
+// A simulated data centre for the tests of `ashlar cluster autoscale`.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ struct East {
         for (std::int32_t i = 1; i <= members; ++i) add("east-" + std::to_string(i), true);
         seen.advice.resize(1);
         seen.advice[0].datacentre = "east";
-        says("steady", members, members);
+        set_advice("steady", members, members);
     }
     thrift::NodeStanding& add(const std::string& name, bool member) {
         thrift::NodeStanding& node = seen.nodes.emplace_back();
@@ -28,7 +28,7 @@ struct East {
         if (!member) seen.advice[0].waiting.push_back(name);
         return node;
     }
-    void says(const char* state, std::int32_t have, std::int32_t wanted) {
+    void set_advice(const char* state, std::int32_t have, std::int32_t wanted) {
         seen.advice[0].state = state;
         seen.advice[0].have = have;
         seen.advice[0].wanted = wanted;

@@ -1,4 +1,4 @@
-// What autoscale decides in each scenario.
+// Tests the autoscaler's decisions in individual scenarios.
 #include <gtest/gtest.h>
 
 #include "autoscale_scene.h"
@@ -6,12 +6,12 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-TEST(Autoscale, TakesInNodesThatWaitWithOnePlan) {
+TEST(Autoscale, AddsWaitingNodesInOnePlan) {
     East east(3);
     Autoscale scale({.most = 9});
     EXPECT_TRUE(scale.next(east.seen, 0).empty());
     for (const char* name : {"a", "b", "c"}) east.add(name, false);
-    east.says("short", 3, 5);
+    east.set_advice("short", 3, 5);
     const std::vector<Step> steps = scale.next(east.seen, 15);
     ASSERT_EQ(steps.size(), 1u);
     EXPECT_EQ(steps[0].kind, Kind::join);
@@ -19,54 +19,54 @@ TEST(Autoscale, TakesInNodesThatWaitWithOnePlan) {
     EXPECT_EQ(steps[0].sentence, "east needs 5 nodes and has 3: adding a, b");
 }
 
-TEST(Autoscale, OfTwoNodesOfOneNameOneIsTakenIn) {
+TEST(Autoscale, AddsOnlyOneOfTwoNodesWithTheSameName) {
     East east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     ASSERT_EQ(scale.next(east.seen, 0).size(), 1u);
     (void)scale.added("east-4", true, "", 5);
     for (const char* digits : {"9a11c0de55aa0b17", "0f3c5d0b7a1e4c22"}) east.add("east-4", false).node = digits;
-    east.seen.advice[0].waiting.clear();  // no plan could tell them apart by their name
+    east.seen.advice[0].waiting.clear();  // The advice omits nodes that share a name.
     EXPECT_TRUE(scale.next(east.seen, 15).empty()) << "one may be the former self of the other";
     const std::vector<Step> steps = scale.next(east.seen, 75);
     ASSERT_EQ(steps.size(), 2u) << sentences(steps);
     EXPECT_EQ(steps[0].sentence, "several nodes are named east-4: adding 0f3c5d0b7a1e4c22. Stop 9a11c0de55aa0b17");
     EXPECT_EQ(steps[1].kind, Kind::join);
     EXPECT_EQ(steps[1].nodes, std::vector<std::string>{"0f3c5d0b7a1e4c22"});
-    // The other one still waits, and holds nobody up.
+    // The duplicate is still waiting, but does not block the next request.
     east.seen.nodes.back().member = true;
-    east.says("short", 4, 5);
+    east.set_advice("short", 4, 5);
     EXPECT_EQ(scale.next(east.seen, 600).at(0).nodes.front(), "east-5");
 }
 
-TEST(Autoscale, NeverPassesTheMost) {
+TEST(Autoscale, NeverExceedsMaxNodes) {
     East east(3);
     Autoscale scale({.most = 4, .adds = true});
-    east.says("short", 3, 8);
+    east.set_advice("short", 3, 8);
     std::vector<Step> steps = scale.next(east.seen, 0);
     ASSERT_EQ(steps.size(), 2u);
     EXPECT_EQ(steps[0].sentence, "east needs 8 nodes and has 3, but --max-nodes is 4");
     EXPECT_EQ(steps[1].nodes.front(), "east-4");
     East full(4);
-    full.says("short", 4, 8);
+    full.set_advice("short", 4, 8);
     for (const Step& step : scale.next(full.seen, 15)) EXPECT_EQ(step.kind, Kind::none);
 }
 
-TEST(Autoscale, ADryRunTellsOfEachRise) {
+TEST(Autoscale, ADryRunReportsEachShortage) {
     East east(3);
     Autoscale scale(growing);
     for (const std::int64_t now : {0, 3600}) {
-        east.says("short", 3, 4);
+        east.set_advice("short", 3, 4);
         ASSERT_EQ(scale.next(east.seen, now).size(), 1u);
         scale.forget("east-4");
-        east.says("steady", 3, 3);
+        east.set_advice("steady", 3, 3);
         EXPECT_TRUE(scale.next(east.seen, now + 15).empty());
     }
 }
 
-TEST(Autoscale, ANodeThatIsNotNeededLeavesUnlessItShallStay) {
+TEST(Autoscale, RemovesASurplusNodeUnlessMinNodesRequiresIt) {
     East east(4);
-    east.says("ample", 4, 3);
+    east.set_advice("ample", 4, 3);
     east.seen.advice[0].leave = "east-4";
     Autoscale careful({.most = 9, .least = 4});
     EXPECT_TRUE(careful.next(east.seen, 0).empty());
@@ -77,22 +77,22 @@ TEST(Autoscale, ANodeThatIsNotNeededLeavesUnlessItShallStay) {
     EXPECT_EQ(steps[0].sentence, "east needs only 3 nodes: removing east-4");
 }
 
-TEST(Autoscale, NothingLeavesWhileHintsArePending) {
+TEST(Autoscale, RemovesNoNodeWhileHintsArePending) {
     East east(4);
-    east.says("ample", 4, 3);
+    east.set_advice("ample", 4, 3);
     east.seen.advice[0].leave = "east-4";
     east.seen.nodes[1].hints_owed = 7;
     Autoscale scale({.most = 9, .least = 3});
     EXPECT_TRUE(scale.next(east.seen, 0).empty());
 }
 
-TEST(Autoscale, TakesNoStepByANodeThatIsBehind) {
+TEST(Autoscale, IgnoresAdviceFromANodeWithAnOlderRing) {
     East east(3);
     Autoscale scale({.most = 9});
     east.seen.epoch = 7;
     EXPECT_TRUE(scale.next(east.seen, 0).empty());
     east.add("spare", false);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     east.seen.epoch = 6;
     const std::vector<Step> steps = scale.next(east.seen, 15);
     ASSERT_EQ(steps.size(), 1u);
@@ -101,7 +101,7 @@ TEST(Autoscale, TakesNoStepByANodeThatIsBehind) {
     EXPECT_EQ(scale.next(east.seen, 30).at(0).kind, Kind::join);
 }
 
-TEST(Autoscale, OneThatStartsInTheMiddleOfALeaveReturnsTheMachine) {
+TEST(Autoscale, ReleasesTheMachineOfARemovalThatBeganBeforeItStarted) {
     East east(5);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.nodes[4].member = false;
@@ -118,19 +118,19 @@ TEST(Autoscale, OneThatStartsInTheMiddleOfALeaveReturnsTheMachine) {
     EXPECT_EQ(steps[0].nodes.front(), "east-5");
     EXPECT_TRUE(scale.next(east.seen, 30).empty()) << "its command runs, or has failed";
     EXPECT_EQ(scale.next(east.seen, 15 + 1800).size(), 1u) << "it is still there";
-    // Machines of people are theirs to stop, and one that waits is yet to come.
+    // Neither a machine that an operator named nor a node that is waiting to join is released.
     east.seen.nodes[4].name = "spare";
     east.add("east-6", false);
     EXPECT_TRUE(Autoscale({.most = 9, .least = 3}).next(east.seen, 0).empty());
 }
 
-TEST(Autoscale, ANodeThatIsNeededAfterAllComesBack) {
+TEST(Autoscale, CancelsTheRemovalOfANodeThatIsNeededAgain) {
     East east(4);
     Autoscale scale({.most = 9, .least = 3});
     (void)scale.next(east.seen, 0);
     scale.leaves("east-4");
     east.seen.moves = true;
-    east.says("moving", 3, 4);
+    east.set_advice("moving", 3, 4);
     east.seen.advice[0].leaving = {"east-4"};
     east.seen.advice[0].sentence = "needs 4 nodes, and east-4 is leaving";
     EXPECT_EQ(scale.next(east.seen, 15).at(0).sentence, "needs 4 nodes, and east-4 is leaving");
@@ -138,7 +138,7 @@ TEST(Autoscale, ANodeThatIsNeededAfterAllComesBack) {
     ASSERT_EQ(steps.size(), 1u) << "nobody has agreed yet";
     EXPECT_EQ(steps[0].kind, Kind::cancel);
     EXPECT_EQ(steps[0].sentence, "") << "once";
-    // Another one has let it go, or this one before it was started again.
+    // The removal may have been requested by another autoscaler, or by this one before a restart.
     EXPECT_EQ(Autoscale({.most = 9}).next(east.seen, 0).at(0).kind, Kind::cancel);
     EXPECT_TRUE(Autoscale({.most = 3}).next(east.seen, 0).empty());
     EXPECT_TRUE(Autoscale({.most = 9, .least = 4}).next(east.seen, 0).empty()) << "people let it go";
@@ -148,7 +148,7 @@ TEST(Autoscale, ANodeThatIsNeededAfterAllComesBack) {
 
 TEST(Autoscale, SaysOnceWhyItWaitsForANodeThatIsDown) {
     East east(4);
-    east.says("blocked", 4, 4);
+    east.set_advice("blocked", 4, 4);
     east.seen.nodes[2].state = "down";
     east.seen.advice[0].down = {"east-3"};
     east.seen.advice[0].sentence = "east: no advice: east-3 is down";
@@ -157,9 +157,9 @@ TEST(Autoscale, SaysOnceWhyItWaitsForANodeThatIsDown) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(Autoscale, ADeadNodeIsReplacedWhereThatIsWished) {
+TEST(Autoscale, ADeadNodeIsReplacedOnlyIfThatIsEnabled) {
     East east(4);
-    east.says("blocked", 4, 4);
+    east.set_advice("blocked", 4, 4);
     thrift::NodeStanding& dead = east.seen.nodes[2];
     dead.state = "down";
     dead.heard_ms_ago = 700'000;
@@ -175,14 +175,14 @@ TEST(Autoscale, ADeadNodeIsReplacedWhereThatIsWished) {
     ASSERT_EQ(steps.size(), 1u);
     EXPECT_EQ(steps[0].dead, "east-3");
     EXPECT_EQ(steps[0].nodes, std::vector<std::string>{"spare"});
-    // Two at once look like a network that is cut.
+    // Two nodes that are down at once may be a network partition.
     east.seen.nodes[1].state = "down";
     EXPECT_TRUE(Autoscale(replacing).next(east.seen, 0).empty());
 }
 
-TEST(Autoscale, ADeadNodeIsWaitedForAsLongByANodeThatHasNeverHeardIt) {
+TEST(Autoscale, TimesADeadNodeItselfIfTheRespondingNodeNeverHeardFromIt) {
     East east(4);
-    east.says("blocked", 4, 4);
+    east.set_advice("blocked", 4, 4);
     east.seen.nodes[2].state = "down";
     east.seen.nodes[2].heard_ms_ago = -1;
     const Rules replacing{.most = 9, .adds = true, .replace_dead_after = 600};
@@ -190,14 +190,14 @@ TEST(Autoscale, ADeadNodeIsWaitedForAsLongByANodeThatHasNeverHeardIt) {
     EXPECT_TRUE(scale.next(east.seen, 1000).empty());
     EXPECT_TRUE(scale.next(east.seen, 1599).empty());
     EXPECT_EQ(scale.next(east.seen, 1600).size(), 1u);
-    // The node that is asked starts anew meanwhile.
+    // The responding node restarts, and forgets when it last heard from the dead node.
     Autoscale other(replacing);
     east.seen.nodes[2].heard_ms_ago = 400'000;
     EXPECT_TRUE(other.next(east.seen, 1000).empty());
     east.seen.nodes[2].heard_ms_ago = -1;
     EXPECT_TRUE(other.next(east.seen, 1199).empty());
     EXPECT_EQ(other.next(east.seen, 1200).size(), 1u);
-    // It was up in between.
+    // If the node was up in between, the wait starts again.
     Autoscale last(replacing);
     EXPECT_TRUE(last.next(east.seen, 1000).empty());
     east.seen.nodes[2].state = "alive";
@@ -206,9 +206,9 @@ TEST(Autoscale, ADeadNodeIsWaitedForAsLongByANodeThatHasNeverHeardIt) {
     EXPECT_TRUE(last.next(east.seen, 1600).empty());
 }
 
-TEST(Autoscale, TheSuccessorOfADeadNodeIsAskedForOnceAndThenTakenIn) {
+TEST(Autoscale, TheReplacementOfADeadNodeIsRequestedOnceAndThenAdded) {
     East east(4);
-    east.says("blocked", 4, 4);
+    east.set_advice("blocked", 4, 4);
     east.seen.nodes[2].state = "down";
     east.seen.nodes[2].heard_ms_ago = 700'000;
     Autoscale scale({.most = 9, .adds = true, .replace_dead_after = 600});
@@ -226,22 +226,22 @@ TEST(Autoscale, TheSuccessorOfADeadNodeIsAskedForOnceAndThenTakenIn) {
               "east-3 is down: replacing it with east-5. Release the machine of east-3 yourself, and never restart the "
               "node with its old data directory");
     scale.gave_up("east-3");
-    // The machine of east-3 may still be there, so no command would start another one of its name.
+    // The machine of east-3 may still exist, so the add command would start none under that name.
     east.seen.nodes[4].member = true;
     east.seen.nodes[2].member = false;
-    east.says("short", 4, 5);
+    east.set_advice("short", 4, 5);
     east.seen.advice[0].waiting.clear();
     EXPECT_EQ(scale.next(east.seen, 600).at(0).nodes.front(), "east-6");
-    // It comes back.
+    // The force-removed node comes back.
     east.seen.nodes[2].state = "alive";
     east.seen.nodes[2].epoch = east.seen.epoch = 7;
-    east.says("steady", 4, 4);
+    east.set_advice("steady", 4, 4);
     EXPECT_TRUE(scale.next(east.seen, 615).empty()) << "its machine was left to people";
 }
 
 TEST(Autoscale, ADeadNodeIsReplacedWhilePartitionsMove) {
     East east(4);
-    east.says("moving", 4, 4);
+    east.set_advice("moving", 4, 4);
     east.seen.moves = true;
     east.seen.advice[0].sentence = "east: east-3 is down";
     EXPECT_TRUE(Autoscale(growing).next(east.seen, 0).empty());
@@ -258,17 +258,17 @@ TEST(Autoscale, ADeadNodeIsReplacedWhilePartitionsMove) {
     EXPECT_EQ(steps[1].kind, Kind::join);
     EXPECT_EQ(steps[1].dead, "east-3");
     EXPECT_EQ(steps[1].nodes, std::vector<std::string>{"spare"});
-    // It is a member until its partitions have moved, which another autoscale must know, too.
+    // The dead node stays a member until its partitions have moved, and another autoscaler must not replace it again.
     east.seen.nodes[4].member = true;
     east.seen.advice[0].waiting.clear();
     east.seen.advice[0].down.clear();
     EXPECT_TRUE(Autoscale(replacing).next(east.seen, 15).empty());
 }
 
-TEST(Autoscale, ANodeThatDiesWhileItLeavesIsGivenUp) {
+TEST(Autoscale, ANodeThatDiesWhileLeavingIsForceRemoved) {
     East east(4);
     Autoscale scale({.most = 9, .least = 3, .adds = true, .replace_dead_after = 600});
-    east.says("moving", 3, 3);
+    east.set_advice("moving", 3, 3);
     east.seen.moves = true;
     east.seen.advice[0].down = east.seen.advice[0].leaving = {"east-4"};
     east.seen.nodes[3].state = "down";
@@ -285,16 +285,16 @@ TEST(Autoscale, ANodeThatDiesWhileItLeavesIsGivenUp) {
 TEST(Autoscale, SaysOnceWhyItCannotGrow) {
     East east(3);
     Autoscale scale({.most = 4});
-    east.says("short", 3, 8);
+    east.set_advice("short", 3, 8);
     EXPECT_EQ(sentences(scale.next(east.seen, 0)),
               "east needs 8 nodes and has 3, but --max-nodes is 4\neast needs 8 nodes and has 3, but no node is "
               "waiting to join\n");
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(Autoscale, OfTwoDataCentresTheOneThatLacksMostGoesFirst) {
+TEST(Autoscale, TheDataCentreWithTheGreaterShortageGoesFirst) {
     East east(4);
-    east.says("short", 4, 5);
+    east.set_advice("short", 4, 5);
     east.add("e", false);
     thrift::CapacityAdvice west;
     west.datacentre = "west";

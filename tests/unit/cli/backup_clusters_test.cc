@@ -1,4 +1,4 @@
-// Whose a backup is where several clusters share a place, which is found, which stays, and what goes with the others.
+// Tests a store that several clusters share: which backup is chosen, which are retained, and which files are deleted.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -78,7 +78,7 @@ protected:
 
 const std::string n1 = "1111111111111101", n2 = "1111111111111102", n3 = "1111111111111103";
 
-TEST_F(Place, EachClusterFindsItsOwnWhateverItsName) {
+TEST_F(Place, ClustersWithTheSameNameEachFindTheirOwnBackup) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     EXPECT_EQ(found(cluster(orders_id, n1)), "20260101-000000");
@@ -88,7 +88,7 @@ TEST_F(Place, EachClusterFindsItsOwnWhateverItsName) {
     EXPECT_EQ(found(cluster(wiki_id, n2), "ashlar"), "20260102-000000") << "its own of several with one name";
 }
 
-TEST_F(Place, ANewClusterFindsThatOfTheSameMachinesOrAsks) {
+TEST_F(Place, ANewClusterMatchesABackupByNodeNamesOrAsksTheUser) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     auto again = cluster("00000000000000cc", n3);
@@ -103,7 +103,7 @@ TEST_F(Place, ANewClusterFindsThatOfTheSameMachinesOrAsks) {
     EXPECT_EQ(find(again, "nobody").failure().exit, Exit::not_found);
 }
 
-TEST_F(Place, OlderBackupsAreMatchedByNameAndSaySo) {
+TEST_F(Place, BackupsWithoutAClusterIdAreMatchedByNameWithARemark) {
     add(made("20260101-000000", "", n1));
     add(made("20260102-000000", "", n2));
     add(made("20260103-000000", wiki_id, n2));
@@ -113,7 +113,7 @@ TEST_F(Place, OlderBackupsAreMatchedByNameAndSaySo) {
     EXPECT_FALSE(own->guessed);
 }
 
-TEST_F(Place, AWholeBackupIsPreferredAndANewerOneNamed) {
+TEST_F(Place, ACompleteBackupIsPreferredAndANewerPartialOneIsMentioned) {
     add(made("20260101-000000", orders_id, n1));
     Manifest half = made("20260102-000000", orders_id, n1);
     half.missing = {"n9"};
@@ -122,13 +122,13 @@ TEST_F(Place, AWholeBackupIsPreferredAndANewerOneNamed) {
     EXPECT_EQ(found->manifest.id, "20260101-000000");
     ASSERT_EQ(found->passed_over.size(), 1u);
     EXPECT_NE(found->passed_over[0].find("20260102-000000"), std::string::npos);
-    // A file that is gone makes it no better than a node that was away.
+    // A backup that has lost a file is as incomplete as one that lacks a node.
     ASSERT_TRUE(store_->remove(n1 + "-f-20260101-000000.data"));
     EXPECT_EQ(find(cluster(orders_id, n1))->manifest.id, "20260102-000000");
     EXPECT_EQ(find(cluster(orders_id, n1))->lacks, (std::vector<std::string>{"default"}));
 }
 
-TEST_F(Place, ADamagedListHidesNoOtherBackup) {
+TEST_F(Place, ADamagedManifestHidesNoOtherBackup) {
     add(made("20260101-000000", orders_id, n1));
     write("20260102-000000.backup", "{\"ashlar_backup\":");
     auto found = find(cluster(orders_id, n1));
@@ -137,7 +137,7 @@ TEST_F(Place, ADamagedListHidesNoOtherBackup) {
     EXPECT_FALSE(find(cluster(wiki_id, n2))) << "it may be the one";
 }
 
-TEST(Retention, BackupsThatLackNodesPushOutNoWholeOne) {
+TEST(Retention, PartialBackupsNeverDisplaceCompleteOnes) {
     BackupPrune rule;
     rule.last = 2;
     const std::vector<std::string> whole = {"20260101-000000", "20260102-000000"};
@@ -148,7 +148,7 @@ TEST(Retention, BackupsThatLackNodesPushOutNoWholeOne) {
     EXPECT_EQ(kept(all, {}, rule), (std::set<std::string>{"20260104-000000", "20260105-000000"}));
 }
 
-TEST_F(Place, WhatWasNeverCompletedGoesAndWhatIsBeingMadeKeepsItsFiles) {
+TEST_F(Place, DeletingAnAbandonedBackupKeepsTheFilesOfARunningOne) {
     Manifest broken = made("20260102-000000", orders_id, n1);
     broken.given_up = true;
     EXPECT_FALSE(is_being_made(broken, import::now_us()));
@@ -167,7 +167,7 @@ TEST_F(Place, WhatWasNeverCompletedGoesAndWhatIsBeingMadeKeepsItsFiles) {
                                               n2 + "-not-listed-yet.data"}));
 }
 
-TEST_F(Place, BrokenBackupsGoWithTheOthers) {
+TEST_F(Place, OnlyThisClustersDamagedOrEmptyManifestsMayBePruned) {
     auto text_of = [](const char* id, const char* cluster_id, const std::string& node) {
         Manifest manifest = made(id, cluster_id, node);
         manifest.nodes[0].files = {{"f", node + "-f-" + id + ".data", 4, 1}};
@@ -185,7 +185,7 @@ TEST_F(Place, BrokenBackupsGoWithTheOthers) {
     write("20260105-000000.backup", std::string(3000, '\0'));
     write("20260106-000000.backup", changed(text_of("20260106-000000", orders_id, n1)));
     const std::set<std::string> cut = {"20260102-000000", "20260103-000000", "20260104-000000", "20260105-000000"};
-    // Of another cluster, of a later release, of another program.
+    // These files belong to another cluster, a later release and another program.
     const std::string theirs = text_of("20260107-000000", wiki_id, n2);
     write("20260107-000000.backup", theirs.substr(0, theirs.size() - 30));
     write("20260108-000000.backup", "{\"ashlar_backup\":2,\"id\":\"20260108-000000\"}\n");
@@ -198,19 +198,19 @@ TEST_F(Place, BrokenBackupsGoWithTheOthers) {
     std::set<std::string> with_changed = cut;
     with_changed.insert("20260106-000000");
     EXPECT_EQ(broken_backups(*store_, *contents, orders, "20260109-000000"), with_changed);
-    // A command that gives nothing, and says that all went well, makes no backup a broken one.
+    // If the store lists no sizes, a short read may be a hidden failure of the command, so no backup counts as broken.
     for (auto& [name, bytes] : contents->names) bytes = std::nullopt;
     EXPECT_TRUE(broken_backups(*store_, *contents, orders, "").empty());
 }
 
-TEST_F(Place, ABrokenBackupOfAnotherClusterKeepsItsFilesAndStopsNobody) {
+TEST_F(Place, ABrokenBackupOfAnotherClusterKeepsItsFilesAndBlocksNoDeletion) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     auto text = store_->read_whole("20260102-000000.backup", manifest_bytes_max);
     write("20260102-000000.backup", text->substr(0, text->size() - 30));
     EXPECT_EQ(*delete_backups(*store_, *contents_of(*store_), {"20260101-000000"}), 1);
     EXPECT_EQ(names(), (std::set<std::string>{"20260102-000000.backup", n2 + "-f-20260102-000000.data"}));
-    // What a later release wrote may need anything.
+    // A backup from a later release may need any file, so nothing can be deleted.
     write("20260103-000000.backup", "{\"ashlar_backup\":2,\"id\":\"20260103-000000\"}\n");
     EXPECT_FALSE(delete_backups(*store_, *contents_of(*store_), {"20260102-000000"}));
 }
@@ -223,7 +223,7 @@ Manifest counted(const std::string& id, const std::string& cluster_id, const std
     return out;
 }
 
-TEST_F(Place, ARestoreAsksAboutAPredecessorButNotAboutANeighbour) {
+TEST_F(Place, ARestoreAsksAboutAnEarlierClusterButNotAboutAConcurrentOne) {
     const auto restored = [this](const std::string& named = "") {
         auto out = find_backup(*store_, {"", named, true, true}, cluster(wiki_id, n2));
         return out ? out->manifest.id : out.failure().sentence;
@@ -242,7 +242,7 @@ TEST_F(Place, ARestoreAsksAboutAPredecessorButNotAboutANeighbour) {
     EXPECT_NE(restored().find("There may have been a newer backup"), std::string::npos) << restored();
 }
 
-TEST_F(Place, TheTimeNamesABackupUnlessTwoBeganThen) {
+TEST_F(Place, TheStartTimeIdentifiesABackupUnlessTwoShareIt) {
     add(made("20260101-000000-0000000a", orders_id, n1));
     EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101-000000"), "20260101-000000-0000000a");
     EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101"), "20260101");

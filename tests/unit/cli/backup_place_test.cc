@@ -1,4 +1,4 @@
-// What is decided without a place or a cluster: names of files, sizes in a list, which backups stay, and room on disks.
+// Tests the backup logic that needs no store or cluster: file names, listed sizes, retention and disk space.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -12,7 +12,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-TEST(Listed, SizesAndPathsAsProgramsWriteThem) {
+TEST(Listed, ParsesTheSizesAndPathsThatListCommandsPrint) {
     const std::string name = "20260131-235959.backup";
     for (const char* line :
          {"123;20260131-235959.backup", "      123 20260131-235959.backup",
@@ -27,7 +27,7 @@ TEST(Listed, SizesAndPathsAsProgramsWriteThem) {
     }
 }
 
-TEST(BackupFile, IsKnownAgainAlsoFromABackupOfTheFirstRelease) {
+TEST(BackupFile, HasTheSameIdentityInABackupOfTheFirstRelease) {
     const BackupFile old{"table-1", "00ab-table-1-52-0123456789abcdef.data", 52, 1};
     BackupFile made{"table-1", "00ab-table-1-52-0123456789abcdef-5eed5eed.data", 52, 1};
     made.mark = "0123456789abcdef";
@@ -35,13 +35,13 @@ TEST(BackupFile, IsKnownAgainAlsoFromABackupOfTheFirstRelease) {
     EXPECT_NE(old.identity("00ab"), made.identity("00ac"));
 }
 
-TEST(Contents, ASizeSpeaksAgainstAFileOnlyWhereItIsKnown) {
+TEST(Contents, AFilesSizeIsCheckedOnlyIfTheExpectedSizeIsKnown) {
     BackupFile file{"f", "o", 100, 1};
     Contents contents;
     EXPECT_FALSE(has_size(contents, file, true));
     contents.names["o"] = std::nullopt;
     EXPECT_TRUE(has_size(contents, file, false));
-    contents.names["o"] = 90;  // a command may compress
+    contents.names["o"] = 90;  // A storage command may compress the file.
     EXPECT_TRUE(has_size(contents, file, false));
     EXPECT_FALSE(has_size(contents, file, true));
     contents.names["o"] = 0;
@@ -51,7 +51,7 @@ TEST(Contents, ASizeSpeaksAgainstAFileOnlyWhereItIsKnown) {
     EXPECT_FALSE(has_size(contents, file, false));
 }
 
-TEST(Retention, KeepsTheNewestOfEachPeriodThatHasOne) {
+TEST(Retention, KeepsTheNewestBackupOfEachPeriod) {
     const std::vector<std::string> ids = {"20251231-230000", "20260101-010000", "20260104-235959", "20260105-000000",
                                           "20260105-120000", "20260112-000000", "20260301-000000"};
     BackupPrune rule;
@@ -72,7 +72,7 @@ TEST(Retention, KeepsTheNewestOfEachPeriodThatHasOne) {
     EXPECT_EQ(kept(ids, rule).size(), ids.size());
 }
 
-TEST(Room, TheNodeThatLacksMostIsNamed) {
+TEST(Room, NamesTheNodeWithTheGreatestShortage) {
     const std::vector<NodeRoom> nodes = {{"a", 1, 100}, {"b", 1, 50}, {"c", 2, 120}};
     EXPECT_EQ(shortage_of(nodes, 200).node, nullptr);
     ASSERT_NE(shortage_of(nodes, 260).node, nullptr);
@@ -82,7 +82,7 @@ TEST(Room, TheNodeThatLacksMostIsNamed) {
     EXPECT_EQ(shortage_of({}, 400).node, nullptr);
 }
 
-TEST(SideBySide, EachOnceAndNothingMoreAfterAFailure) {
+TEST(SideBySide, RunsEachTaskOnceAndStopsAfterAFailure) {
     std::vector<std::atomic<int>> calls(1000);
     std::vector<std::atomic<int>> lanes(4);
     EXPECT_TRUE(side_by_side(calls.size(), lanes.size(), [&](std::size_t i, std::size_t lane) -> Result<Done> {

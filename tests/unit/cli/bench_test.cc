@@ -1,4 +1,4 @@
-// What `ashlar bench` draws, writes, checks and shows.
+// Tests how `ashlar bench` draws keys, generates and checks values, and reports its results.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -22,7 +22,7 @@ std::map<std::int64_t, int> drawn(Spread spread, std::int64_t keys, int times) {
     return out;
 }
 
-TEST(BenchWorkload, AKeyIsDrawnAsOftenAsItsSpreadSays) {
+TEST(BenchWorkload, KeysAreDrawnAccordingToTheDistribution) {
     constexpr int times = 100'000;
     const auto uniform = drawn(Spread::uniform, 100, times);
     EXPECT_EQ(uniform.size(), 100u);
@@ -52,7 +52,7 @@ TEST(BenchWorkload, AKeyIsDrawnAsOftenAsItsSpreadSays) {
     EXPECT_EQ(drawn(Spread::zipf, 1, times).size(), 1u);
 }
 
-TEST(BenchWorkload, KeysThatAreAddedAreReadAndThePopularStay) {
+TEST(BenchWorkload, NewKeysAreDrawnAndPopularKeysStayPopular) {
     constexpr std::int64_t before = 1'000, after = 1'100;
     const auto old = drawn(Spread::zipf, before, 100'000), grown = drawn(Spread::zipf, after, 100'000);
     std::int64_t added = 0, same = 0;
@@ -67,7 +67,7 @@ TEST(BenchWorkload, KeysThatAreAddedAreReadAndThePopularStay) {
     EXPECT_GE(same * 10, most * 8) << same << " of " << most;
 }
 
-TEST(BenchWorkload, StepsComeInTheirShares) {
+TEST(BenchWorkload, OperationsFollowTheMix) {
     Chooser chooser(*ycsb("d"), 3);
     std::map<Step, int> steps;
     for (int i = 0; i < 100'000; ++i) ++steps[chooser.step()];
@@ -97,7 +97,7 @@ TEST(BenchValues, EachByteOfAValueIsChecked) {
     EXPECT_EQ(ours.read(17, value).version, 0u);
 }
 
-TEST(BenchHistory, OnlyWhatWasReplacedForSureIsOutdated) {
+TEST(BenchHistory, AVersionIsStaleOnlyIfItWasCertainlyReplaced) {
     using Outcome = History::Outcome;
     History history(1);
     EXPECT_EQ(history.begin(0), 1u);
@@ -107,7 +107,7 @@ TEST(BenchHistory, OnlyWhatWasReplacedForSureIsOutdated) {
     EXPECT_EQ(history.begin(0), 2u);
     history.end(0, Outcome::refused);
     EXPECT_EQ(history.oldest(0), 1u);
-    // Two at the same time: either may stay.
+    // Either of two concurrent writes may win.
     EXPECT_EQ(history.begin(0), 3u);
     EXPECT_EQ(history.begin(0), 4u);
     history.end(0, Outcome::written);
@@ -121,7 +121,7 @@ TEST(BenchHistory, OnlyWhatWasReplacedForSureIsOutdated) {
     EXPECT_EQ(history.oldest(0), 3u) << "the fifth may still come";
 }
 
-TEST(BenchRedis, AnswersAreCutWhereTheyEnd) {
+TEST(BenchRedis, EncodesRequestsAndFindsTheEndOfEachResponse) {
     const auto redis = redis_protocol();
     EXPECT_EQ(redis->get("ab"), "*2\r\n$3\r\nGET\r\n$2\r\nab\r\n");
     EXPECT_EQ(redis->put("ab", "c", {}, {}), "*3\r\n$3\r\nSET\r\n$2\r\nab\r\n$1\r\nc\r\n");
@@ -137,7 +137,7 @@ TEST(BenchRedis, AnswersAreCutWhereTheyEnd) {
     EXPECT_FALSE(redis->read(Call::put, "-OOM no memory\r\n").is_done);
 }
 
-TEST(BenchReport, ThePictureHasARowForEachStepOfLatency) {
+TEST(BenchReport, TheChartHasARowForEachLatencyBucket) {
     std::vector<Second> seconds(4, Second{1'000, 0, 80, 250, 900});
     seconds[2] = {10, 0, 80, 25'000, 90'000};
     seconds[3] = {};

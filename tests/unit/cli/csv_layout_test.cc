@@ -1,4 +1,4 @@
-// What separates columns, and where they are named.
+// Tests the detection of a CSV file's delimiter and header line.
 #include "import/csv_layout.h"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@ std::string layout(std::string_view text, char delimiter = 0) {
     return out.flaw.empty() ? std::string(1, out.delimiter) + " " + std::to_string(out.header_at) : out.flaw;
 }
 
-TEST(CsvLayout, TheSeparatorIsTheOneThatExplainsAllRows) {
+TEST(CsvLayout, ChoosesTheDelimiterThatFitsAllRows) {
     EXPECT_EQ(layout("id,name\n1,tea\n"), ", 0");
     EXPECT_EQ(layout("id;name;price\n1;tea;2,50\n2;cup;3,00\n"), "; 0") << "decimal commas";
     EXPECT_EQ(layout("id\tname\n1\ttea, green\n"), "\t 0");
@@ -22,19 +22,19 @@ TEST(CsvLayout, TheSeparatorIsTheOneThatExplainsAllRows) {
     EXPECT_EQ(layout(""), ", 0");
 }
 
-TEST(CsvLayout, InDoubtItNamesTheOption) {
+TEST(CsvLayout, AnAmbiguousDelimiterAsksForTheOption) {
     EXPECT_EQ(layout("a,b;c\n1,2;3\n"), "the delimiter could be \",\" or \";\": choose one with --delimiter");
     EXPECT_EQ(layout("a,b;c\n1,2;3\n", ';'), "; 0");
     EXPECT_EQ(layout("a,b;c\n1,2\n", 0), ", 0") << "one of them does not fit the second row";
 }
 
-TEST(CsvLayout, ASeparatorLineIsNoRow) {
+TEST(CsvLayout, ASepLineSetsTheDelimiterAndIsSkipped) {
     EXPECT_EQ(layout("sep=;\r\nid;name\r\n1;tea\r\n"), "; 7");
     EXPECT_EQ(layout("\"sep=,\"\nid,name\n"), ", 8");
     EXPECT_EQ(layout("sep=,\nid;name\n", ';'), "; 6");
 }
 
-TEST(CsvLayout, ATitleIsNoHeader) {
+TEST(CsvLayout, SkipsATitleAboveTheHeader) {
     EXPECT_EQ(layout("Sales report 2024\n\nid,name\n1,tea\n2,cup\n"), ", 19");
     EXPECT_EQ(layout("Sales report 2024,,\n,,\nid,name,price\n1,tea,2\n2,cup,3\n"), ", 23");
     EXPECT_EQ(layout("Preise\n\nid;name;price\n1;tea;2,50\n2;cup;3,00\n"), "; 8");
@@ -44,14 +44,14 @@ TEST(CsvLayout, ATitleIsNoHeader) {
     EXPECT_EQ(layout("name\nSmith, Ann\nLee, Bob\n"), ", 0") << "the only column may have commas in it";
 }
 
-TEST(CsvLayout, ATitleThatLooksLikeAHeaderIsADoubt) {
+TEST(CsvLayout, ATitleThatLooksLikeAHeaderIsReportedAsAmbiguous) {
     EXPECT_NE(layout("Sales, 2024\n\nid,name\n1,tea\n2,cup\n").find("--header-line"), std::string::npos);
     EXPECT_EQ(csv_layout("Sales, 2024\n\nid,name\n1,tea\n", true, 0, true).flaw, "") << "it was said";
     EXPECT_EQ(layout("id,name\n\n1,tea\n2,cup\n"), ", 0");
     EXPECT_EQ(layout("name,city\n\nAnn,Paris\nBob,Ulm\n"), ", 0");
 }
 
-TEST(CsvLayout, ATitleOfSeveralLinesOrCellsIsNoHeader) {
+TEST(CsvLayout, ATitleOfSeveralLinesOrCellsIsNotMistakenForTheHeader) {
     EXPECT_EQ(layout("Report;;\nDate;2024-05-01;\n;;\ntown;people;area\nBern;134;51\nBasel;177;24\n"), "; 29");
     EXPECT_NE(layout("Sales, all towns\ntown,people\nBern,134\n").find("--header-line"), std::string::npos);
     EXPECT_EQ(layout("name,value\ncolour,red\nsize,134\n"), ", 0");
@@ -61,7 +61,7 @@ TEST(CsvLayout, ATitleOfSeveralLinesOrCellsIsNoHeader) {
               std::string::npos);
 }
 
-TEST(CsvLayout, ValuesAreNoNames) {
+TEST(CsvLayout, DistinguishesValuesFromColumnNames) {
     for (const char* value : {"31", "2024-05-01", "2024-05-01T10:00:00Z", "1.5.2024", "ann@example.org",
                               "6ba7b810-9dad-11d1-80b4-00c04fd430c8", "-2,50"})
         EXPECT_TRUE(is_value(value)) << value;
@@ -69,7 +69,7 @@ TEST(CsvLayout, ValuesAreNoNames) {
         EXPECT_FALSE(is_value(name)) << name;
 }
 
-TEST(CsvLayout, BlanksMayBelongToTheSeparator) {
+TEST(CsvLayout, DetectsASpaceAfterEachDelimiter) {
     EXPECT_TRUE(csv_layout("id, name, note\n1, tea, x\n", true, 0).blanks_between);
     EXPECT_FALSE(csv_layout("id, name,note\n1, tea,x\n", true, 0).blanks_between);
 }

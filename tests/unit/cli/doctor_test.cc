@@ -1,4 +1,4 @@
-// What the doctor makes of a service's unit, and of disks, without the machine that has them.
+// Tests how `ashlar doctor` evaluates systemd units and disks, using simulated ones.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -26,7 +26,7 @@ std::string lines_for(const std::string& directory, const Service& service) {
     return barrier ? barrier->lines : "";
 }
 
-TEST(Doctor, NamesTheLinesThatLetAServiceToItsData) {
+TEST(Doctor, SuggestsTheUnitLinesThatGiveAccessToTheDataDirectory) {
     const Service packaged = sandboxed("yes", "strict", "-/var/lib/ashlar");
     EXPECT_EQ(lines_for("/var/lib/ashlar", packaged), "");
     EXPECT_EQ(lines_for("/var/lib/ashlar/engine", packaged), "");
@@ -49,7 +49,7 @@ TEST(Doctor, NamesTheLinesThatLetAServiceToItsData) {
 
 class Disks : public testing::Test {
 protected:
-    /// A disk as the kernel shows it, which says that it rotates.
+    /// Creates the sysfs directory of a disk that claims to rotate.
     std::string disk(const std::string& path, const std::string& maker = "") {
         const files::path place = folder_ / path.c_str();
         files::create_directories(place / "queue");
@@ -61,7 +61,7 @@ protected:
     TestFolder folder_;
 };
 
-TEST_F(Disks, OnlyAPlateTurns) {
+TEST_F(Disks, OnlyPhysicalDisksCountAsRotating) {
     const std::string real = disk("pci0/ata1/block/sda", "ATA");
     EXPECT_TRUE(is_rotating(real));
     files::create_directories(real + "/sda1");

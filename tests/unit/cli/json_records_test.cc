@@ -1,4 +1,4 @@
-// JSON: the form of export, whole objects, over any number of lines, and everything that is neither.
+// Tests reading JSON records: the export format, whole objects, objects over several lines, and malformed input.
 #include "import/json_records.h"
 
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ TEST(JsonRecords, AMemberMayDifferInCaseIfNoOtherFits) {
     }
 }
 
-TEST(JsonRecords, SiblingsExpiryAndKindsComeAlong) {
+TEST(JsonRecords, ReadsSiblingsExpiryTimesAndKinds) {
     Lines lines(text_source(R"({"key":"k","siblings":[{"value":"x","dot":"d","expires":"never"},)"
                             R"({"value":"y","expires_us":5},{"value":"7","kind":"counter"}],"table":{"name":"t"}})"),
                 4096);
@@ -49,21 +49,21 @@ TEST(JsonRecords, SiblingsExpiryAndKindsComeAlong) {
     EXPECT_EQ(found.settings, "{\"name\":\"t\"}");
 }
 
-TEST(JsonRecords, TheSettingsOfAnEmptyTableAreNoRecord) {
+TEST(JsonRecords, TheSettingsOfAnEmptyTableAreNotARecord) {
     Lines lines(text_source("{\"table\":{\"name\":\"t\"}}\n"), 4096);
     JsonRecords reader(lines, "");
     EXPECT_EQ(reader.next().kind, Found::Kind::settings);
     EXPECT_EQ(reader.next().kind, Found::Kind::end);
 }
 
-TEST(JsonRecords, WhatIsNoTextIsStoredAsItIsSpelled) {
+TEST(JsonRecords, NonStringValuesKeepTheirSpelling) {
     EXPECT_EQ(read_json(R"({"key":"a","value":1.50}{"key":"b","value":true}{"key":7,"value":null})"
                         R"({"key":"c","value": {"x": [1e3, "}"]} ,"more":1})"),
               (Texts{"a=1.50", "b=true", "7=null", "c={\"x\": [1e3, \"}\"]}"}));
     EXPECT_EQ(read_json(R"({"key":"a","siblings":[{"value":1.50},{"value":"x"}]})"), (Texts{"a=1.50|x"}));
 }
 
-TEST(JsonRecords, WhatIsNotStoredIsNamed) {
+TEST(JsonRecords, ReportsIgnoredMembers) {
     auto remark = [](const std::string& text, const std::string& key_field, const std::string& ttl_field) {
         Lines lines(text_source(text), 4096);
         JsonRecords reader(lines, key_field, ttl_field);
@@ -87,7 +87,7 @@ TEST(JsonRecords, WholeObjectsAreStoredByteForByte) {
               (Texts{"18446744073709551615={\"id\": 18446744073709551615}"}));
 }
 
-TEST(JsonRecords, ObjectsSpanLinesAndStandInArrays) {
+TEST(JsonRecords, ReadsObjectsThatSpanLinesOrAreInAnArray) {
     const std::string pretty = "{\"id\":1,\n \"v\":[2,\n 3]}";
     EXPECT_EQ(read_json(pretty + "\n{\"id\": 2}\n", "id"), (Texts{"1={\"id\":1,\"v\":[2,3]}", "2={\"id\": 2}"}));
     EXPECT_EQ(read_json("{\"id\":1,\n \"v\": \"a \\\" b\"}", "id"), (Texts{"1={\"id\":1,\"v\":\"a \\\" b\"}"}));
@@ -101,7 +101,7 @@ TEST(JsonRecords, ObjectsSpanLinesAndStandInArrays) {
     EXPECT_EQ(read_json("[]"), Texts{});
 }
 
-TEST(JsonRecords, RefusesWithAReasonAndGoesOn) {
+TEST(JsonRecords, RefusesAnInvalidRecordWithAReasonAndContinues) {
     EXPECT_EQ(read_json("nonsense\n[1]\n{\"value\":\"1\"}\n{\"key\":\"a\"}\n{\"key\":\"a\",\"value_base64\":\"?\"}\n{"
                         "\"key\":\"ok\",\"value\":\"1\"}\n"),
               (Texts{"!not valid JSON", "!not a JSON object", "!no member named key: choose the key with --key-field",
@@ -113,7 +113,7 @@ TEST(JsonRecords, RefusesWithAReasonAndGoesOn) {
               (Texts{"!no member named id", "!member id is not a string or an integer"}));
 }
 
-TEST(JsonRecords, WhatIsBrokenCostsItself) {
+TEST(JsonRecords, AMalformedObjectDoesNotAffectLaterRecords) {
     const std::string ok = "{\"key\":\"ok\",\"value\":\"1\"}\n";
     for (const std::string broken :
          {"{\"key\":\"a\",\"value\":\"b\n", "{\"key\":\"a\",\n", "{\"key\":\"a\",\"value\":[1,\n", "{\"key\"\n", "{\n",
@@ -121,7 +121,7 @@ TEST(JsonRecords, WhatIsBrokenCostsItself) {
         EXPECT_EQ(read_json(broken + ok + ok), (Texts{"!not valid JSON", "ok=1", "ok=1"})) << broken;
         EXPECT_EQ(read_json(ok + broken), (Texts{"ok=1", "!not valid JSON"})) << broken;
     }
-    // What stands deeper in a broken object is none of its own, though it looks like one.
+    // An object that is nested in a malformed object is not mistaken for a record.
     EXPECT_EQ(read_json("[\n  {\n    \"id\": 1,,\n    \"in\":\n    {\"id\": 9}\n  },\n  {\"id\": 2}\n]\n", "id"),
               (Texts{"!not valid JSON", "2={\"id\": 2}"}));
     EXPECT_EQ(read_json("[{\"id\":1},{\"id\":},{\"id\":3}]\n", "id"),

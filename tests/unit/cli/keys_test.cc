@@ -1,5 +1,5 @@
-// What `ashlar keys` makes: certificates that OpenSSL's own judge accepts for their purpose, in files of the right
-// rights.
+// Tests that `ashlar cert` issues certificates that OpenSSL accepts for their purpose, in files with the right
+// permissions.
 #include "keys/key_folder.h"
 
 #include <gtest/gtest.h>
@@ -44,7 +44,7 @@ host::Certificate certificate_of(const std::string& path) {
     return host::read_certificate(*certificate_in(path));
 }
 
-/// X509_V_OK, or why the certificate is not good for this under the authority.
+/// Returns X509_V_OK, or the reason why the CA does not validate the certificate for this purpose.
 int verdict(const std::string& authority, const std::string& certificate, int purpose) {
     X509_STORE* trusted = X509_STORE_new();
     X509_STORE_CTX* check = X509_STORE_CTX_new();
@@ -79,7 +79,7 @@ Result<Identity> identity_in(const std::string& key_text, const std::string& cer
     return all->front();
 }
 
-TEST_F(Keys, ANodesFileIsGoodForBothSidesOfAConnectionAndForItsAddresses) {
+TEST_F(Keys, ANodeCertificateIsValidAsServerAndClientAndForItsAddresses) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     auto issued = issue(Role::node, "n1", {"10.0.0.1", "db.example", "::1"});
     ASSERT_TRUE(issued) << issued.failure().sentence;
@@ -100,7 +100,7 @@ TEST_F(Keys, ANodesFileIsGoodForBothSidesOfAConnectionAndForItsAddresses) {
     EXPECT_LE(read->ends_in_days(), 30);
 }
 
-TEST_F(Keys, AClientIsNoServer) {
+TEST_F(Keys, AClientCertificateIsNotValidForAServer) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     auto issued = issue(Role::client, "web");
     ASSERT_TRUE(issued) << issued.failure().sentence;
@@ -131,7 +131,7 @@ TEST_F(Keys, OnlyCertificatesCanBeReadByOthers) {
         EXPECT_EQ(mode_of(path_ + open), 0644u) << open;
 }
 
-TEST_F(Keys, NothingIsWrittenOver) {
+TEST_F(Keys, ExistingFilesAreNotOverwritten) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     EXPECT_FALSE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::node, "n1"));
@@ -142,7 +142,7 @@ TEST_F(Keys, NothingIsWrittenOver) {
     EXPECT_EQ(text_in(path_ + "/node-n1.pem"), before);
 }
 
-TEST_F(Keys, ARenewalTakesThePlaceOfTheOldFileAndKeepsWhatItHad) {
+TEST_F(Keys, ARenewalReplacesTheFileAndKeepsItsAddressesAndValidity) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::node, "n1", {"10.0.0.1", "db.example"}));
     ASSERT_TRUE(issue(Role::client, "web"));
@@ -167,7 +167,7 @@ TEST_F(Keys, ARenewalTakesThePlaceOfTheOldFileAndKeepsWhatItHad) {
     EXPECT_NE(never.failure().sentence.find("`ashlar cert node n2 --address"), std::string::npos);
 }
 
-TEST_F(Keys, ListsOfEarlierReleasesAndHalfALineAreRead) {
+TEST_F(Keys, ReadsRecordsOfEarlierReleasesAndSkipsATruncatedLine) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     std::ofstream(path_ + "/issued.jsonl")
         << R"({"serial":"4A","role":"node","name":"n1","until":"2027-01-01","addresses":["10.0.0.1"]})"
@@ -182,7 +182,7 @@ TEST_F(Keys, ListsOfEarlierReleasesAndHalfALineAreRead) {
     EXPECT_EQ(lines->back().days, 365);
 }
 
-TEST_F(Keys, AnotherAuthorityTakesOverInThreeSteps) {
+TEST_F(Keys, RotatesTheCaInThreeSteps) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::node, "n1"));
     auto folder = KeyFolder::open(path_);
@@ -217,7 +217,7 @@ TEST_F(Keys, AnotherAuthorityTakesOverInThreeSteps) {
     EXPECT_EQ(verdict(path_ + "/authority.crt", path_ + "/node-n1.pem", X509_PURPOSE_SSL_SERVER), X509_V_OK);
 }
 
-TEST_F(Keys, AnAuthorityThatEndsSoonIsNamedUntilAnotherIsOnItsWay) {
+TEST_F(Keys, WarnsOfAnExpiringCaUntilItsRotationBegins) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     EXPECT_EQ(end_note(*KeyFolder::open(path_)), "");
     const auto old = Identity::issue({Role::authority, "shop", authority_name("shop", 1), {}, 100}, nullptr);
@@ -239,7 +239,7 @@ TEST_F(Keys, ANameMayBeAsLongAsNodesAllow) {
     EXPECT_EQ(verdict(path_ + "/authority.crt", issued->path, X509_PURPOSE_SSL_SERVER), X509_V_OK);
 }
 
-TEST_F(Keys, ANameThatCannotStandInACertificateIsRefused) {
+TEST_F(Keys, AnInvalidNameIsRejected) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     EXPECT_FALSE(issue(Role::node, std::string(256, 'n')));
     EXPECT_FALSE(issue(Role::node, "a/b"));
@@ -249,7 +249,7 @@ TEST_F(Keys, ANameThatCannotStandInACertificateIsRefused) {
     EXPECT_TRUE(issue(Role::client, "Zo\xc3\xab"));
 }
 
-TEST_F(Keys, AFolderWithoutAnAuthorityNamesTheCommandThatMakesOne) {
+TEST_F(Keys, AMissingCaSuggestsTheCommandThatCreatesOne) {
     auto issued = issue(Role::node, "n1");
     ASSERT_FALSE(issued);
     EXPECT_NE(issued.failure().sentence.find("ashlar cert init"), std::string::npos);

@@ -1,4 +1,4 @@
-// Values that merge, on their way into a file and out of it.
+// Tests the export and import of CRDT values.
 #include "import/merging.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ std::string operation(const std::function<void(CrdtOperation&)>& fill) {
     return out.bytes();
 }
 
-TEST(Merging, ATextBecomesTheOperationsThatMakeIt) {
+TEST(Merging, ExportedTextBecomesTheOperationsThatRecreateIt) {
     using import::operations_for;
     EXPECT_EQ(operations_for("counter", "-42", 1000), (Bytes{operation([](CrdtOperation& to) { to.increment(-42); })}));
     EXPECT_EQ(operations_for("register", "42", 1000), (Bytes{operation([](CrdtOperation& to) { to.assign("42"); })}));
@@ -47,7 +47,7 @@ TEST(Merging, ATextBecomesTheOperationsThatMakeIt) {
         EXPECT_FALSE(operations_for(kind, text, 1000)) << kind << " " << text;
 }
 
-TEST(Merging, AnOperationHasItsBounds) {
+TEST(Merging, OperationsAreSplitAtTheStepAndSizeLimits) {
     std::string text = "[";
     for (int i = 0; i < 250; ++i) text += (i > 0 ? ",\"" : "\"") + std::to_string(i) + "\"";
     EXPECT_EQ(import::operations_for("set", text + "]", 100'000)->size(), 3u) << "100 steps each";
@@ -55,7 +55,7 @@ TEST(Merging, AnOperationHasItsBounds) {
     for (const std::string& one : *small) EXPECT_LE(one.size(), 64u);
 }
 
-TEST(Merging, AnEntryIsALineThatSaysAllOfIt) {
+TEST(Merging, AnExportedLineHasValuesKindsExpiryAndSiblings) {
     thrift::ScanEntry entry;
     entry.key = "k";
     entry.values.resize(1);

@@ -120,7 +120,7 @@ void World::start_fault(Process& process) {
             if (target_.state.is_target && !has_sound_target_) lose_target_data(running_ == 1 && chance(3));
             break;
         case 7:
-            // Two clocks that are wrong alike cannot be told from two that are right.
+            // Only one clock is wrong at a time, because the mirror cannot detect two that are equally wrong.
             if (source_.skew_us != 0 || target_.skew_us != 0 || !target_.state.is_target || has_sound_target_) break;
             ++events["wrong clock"];
             either.skew_us = 2 * hour_us;
@@ -192,7 +192,7 @@ void World::lose_target_data(bool all) {
     if (!all) ++target_.state.lost_nodes;
 }
 
-/// The restart is so quick that no call fails, and the record is the same in the copy.
+/// Restores the target from a copy that has the same record. The restart is so quick that no call fails.
 void World::revert_target() {
     ++events["reverted target"];
     std::erase_if(last_copies_, [this](const std::string& key) {

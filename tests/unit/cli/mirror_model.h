@@ -13,7 +13,7 @@
 
 namespace ashlar::cli::mirror::model {
 
-/// Each bug takes away one piece of evidence or one safeguard that the mirror relies on.
+/// Each planted bug removes one piece of evidence or one safeguard that the mirror relies on.
 enum class Bug : std::uint8_t {
     none,
     ignores_leases,
@@ -38,7 +38,7 @@ struct Cluster {
     std::map<std::string, Cell> cells;
     TableState state;
     std::int64_t down_until_us = 0;
-    bool must_fail = false;  ///< It has restarted, which breaks the next call.
+    bool must_fail = false;  ///< The cluster has restarted, so its next call fails.
     std::int64_t restarts = 0;
     std::int64_t skew_us = 0, skewed_until_us = 0;
     bool was_skew_seen = false;
@@ -83,25 +83,25 @@ private:
     std::int64_t now_us_ = 1'700'000'000'000'000;
     std::int64_t versions_ = 0;
     bool has_faults_ = true, may_promote_ = false;
-    /// If so, the target is never damaged or repaired and the clocks are right, so its tombstones are last copies too.
+    /// If set, the target is never damaged or repaired and the clocks are right, so its tombstones are last copies too.
     const bool has_sound_target_;
     int running_ = 0;
     Cluster source_, target_;
     std::optional<Entry> record_;
-    std::map<std::string, Cell> target_copy_;  ///< from when the record was last written
+    std::map<std::string, Cell> target_copy_;  ///< The target's data when the record was last written.
 
     std::vector<std::pair<std::string, std::int64_t>> log_;  ///< the changed keys, with their times
-    std::int64_t log_generation_ = 0;                        ///< A position of an earlier one leads to a snapshot.
+    std::int64_t log_generation_ = 0;  ///< A position from an earlier generation leads to a snapshot.
     std::int64_t cut_off_until_us_ = 0;
 
     // In a chain, the application writes to a third cluster, and another mirror brings its writes to the source.
     bool is_chained_;
-    std::vector<std::pair<std::string, Cell>> upstream_writes_;  ///< those that the source does not have yet
-    std::vector<std::int64_t> deliveries_;                       ///< when the source had all of them
+    std::vector<std::pair<std::string, Cell>> upstream_writes_;  ///< The writes that the source does not have yet.
+    std::vector<std::int64_t> deliveries_;  ///< The times at which the source had all upstream writes.
     std::optional<Entry> upstream_record_;
     std::int64_t upstream_down_until_us_ = 0;
 
-    std::map<std::string, std::vector<Cell>> history_;  ///< of each key, since the source last lost it
+    std::map<std::string, std::vector<Cell>> history_;  ///< The writes of each key since the source last lost it.
     std::set<std::string> last_copies_;
     std::int64_t target_damaged_us_ = 0;
     std::string accepting_;  ///< the ID of the stop that an operator is ending with --accept-loss

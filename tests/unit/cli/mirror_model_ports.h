@@ -149,7 +149,7 @@ public:
     }
 
     World& world;
-    std::int64_t calls_left;  ///< until it is interrupted or killed
+    std::int64_t calls_left;  ///< The number of calls until the process is interrupted or killed.
     bool is_killed = false;
     bool accepts = false;
 };

@@ -1,4 +1,4 @@
-// A file appears whole, with the rights it had, or nothing changes.
+// Tests that an output file is replaced atomically and keeps its permissions.
 #include "output/output_file.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ bool write_whole(const std::string& path, const std::string& text) {
 
 using Names = std::vector<std::string>;
 
-TEST(OutputFile, ReplacesAFileAsAWholeAndKeepsItsRights) {
+TEST(OutputFile, ReplacesAFileAtomicallyAndKeepsItsPermissions) {
     TestFolder folder;
     const mode_t mask = ::umask(027);
     EXPECT_TRUE(write_whole(folder / "new", "1"));
@@ -63,7 +63,7 @@ TEST(OutputFile, FollowsLinks) {
     }
 }
 
-TEST(OutputFile, WritesIntoWhatIsNoRegularFile) {
+TEST(OutputFile, WritesDirectlyToDevicesAndPipes) {
     TestFolder folder;
     EXPECT_TRUE(write_whole("/dev/null", "gone"));
     EXPECT_TRUE(S_ISCHR(mode_of("/dev/null")));
@@ -77,7 +77,7 @@ TEST(OutputFile, WritesIntoWhatIsNoRegularFile) {
     EXPECT_TRUE(S_ISFIFO(mode_of(folder / "pipe")));
 }
 
-TEST(OutputFile, FailuresAreToldAndLeaveNothing) {
+TEST(OutputFile, FailuresAreReportedAndLeaveNoFiles) {
     TestFolder folder;
     EXPECT_FALSE(write_whole("/dev/full", "x"));
     EXPECT_FALSE(write_whole(folder / "no/such", "x"));

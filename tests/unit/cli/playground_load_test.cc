@@ -1,4 +1,4 @@
-// The load of a playground: how it rises and falls, and what is said of how long requests took.
+// Tests how a playground's load rises and falls, and how its latencies are reported.
 #include <gtest/gtest.h>
 
 #include "bench/tally.h"
@@ -11,7 +11,7 @@ namespace {
 using Part = Wave::Part;
 constexpr Wave::Size least{true, false}, between{false, false}, most{false, true};
 
-/// A second after the other until this part begins; gives the highest rate on the way.
+/// Advances the wave second by second until the given part begins. Returns the highest rate on the way.
 double pass(Wave& wave, double& now, Part until, Wave::Size size) {
     double highest = 0;
     for (const double end = now + 1000; wave.part() != until && now < end; ++now)
@@ -35,13 +35,13 @@ TEST(PlaygroundWave, StaysHighUntilTheClusterHasGrownAndLowUntilItHasShrunk) {
     EXPECT_EQ(wave.part(), Part::over);
 }
 
-TEST(PlaygroundWave, EndsAlsoWhereTheClusterCannotFollow) {
+TEST(PlaygroundWave, EndsEvenIfTheClusterDoesNotScale) {
     Wave wave(100, 600, 30, true, false);
     double now = 50;
     EXPECT_EQ(pass(wave, now, Part::over, between), 600);
 }
 
-TEST(PlaygroundWave, OneFollowsTheOtherWhereNothingScales) {
+TEST(PlaygroundWave, RepeatsWithoutAutoscaling) {
     Wave wave(100, 600, 30, false, true);
     double now = 0;
     for (int i = 0; i < 3; ++i) {
@@ -52,7 +52,7 @@ TEST(PlaygroundWave, OneFollowsTheOtherWhereNothingScales) {
     }
 }
 
-TEST(PlaygroundWave, OneFollowsTheOtherAlsoWhereTheClusterScalesAndWaitsForIt) {
+TEST(PlaygroundWave, RepeatsWithAutoscalingAndWaitsForTheCluster) {
     Wave wave(100, 600, 30, true, true);
     double now = 0;
     for (int i = 0; i < 3; ++i) {
@@ -77,7 +77,7 @@ TEST(PlaygroundLatencies, AreKnownToWithinThreePercent) {
     EXPECT_EQ(some.count(), 1002);
 }
 
-TEST(WrappedText, IsBrokenAtBlanks) {
+TEST(WrappedText, IsBrokenAtSpaces) {
     using Lines = std::vector<std::string>;
     EXPECT_EQ(wrapped("n4 waits: take it in", 9), (Lines{"n4 waits:", "take it", "in"}));
     EXPECT_EQ(wrapped("a verylongword b", 4), (Lines{"a", "verylongword", "b"}));

@@ -1,4 +1,4 @@
-// Starting other programs.
+// Tests starting other programs.
 #include "common/process.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// A sample as people save it: every packing, encoding and line end gives the same records, or a sentence.
+// Tests that a file yields the same records, or a clear error, with every compression, encoding and line ending.
 #include "import/source_text.h"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// The records of a file, or the sentence that refuses it.
+/// Returns the records of a file. An error message appears with the prefix "?".
 Texts records(const std::string& file, Import wanted = {}) {
     wanted.file = file;
     auto text = SourceText::open(wanted);
@@ -69,7 +69,7 @@ std::string replaced(std::string text, const std::string& what, const std::strin
 
 using Change = std::function<std::string(const std::string&)>;
 
-/// What programs do to a file that is the same to people. UTF-16 without a mark is told by its many zero bytes.
+/// The ways in which programs may save the same text. UTF-16 without a byte order mark is recognised by its zero bytes.
 const std::map<std::string, Change>& savings() {
     static const std::map<std::string, Change> all = {
         {"as it is", [](const std::string& text) { return text; }},
@@ -155,7 +155,7 @@ TEST(SourceText, ACodePageIsRefusedUntilItIsNamed) {
               (Texts{"?--encoding klingon is not supported on this system: see iconv -l for the available encodings"}));
 }
 
-TEST(SourceText, ACodePageIsFoundWhereverItsFirstLetterStands) {
+TEST(SourceText, ACodePageIsDetectedEvenLateInTheFile) {
     TestFolder folder;
     std::string rows = "id,name\n";
     for (int i = 0; i < 200'000; ++i) rows += std::to_string(i) + ",tea\n";
@@ -169,7 +169,7 @@ TEST(SourceText, ACodePageIsFoundWhereverItsFirstLetterStands) {
     }
 }
 
-TEST(SourceText, AStreamEndsAtTheFirstLetterOfACodePageHoweverItIsCut) {
+TEST(SourceText, AStreamFailsAtTheFirstCodePageCharacterForAnyReadSize) {
     const auto read = [](const std::string& text, std::size_t piece) {
         std::size_t at = 0;
         ByteSource source = until_code_page([&](char* into, std::size_t size) {
@@ -195,7 +195,7 @@ TEST(SourceText, AStreamEndsAtTheFirstLetterOfACodePageHoweverItIsCut) {
     }
 }
 
-TEST(SourceText, AParallelProgramsZstdIsRead) {
+TEST(SourceText, ZstdWithALeadingSkippableFrameIsRead) {
     TestFolder folder;
     const std::string skipped("\x50\x2a\x4d\x18\x04\0\0\0\x09\0\0\0", 12);
     std::ofstream(folder / "a.jsonl.zst", std::ios::binary)
@@ -203,7 +203,7 @@ TEST(SourceText, AParallelProgramsZstdIsRead) {
     EXPECT_EQ(records(folder / "a.jsonl.zst"), (Texts{"a=1"}));
 }
 
-TEST(SourceText, WhatIsDamagedOrNoTextIsSaid) {
+TEST(SourceText, DamagedAndNonTextFilesAreReported) {
     TestFolder folder;
     std::string rows = "id,name\n";
     for (int i = 0; i < 50'000; ++i) rows += std::to_string(i) + ",name " + std::to_string(i * 7919 % 10'007) + "\n";

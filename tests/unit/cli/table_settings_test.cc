@@ -1,5 +1,4 @@
-// Settings of a table in an export or a backup: each is written, compared and made again, and none is dropped in
-// silence.
+// Tests that exports and backups record, compare and restore every table setting, and never drop one silently.
 #include <gtest/gtest.h>
 
 #include "ashlar_constants.h"
@@ -43,7 +42,7 @@ TEST(TableSettings, EveryDifferenceIsNamedInBothDirections) {
         "true");
 }
 
-TEST(TableSettings, WhatThisVersionDoesNotKnowIsNamed) {
+TEST(TableSettings, AnUnknownSettingIsReported) {
     json::object later = json_settings(table());
     later["compression"] = "zstd";
     EXPECT_NE(differences(table(), later).find("without compression \"zstd\", which is unknown to ashlar"),
@@ -51,7 +50,7 @@ TEST(TableSettings, WhatThisVersionDoesNotKnowIsNamed) {
     EXPECT_TRUE(request_from(later, "orders"));
 }
 
-TEST(TableSettings, ASettingOfAnotherKindIsRefused) {
+TEST(TableSettings, ASettingOfTheWrongTypeIsRejected) {
     for (const char* name : {"owners_only", "blind_puts", "per_datacentre"}) {
         json::object odd = json_settings(table());
         odd[name] = "yes";
@@ -61,7 +60,7 @@ TEST(TableSettings, ASettingOfAnotherKindIsRefused) {
     }
 }
 
-TEST(TableSettings, AnExportIsClosedAsItsTableWasAndNamesNobody) {
+TEST(TableSettings, AnExportKeepsTheRestrictionButHasNoGrants) {
     thrift::TableDescription closed = table();
     closed.settings = facts_of({{"named-only", "true"}, {"readers", "web"}, {"requests-a-second", "500"}});
     const json::object written = json_settings(closed);

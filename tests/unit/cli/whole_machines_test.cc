@@ -1,4 +1,4 @@
-// Autoscale where each machine runs two nodes, and how cores are dealt to such nodes.
+// Tests the autoscaler with two nodes per machine, and how CPUs are divided among such nodes.
 #include "autoscale/whole_machines.h"
 
 #include <gtest/gtest.h>
@@ -14,13 +14,13 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-/// Machines east-1 and so on, whose first nodes have their names.
+/// A data centre with the machines east-1, east-2 and so on. Each machine's first node has the machine's name.
 struct EastOfMachines {
     explicit EastOfMachines(int machines) {
         seen.advice.resize(1);
         advice().datacentre = "east";
         advice().counts_machines = true;
-        says("steady", machines, machines);
+        set_advice("steady", machines, machines);
         for (int i = 1; i <= machines; ++i) start("east-" + std::to_string(i), 2, true);
     }
     thrift::CapacityAdvice& advice() { return seen.advice[0]; }
@@ -38,7 +38,7 @@ struct EastOfMachines {
         }
         if (!member && nodes == 2) advice().waiting.push_back("machine:" + machine);
     }
-    void says(const char* state, int have, int wanted) {
+    void set_advice(const char* state, int have, int wanted) {
         advice().state = state;
         advice().have = have;
         advice().wanted = wanted;
@@ -53,7 +53,7 @@ struct EastOfMachines {
     Seen seen{{}, {}, false, 1};
 };
 
-TEST(WholeMachines, WithoutAnyNothingIsFolded) {
+TEST(WholeMachines, NodesWithoutAMachineAreUnchanged) {
     East east(3);
     east.add("spare", false);
     const WholeMachines machines(east.seen);
@@ -62,10 +62,10 @@ TEST(WholeMachines, WithoutAnyNothingIsFolded) {
     EXPECT_EQ(machines.word_for("east-1"), "east-1");
 }
 
-TEST(WholeMachines, OneIsAskedForAndTakenInOnceAllItsNodesWait) {
+TEST(WholeMachines, AMachineIsRequestedAndAddedOnceAllItsNodesAreWaiting) {
     EastOfMachines east(3);
     Autoscale scale(growing);
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     EXPECT_EQ(sentences(east.next(scale, 0)), "east needs 4 machines and has 3: requesting east-4 in rack r1\n");
     scale.added("east-4", true, "", 5);
     east.start("east-4", 1, false);
@@ -77,24 +77,24 @@ TEST(WholeMachines, OneIsAskedForAndTakenInOnceAllItsNodesWait) {
     EXPECT_EQ(WholeMachines(east.seen).word_for(steps[0].nodes.at(0)), "machine:east-4");
 }
 
-TEST(WholeMachines, OneWhoseSecondNodeNeverComesIsReturned) {
+TEST(WholeMachines, AMachineWhoseSecondNodeNeverAppearsIsReleased) {
     EastOfMachines east(3);
     Autoscale scale({.most = 9, .adds = true, .returns = true});
-    east.says("short", 3, 4);
+    east.set_advice("short", 3, 4);
     east.next(scale, 0);
     scale.added("east-4", true, "", 5);
     east.start("east-4", 1, false);
     EXPECT_NE(sentences(east.next(scale, 1000)).find("releasing machine east-4"), std::string::npos);
 }
 
-TEST(WholeMachines, OneThatHasLeftIsReturnedOnceNoneOfItsNodesKeepsHints) {
+TEST(WholeMachines, ARemovedMachineIsReleasedOnceNoneOfItsNodesHoldsHints) {
     EastOfMachines east(4);
     Autoscale scale(growing);
-    east.says("ample", 4, 3);
+    east.set_advice("ample", 4, 3);
     east.advice().leave = "machine:east-4";
     EXPECT_EQ(sentences(east.next(scale, 0)), "east needs only 3 machines: removing east-4\n");
     scale.leaves("east-4");
-    east.says("steady", 3, 3);
+    east.set_advice("steady", 3, 3);
     east.seen.nodes[6].member = east.seen.nodes[7].member = false;
     east.seen.nodes[7].hints_kept = 1;
     EXPECT_EQ(sentences(east.next(scale, 10)), "");
@@ -102,7 +102,7 @@ TEST(WholeMachines, OneThatHasLeftIsReturnedOnceNoneOfItsNodesKeepsHints) {
     EXPECT_EQ(sentences(east.next(scale, 20)), "east-4 has left the cluster\n");
 }
 
-TEST(WholeMachines, OneIsReplacedWhenAllItsNodesAreDownAndNotBefore) {
+TEST(WholeMachines, AMachineIsReplacedOnlyWhenAllItsNodesAreDown) {
     EastOfMachines east(3);
     Autoscale scale({.most = 9, .replace_dead_after = 600});
     east.start("east-4", 2, false);
@@ -117,7 +117,7 @@ TEST(WholeMachines, OneIsReplacedWhenAllItsNodesAreDownAndNotBefore) {
 TEST(MachineCores, ThreadsOfACoreAndCoresOfASocketStayTogether) {
     const TestFolder scratch;
     const std::string root = scratch / "root";
-    // Two sockets of two cores, whose second threads are numbered behind all first ones.
+    // There are two sockets of two cores each. The cores' second threads are numbered after all first threads.
     for (unsigned processor = 0; processor < 8; ++processor) {
         const std::string folder = root + "/sys/devices/system/cpu/cpu" + std::to_string(processor) + "/topology/";
         std::filesystem::create_directories(folder);
@@ -132,7 +132,7 @@ TEST(MachineCores, ThreadsOfACoreAndCoresOfASocketStayTogether) {
     EXPECT_EQ(machine::cores_of(processors, 0, 5), "") << "fewer than two for each";
 }
 
-TEST(MachineCores, ANodeForFourOfThemWhereMemoryAllows) {
+TEST(MachineCores, SuggestsOneNodePerFourCpusIfMemoryAllows) {
     constexpr std::uint64_t gibibyte = 1 << 30;
     EXPECT_EQ(machine::suggested_nodes(2, 64 * gibibyte), 1u);
     EXPECT_EQ(machine::suggested_nodes(6, 64 * gibibyte), 2u);
