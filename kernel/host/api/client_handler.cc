@@ -18,7 +18,7 @@ Error too_many_items() {
                                                  " items: split it into several requests"));
 }
 
-/// Nothing for hello and ring.
+/// Maps an API method to the node's call type. Returns nothing for hello and ring, which do not reach the node.
 std::optional<port::Call> call_of(ClientMethod method) {
     constexpr int first = static_cast<int>(ClientMethod::get);
     static_assert(static_cast<int>(port::Call::get) == 0 &&
@@ -35,17 +35,17 @@ bool ClientHandler::take(Connection& from, View payload) {
     ClientMethod method = client_method(head->method);
     ReplyTo to{head->format, head->number, method_name(method)};
     const bool has_hot_codec = ClientMethod::get <= method && method <= ClientMethod::exists;
-    if (has_hot_codec && head->format == WireFormat::binary) return take_hot(from, *head, *call_of(method), to);
-    if (method == ClientMethod::hello) return take_hello(from, payload, to);
-    if (method == ClientMethod::ring) return take_ring(from, payload, to);
+    if (has_hot_codec && head->format == WireFormat::binary) return handle_hot(from, *head, *call_of(method), to);
+    if (method == ClientMethod::hello) return handle_hello(from, payload, to);
+    if (method == ClientMethod::ring) return handle_ring(from, payload, to);
     if (method == ClientMethod::unknown) {
         from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
         return true;
     }
-    return take_any(from, payload, method, to);
+    return handle_generated(from, payload, method, to);
 }
 
-bool ClientHandler::take_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to) {
+bool ClientHandler::handle_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to) {
     port::Request node_request;
     RequestOptions options;
     if (!decode_hot(call, head.body, node_request, options)) return false;
@@ -53,7 +53,7 @@ bool ClientHandler::take_hot(Connection& from, const MessageHeader& head, port::
     return true;
 }
 
-bool ClientHandler::take_any(Connection& from, View payload, ClientMethod method, const ReplyTo& to) {
+bool ClientHandler::handle_generated(Connection& from, View payload, ClientMethod method, const ReplyTo& to) {
     ParsedRequest parsed;
     ReadOutcome outcome = parse_request(method, to.format, payload, parsed);
     if (outcome == ReadOutcome::malformed) return false;
@@ -97,7 +97,7 @@ void ClientHandler::forget(port::Ticket ticket) {
     calls_.close(ticket);
 }
 
-bool ClientHandler::take_hello(Connection& from, View payload, const ReplyTo& to) {
+bool ClientHandler::handle_hello(Connection& from, View payload, const ReplyTo& to) {
     ParsedHello hello;
     if (parse_hello(to.format, payload, hello) != ReadOutcome::fine) return false;
     if (!hello.client.empty()) from.set_library(hello.client);
@@ -107,7 +107,7 @@ bool ClientHandler::take_hello(Connection& from, View payload, const ReplyTo& to
     return true;
 }
 
-bool ClientHandler::take_ring(Connection& from, View payload, const ReplyTo& to) {
+bool ClientHandler::handle_ring(Connection& from, View payload, const ReplyTo& to) {
     KnownRing known;
     if (parse_ring(to.format, payload, known) != ReadOutcome::fine) return false;
     from.answer_now([&](Bytes& out) {

@@ -1,8 +1,8 @@
-// Handles the calls of the client API: decodes them, checks what it can without the node, and passes them to the node
-// as requests.
+// Handles the calls of the client API. It decodes each call, validates what it can without the node's state, and passes
+// the call to the node as a request.
 //
-// Loop only. get, put, remove and exists in the binary protocol use the hand-written codec, everything else the
-// generated one. hello and ring are answered at once.
+// get, put, remove and exists in Thrift's binary protocol use the hand-written codec, and everything else uses the
+// generated one. hello and ring are answered at once. Use the class only on the event loop.
 #pragma once
 
 #include <functional>
@@ -15,13 +15,14 @@
 
 namespace ashlar::host {
 
-/// What hello and ring report. Called on the loop; results are valid until the node's next step.
+/// Supplies the answers to hello and ring. The functions are called on the event loop, and their results are valid
+/// until the node's next step.
 struct ClientInfo {
     std::function<HelloFacts()> hello;
     std::function<const Ring&()> ring;
     std::function<std::vector<std::string>()> addresses;
     std::function<UserFacts(const port::User&)> rights;
-    /// The grouped and serial tables that this user may know of.
+    /// Returns the grouped and serial tables that the user may see.
     std::function<std::vector<const port::Table*>(const port::User&)> tables = [](const port::User&) {
         return std::vector<const port::Table*>();
     };
@@ -35,14 +36,14 @@ public:
     bool take(Connection& from, View payload) override;
     bool refuse_call(Connection& from, View beginning, const Error& why) override;
     void forget(port::Ticket ticket) override;
-    /// For later requests.
+    /// Sets the deadline rules for future requests.
     void set_rules(DeadlineRules rules) { rules_ = rules; }
 
 private:
-    bool take_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to);
-    bool take_any(Connection& from, View payload, ClientMethod method, const ReplyTo& to);
-    bool take_hello(Connection& from, View payload, const ReplyTo& to);
-    bool take_ring(Connection& from, View payload, const ReplyTo& to);
+    bool handle_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to);
+    bool handle_generated(Connection& from, View payload, ClientMethod method, const ReplyTo& to);
+    bool handle_hello(Connection& from, View payload, const ReplyTo& to);
+    bool handle_ring(Connection& from, View payload, const ReplyTo& to);
     void hand_over(Connection& from, const ReplyTo& to, const RequestOptions& options, Result<void> verdict,
                    port::Request& node_request);
 

@@ -1,4 +1,4 @@
-// Why a client's or an operator's connection ends. Each reason is a counter: front_NAME_closed_REASON.
+// The reasons for closing a client or admin connection. Each has a counter named front_NAME_closed_REASON.
 #pragma once
 
 #include <array>
@@ -10,18 +10,18 @@ enum class CloseReason : std::uint8_t {
     by_peer,
     shutdown,
     idle,
-    made_room,  ///< it was idle longest when a new connection needed its place
+    made_room,  ///< It had been idle longest, and was evicted for a new connection.
     malformed,
     error,
     buffers_full,
     handshake_timeout,
     frame_timeout,
     reply_timeout,
-    tls_failed,  ///< in the handshake or later
-    refused,     ///< the client is not served on this port, and was told why
+    tls_failed,  ///< TLS failed, during or after the handshake.
+    refused,     ///< The client was rejected and has been sent the reason.
 };
 
-/// In the order of CloseReason.
+/// The names are in the order of CloseReason.
 inline constexpr std::array close_reason_names{"by_peer",       "shutdown",      "idle",         "made_room",
                                                "malformed",     "error",         "buffers_full", "handshake_timeout",
                                                "frame_timeout", "reply_timeout", "tls_failed",   "refused"};
@@ -31,7 +31,7 @@ constexpr const char* name_of(CloseReason reason) {
     return close_reason_names[static_cast<std::size_t>(reason)];
 }
 
-/// Common reasons are not logged, nor those that were logged in more words.
+/// Whether closing for this reason needs no log line, because it is routine or has already been logged in detail.
 constexpr bool is_usual(CloseReason reason) {
     return reason == CloseReason::by_peer || reason == CloseReason::shutdown || reason == CloseReason::idle ||
            reason == CloseReason::tls_failed || reason == CloseReason::refused;

@@ -21,19 +21,19 @@ namespace {
 
 /// If the client has not read this many bytes of replies, no more of its requests are read.
 constexpr std::size_t unsent_pause = 1 << 20;
-/// Requests of one connection that are served before others have their turn.
+/// How many requests of one connection are served before other connections get their turn.
 constexpr std::size_t requests_in_a_row = 32;
 /// Larger buffers are freed once they are empty.
 constexpr std::size_t keep_bytes = 64 * 1024;
 /// A connection that is idle for this long frees its buffers.
 constexpr Duration buffers_rest = seconds(1);
-/// A connection that exceeds a limit stays open for this long, so that its first call can be told why.
+/// A connection that exceeds a limit stays open for this long, so that its first call can be answered with the reason.
 constexpr Duration turned_away_patience = seconds(1);
-/// Before each frame.
+/// The size of the length prefix of a frame.
 constexpr std::size_t prefix_bytes = 4;
 
-/// Many client libraries send the length of a frame separately. Their system then holds back the rest until the length
-/// is acknowledged, and ours delays acknowledgements by 40 ms in the hope of a reply to attach them to.
+/// Sends a TCP acknowledgement at once. Many client libraries send a frame's length separately, and Nagle's algorithm
+/// then holds back the rest until the length is acknowledged, which Linux would delay by 40 ms.
 void acknowledge_now(int descriptor) {
     const int now = 1;
     (void)::setsockopt(descriptor, IPPROTO_TCP, TCP_QUICKACK, &now, sizeof now);
@@ -95,14 +95,14 @@ void Connection::touch() {
     listener_.at_turn_end(shared_from_this());
 }
 
-bool Connection::may_take() const {
+bool Connection::may_accept_request() const {
     return !is_.closed && slots_.size() < listener_.limits().pipeline_depth && out_.size() - sent_ < unsent_pause;
 }
 
 void Connection::await_input() {
-    if (is_.reading || is_.closed || is_.ended || !is_watched() || !may_take()) return;
-    if (is_.behind) return go_on();
-    // Over the memory budget, a partly received request is not read on. Its time-out frees the memory.
+    if (is_.reading || is_.closed || is_.ended || !is_watched() || !may_accept_request()) return;
+    if (is_.behind) return resume_later();
+    // While the memory budget is exhausted, stop reading a partly received request. Its timeout will free the memory.
     if (listener_.shared().budget.met() && !in_.empty()) return;
     is_.reading = true;
     if (!is_.arrived) return;
@@ -117,14 +117,14 @@ void Connection::read_ready() {
     if (is_.tls_ended) return end_of_input();
     Bytes& scratch = listener_.scratch();
     ssize_t n = ::recv(socket_.get(), scratch.data(), scratch.size(), MSG_DONTWAIT);
-    // Fewer bytes than asked for: there are no more, and the next ones are announced.
+    // A short read has drained the socket, and epoll will report the next bytes.
     is_.arrived = is_.hung_up || n == static_cast<ssize_t>(scratch.size()) || (n < 0 && errno == EINTR);
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) return await_input();
     if (n < 0) return close(CloseReason::error);
     if (n == 0) return end_of_input();
     note_read();
     listener_.received(static_cast<std::size_t>(n));
-    take_bytes(View(scratch.data(), static_cast<std::size_t>(n)));
+    handle_received(View(scratch.data(), static_cast<std::size_t>(n)));
 }
 
 void Connection::note_read() {
@@ -140,7 +140,8 @@ void Connection::measure_backlog(Instant now, const StallWatch& stalls) {
     Duration age = receive_age(descriptor());
     // Latency is counted from the start of the turn, so the time since then must not count twice.
     if (age.us != 0) age = std::max(age - (steady_now() - now), Duration{0});
-    // Data from before the last activity was left unread on purpose. A new connection may be older than its accept().
+    // Data from before the last activity was left unread on purpose, so that time does not count. A new connection,
+    // however, may have had data before it was accepted.
     const Duration most = is_.first_taken ? now - moments_.active : std::max(age, stalls.backlog_age());
     unread_.last = std::min(age, most);
     unread_.earlier = std::min(std::max(age, stalls.backlog_age()), most);
@@ -152,7 +153,7 @@ void Connection::set_library(View name) {
     user_.client_number = 0;
 }
 
-void Connection::take_bytes(View received) {
+void Connection::handle_received(View received) {
     TlsSession::Plain plain;
     if (tls_) {
         Bytes& scratch = listener_.plain_scratch();
@@ -165,13 +166,13 @@ void Connection::take_bytes(View received) {
     }
     consume(received);
     account();
-    // The end is taken as the socket's would be: behind the requests that came with it.
+    // Treat close_notify like the socket's end-of-file, which is handled after the requests that arrived with it.
     if (plain.ended) is_.tls_ended = is_.arrived = true;
     await_input();
 }
 
-/// Queues itself after the handlers that are ready.
-void Connection::go_on() {
+/// Schedules the remaining buffered requests to be handled after the other tasks that are ready.
+void Connection::resume_later() {
     if (is_.going_on) return;
     is_.going_on = true;
     listener_.shared().reactor.post([self = shared_from_this()] {
@@ -193,31 +194,31 @@ void Connection::consume(View received) {
         is_.frame_open = false;
     }
     if (in_.empty()) {
-        std::size_t taken = take_frames(received);
+        std::size_t taken = handle_frames(received);
         if (is_.closed) return;
         in_.assign(received.substr(taken));
     } else {
         in_.append(received);
-        std::size_t taken = take_frames(in_);
+        std::size_t taken = handle_frames(in_);
         if (is_.closed) return;
         in_.erase(0, taken);
     }
     if (in_.empty() && in_.capacity() > keep_bytes) free_buffer(in_);
 }
 
-std::size_t Connection::take_frames(View data) {
+std::size_t Connection::handle_frames(View data) {
     std::size_t taken = 0;
     const Reactor& reactor = listener_.shared().reactor;
     is_.behind = false;
     if (user_.expires.us != 0 && user_.expires <= listener_.shared().reactor.now().wall) security_changed();
     for (std::size_t n = 0; taken < data.size(); ++n) {
-        if (!may_take() || n == requests_in_a_row || (n != 0 && reactor.full())) {
+        if (!may_accept_request() || n == requests_in_a_row || (n != 0 && reactor.full())) {
             is_.behind = true;
             return taken;
         }
         View rest = data.substr(taken);
         FrameCut cut = cut_frame(rest, listener_.limits().frame_bytes);
-        // The fifth byte tells a message from noise long before the frame is complete.
+        // The fifth byte is Thrift's protocol ID, which exposes garbage long before the frame is complete.
         bool noise =
             rest.size() > 4 && static_cast<std::uint8_t>(rest[4]) != 0x80 && static_cast<std::uint8_t>(rest[4]) != 0x82;
         if (cut.state == FrameCut::State::refused || noise) {
@@ -229,7 +230,7 @@ std::size_t Connection::take_frames(View data) {
         if (refusal_ && (has_header || cut.state == FrameCut::State::whole))
             return taken + refuse_all(rest, cut.frame_bytes);
         if (cut.state == FrameCut::State::too_long && has_header) {
-            const std::size_t passed = pass_over(rest, cut.frame_bytes, too_long(cut.frame_bytes - prefix_bytes));
+            const std::size_t passed = reject_request(rest, cut.frame_bytes, too_long(cut.frame_bytes - prefix_bytes));
             taken += passed;
             if (passed == 0) return taken;
             continue;
@@ -259,9 +260,9 @@ Error Connection::too_long(std::size_t bytes) const {
                           " (limits.frame_bytes): split it into smaller requests"));
 }
 
-/// Answers a request that is not served. Its bytes are read, or the client could not get to the answer, but not kept.
-/// Gives how many of them are here; 0: it was no request.
-std::size_t Connection::pass_over(View frame, std::size_t frame_bytes, const Error& why) {
+/// Answers a request with an error and discards it. The rest of the request must still be read, or the client would
+/// never get to read the answer. Returns how many bytes of `frame` were consumed, or 0 if it is not a valid call.
+std::size_t Connection::reject_request(View frame, std::size_t frame_bytes, const Error& why) {
     if (!listener_.shared().handler.refuse_call(*this, frame.substr(prefix_bytes), why)) {
         close(CloseReason::malformed);
         return 0;
@@ -276,7 +277,7 @@ std::size_t Connection::pass_over(View frame, std::size_t frame_bytes, const Err
 
 /// Answers the first call with the reason, and ends the connection once the client has read it.
 std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
-    if (pass_over(frame, frame_bytes, *refusal_) == 0) return 0;
+    if (reject_request(frame, frame_bytes, *refusal_) == 0) return 0;
     if (!is_.turned_away) listener_.tell(*this, refusal_->detail);
     is_.refused = true;
     is_.frame_open = false;
@@ -284,7 +285,7 @@ std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
 }
 
 void Connection::end_of_input() {
-    // A thread may bring the end in the same turn as the request, before the refusal has left.
+    // An I/O thread may report the end-of-file in the same turn as the request, before the rejection has been sent.
     if (is_.refused && slots_.empty() && (threaded_ == nullptr || out_.empty())) return close(CloseReason::refused);
     is_.ended = true;
     // The client closed its sending side: answer its pending requests, then close.
@@ -304,7 +305,7 @@ void Connection::turn_ended() {
     await_input();
 }
 
-/// The replies since the last time become records.
+/// Encrypts, in place, the replies that were added to out_ since the last call.
 bool Connection::encrypt() {
     if (encrypted_ == out_.size()) return true;
     Bytes& records = listener_.records_scratch();
@@ -333,16 +334,17 @@ void Connection::send() {
     if (out_.capacity() > keep_bytes) free_buffer(out_);
 }
 
-/// Closing at once could take back the refusal: what the client still sends must be read first.
+/// Shuts down only the sending side. Closing with unread input would reset the connection, and the client could lose
+/// the rejection.
 void Connection::end_refused() {
     moments_.frame_began = listener_.shared().reactor.now().steady;
     if (threaded_ != nullptr) return threaded_->shut_down();
-    if (tls_) say_end(*tls_, socket_.get());
+    if (tls_) send_close_notify(*tls_, socket_.get());
     (void)::shutdown(socket_.get(), SHUT_WR);
 }
 
 void Connection::await_output() {
-    // Frees the space of what was sent.
+    // Free the space of the bytes that have been sent.
     if (sent_ > out_.size() / 2) {
         out_.erase(0, sent_);
         encrypted_ -= std::min(encrypted_, sent_);
@@ -358,21 +360,22 @@ Instant Connection::silent_since() const {
     return quiet ? moments_.active : port::never;
 }
 
-void Connection::sweep(Instant now, Duration stood) {
-    if (is_.turned_away && now - moments_.opened > turned_away_patience + stood) return close(CloseReason::refused);
-    for (Instant* since : {&moments_.frame_began, &moments_.stuck_since}) *since = std::min(*since + stood, now);
+void Connection::sweep(Instant now, Duration stalled) {
+    if (is_.turned_away && now - moments_.opened > turned_away_patience + stalled) return close(CloseReason::refused);
+    for (Instant* since : {&moments_.frame_began, &moments_.stuck_since}) *since = std::min(*since + stalled, now);
     const ListenerLimits& limits = listener_.limits();
     const bool quiet = is_quiet();
-    // From here on the client's time runs, if it does not read what its thread holds.
+    // Start the reply timeout if the I/O thread holds replies that the client has not read.
     if (!is_.writing && unsent_in_thread() != 0) await_output();
     if ((handshake_ || (is_.refused && quiet)) && now - moments_.frame_began > limits.handshake)
         return close(handshake_ ? CloseReason::handshake_timeout : CloseReason::refused);
     if (handshake_) return;
-    // Requests are refused from the moment of a revocation on (access/guard.h). This ends hello and ring, too.
+    // The guard (access/guard.h) rejects requests as soon as a certificate is revoked. This check also stops hello and
+    // ring, which bypass the guard.
     if (tls_ && judged_by_ != listener_.shared().security->revocations_changed()) security_changed();
     close_before_expiry();
     if (is_.closed) return;
-    // The client's time does not run while this node leaves the socket unread.
+    // The frame timeout does not run while this node is not reading the socket.
     if (is_.frame_open && !is_.reading && !listener_.shared().budget.met()) moments_.frame_began = now;
     // Connection pools connect long before the first request, so only a request that has begun has a time limit.
     if (is_.frame_open && !is_.first_taken && now - moments_.frame_began > limits.handshake)
@@ -406,7 +409,7 @@ void Connection::close(CloseReason why) {
     if (threaded_ != nullptr)
         std::exchange(threaded_, nullptr)->close(with_notice);
     else if (with_notice)
-        say_end(*tls_, socket_.get());
+        send_close_notify(*tls_, socket_.get());
     boost::system::error_code ignored;
     new_socket_.close(ignored);
     socket_.close();

@@ -1,13 +1,14 @@
-// One connection of a client or an operator: cuts the received bytes into frames and sends the replies in the order of
-// the requests.
+// A client or admin connection. It splits the received bytes into frames and sends the replies in the order of the
+// requests.
 //
-// Loop only. Memory grows only with the bytes that have arrived, and an idle connection holds no buffer. Replies are
-// collected and sent once per turn. If a client sends many requests at once, a few are served before other connections
-// have their turn. The socket is not read while `pipeline_depth` calls are pending or the client does not read its
-// replies. Errors close the connection; the Listener counts the reason. With TLS (host/security) bytes are decrypted
-// before they are cut, and replies encrypted as they are sent. Until it is known whether a connection speaks TLS, and
-// during the handshake, Asio has the socket; then the reactor watches it, or with threads.io a thread of its own,
-// which then has the records of TLS, too.
+// Memory grows only with the bytes that have arrived, and an idle connection holds no buffer. Replies are collected and
+// sent once per turn of the event loop. If a client pipelines many requests, only a few are served before other
+// connections get their turn. The socket is not read while `pipeline_depth` calls are pending or while the client is
+// not reading its replies. Any error closes the connection, and the Listener counts the reason.
+//
+// With TLS (see host/security), input is decrypted before it is split, and replies are encrypted as they are sent. Asio
+// owns the socket until the protocol is known and the handshake is complete. After that the reactor watches it, unless
+// threads.io is set, in which case an I/O thread reads, writes and encrypts. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -33,51 +34,54 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
 public:
     Connection(Listener& listener, boost::asio::ip::tcp::socket socket);
 
-    /// Must be called before start(). The first call is answered with this error, if it arrives within a second.
+    /// Marks the connection as rejected. Its first call is answered with `why` if it arrives within a second. Call this
+    /// before start().
     void turn_away(Error why);
     void start();
 
-    // For the FrameHandler.
-    /// Reserves the place of the next reply. If the connection closes first, FrameHandler::forget() gets the ticket.
+    // The following methods are for the FrameHandler.
+    /// Reserves a slot for the next reply, which keeps the replies in order. If the connection closes before the slot
+    /// is finished, the ticket is passed to FrameHandler::forget().
     std::uint64_t open_slot(port::Ticket ticket);
-    /// Append the whole reply frame here, then call finish_slot().
+    /// Returns the slot's buffer. Append the whole reply frame to it, and then call finish_slot().
     Bytes& slot_buffer(std::uint64_t slot);
     void finish_slot(std::uint64_t slot);
-    /// All three, for a reply that does not need the node: write(out) appends it.
+    /// Opens, fills and finishes a slot, for a reply that does not need the node. `write(out)` appends the reply.
     template <class Write>
     void answer_now(Write write) {
         const std::uint64_t slot = open_slot(port::Ticket{});
         write(slot_buffer(slot));
         finish_slot(slot);
     }
-    /// Asks for a place among the clients that wait for writes. If there is none, the call must be answered with the
-    /// error, and the connection then ends.
+    /// Admits the connection as one whose calls may wait for writes. If the limit on such connections is reached, the
+    /// caller must answer the call with the returned error, and the connection then closes.
     Result<void> admit_wait(port::Call call);
     const port::User& user() const { return user_; }
-    /// Sets the name that the client has given itself.
+    /// Records the client library's name, as given in hello.
     void set_library(View name);
     /// Returns how long the frame that is being handled waited in the socket because the event loop was stalled.
     Duration unread() const { return unread_.current; }
 
-    // For the Listener.
+    // The following methods are for the Listener.
     /// Sends the collected replies and continues with unread requests. Called once per turn.
     void turn_ended();
-    /// Closes the connection if a time limit has passed; frees unused buffers.
-    /// `stood`: for so long since the last time the loop did not run, which is not the client's fault.
-    void sweep(Instant now, Duration stood);
-    /// Clients may have to prove from now on who they are.
+    /// Closes the connection if a timeout has expired, and frees unused buffers. `stalled` is how long the event loop
+    /// was stalled since the last sweep, which does not count against the client.
+    void sweep(Instant now, Duration stalled);
+    /// Re-evaluates the client's authentication after the security mode, the credentials or the revocations have
+    /// changed.
     void security_changed();
     void close(CloseReason why);
-    /// Since when the connection is idle; port::never while something is pending.
+    /// Returns when the connection became idle, or port::never while a request or reply is pending.
     Instant silent_since() const;
     const boost::asio::ip::address& address() const { return address_; }
-    /// nullptr: not encrypted.
+    /// Returns null if the connection is not encrypted.
     const ProvenPeer* peer() const { return tls_ ? &tls_->peer() : nullptr; }
-    /// Where clients must prove who they are, this one has.
+    /// Whether the client has authenticated on a port that requires it.
     bool is_proven() const { return is_.proven; }
     bool is_waiter() const { return is_.waiter; }
     bool is_turned_away() const { return is_.turned_away; }
-    std::size_t position = 0;  ///< in the listener's list
+    std::size_t position = 0;  ///< The connection's index in the listener's list.
 
 private:
     struct Slot {
@@ -93,33 +97,33 @@ private:
     void await_input();
     void judge_client();
     void close_before_expiry();
-    void shaken(std::unique_ptr<TlsSession> session, const std::string& why);
+    void handshake_ended(std::unique_ptr<TlsSession> session, const std::string& why);
     void read_ready();
     void note_read();
     void measure_backlog(Instant now, const StallWatch& stalls);
-    void take_bytes(View received);
+    void handle_received(View received);
     void consume(View received);
-    std::size_t take_frames(View data);
-    std::size_t pass_over(View frame, std::size_t frame_bytes, const Error& why);
+    std::size_t handle_frames(View data);
+    std::size_t reject_request(View frame, std::size_t frame_bytes, const Error& why);
     Error too_long(std::size_t bytes) const;
     std::size_t refuse_all(View frame, std::size_t frame_bytes);
-    void go_on();
+    void resume_later();
     void end_of_input();
     void send();
     bool encrypt();
     void end_refused();
     void await_output();
-    bool may_take() const;
+    bool may_accept_request() const;
     void touch();
     void account();
     bool is_watched() const { return socket_.is_open() || threaded_ != nullptr; }
     int descriptor() const { return threaded_ != nullptr ? threaded_->descriptor() : socket_.get(); }
-    /// Replies that its thread has not given to the system yet.
+    /// Returns the bytes of replies that the I/O thread has not written to the socket yet.
     std::size_t unsent_in_thread() const { return threaded_ != nullptr ? threaded_->unsent() : 0; }
-    /// Every request is answered, and every answer is with the system.
+    /// Whether every request has been answered and every reply has been written to the socket.
     bool is_quiet() const { return slots_.empty() && out_.empty() && unsent_in_thread() == 0; }
 
-    // connection_threaded.cc
+    // These methods are defined in connection_threaded.cc.
     void leave_to_thread();
     void io_received(View bytes, std::size_t count) override;
     void io_ended() override;
@@ -127,61 +131,61 @@ private:
     void io_drained() override;
     void note_arrival();
     void read_inbox();
-    void take_from_thread(View bytes, std::size_t count);
-    /// False: it has to wait until the thread has sent what it holds.
+    void consume_from_thread(View bytes, std::size_t count);
+    /// Passes pending replies to the I/O thread. Returns false if the connection must wait for the thread to drain.
     bool send_to_thread();
 
     Listener& listener_;
-    boost::asio::ip::tcp::socket new_socket_;  ///< until socket_ takes it over
+    boost::asio::ip::tcp::socket new_socket_;  ///< Holds the socket until socket_ takes it over.
     WatchedSocket socket_;
-    IoSocket* threaded_ = nullptr;  ///< in its place, with threads.io
+    IoSocket* threaded_ = nullptr;  ///< Replaces socket_ if threads.io is set.
     struct Inbox {
-        Bytes bytes;            ///< from the thread, while the connection did not read
-        std::size_t count = 0;  ///< as IoEvents::io_received
+        Bytes bytes;            ///< Received by the I/O thread while the connection was not reading.
+        std::size_t count = 0;  ///< The sum of the counts passed to io_received().
     } inbox_;
     boost::asio::ip::address address_;
     port::User user_;
-    std::uint32_t judged_by_ = 0;  ///< PortSecurity::revocations_changed() then
-    Bytes in_;                     ///< received, not handled yet
-    std::size_t unwanted_ = 0;     ///< bytes still to come of a request that was refused for its length
-    Bytes out_;                    ///< replies; those from sent_ on are not sent yet
+    std::uint32_t judged_by_ = 0;  ///< PortSecurity::revocations_changed() when the client was last checked.
+    Bytes in_;                     ///< Received bytes that have not been handled yet.
+    std::size_t unwanted_ = 0;     ///< The remaining bytes of a rejected request, which are discarded.
+    Bytes out_;                    ///< Replies. The bytes from offset sent_ on have not been sent yet.
     std::size_t sent_ = 0;
-    std::shared_ptr<Handshake> handshake_;  ///< under way: new_socket_ is its own
-    std::shared_ptr<TlsSession> tls_;       ///< nullptr: plain
-    std::size_t encrypted_ = 0;             ///< with TLS: out_ is encrypted up to here
-    std::unique_ptr<const Error> refusal_;  ///< why no call is served; nullptr: they are
+    std::shared_ptr<Handshake> handshake_;  ///< Set during the TLS handshake, which then uses new_socket_.
+    std::shared_ptr<TlsSession> tls_;       ///< Null for a plaintext connection.
+    std::size_t encrypted_ = 0;             ///< With TLS, the length of the encrypted prefix of out_.
+    std::unique_ptr<const Error> refusal_;  ///< If set, every call is rejected with this error.
     std::deque<Slot> slots_;
-    std::uint64_t first_slot_ = 0;  ///< number of slots_.front()
-    std::size_t slot_bytes_ = 0;    ///< of replies that wait for an earlier one
-    std::size_t accounted_ = 0;     ///< memory as reported to the listener's budget
+    std::uint64_t first_slot_ = 0;  ///< The slot number of slots_.front().
+    std::size_t slot_bytes_ = 0;    ///< The size of finished replies that wait for an earlier one.
+    std::size_t accounted_ = 0;     ///< The memory that is charged to the listener's budget.
     struct Moments {
         Instant opened;
-        Instant active;       ///< opened, or bytes arrived or left
-        Instant frame_began;  ///< the first byte of an incomplete frame arrived
-        Instant stuck_since;  ///< the client reads no more
+        Instant active;       ///< When bytes were last received or sent, or else when it was opened.
+        Instant frame_began;  ///< When the first byte of the incomplete frame arrived.
+        Instant stuck_since;  ///< When the client stopped reading its replies.
     } moments_;
-    /// How long the frames of the last read waited. The kernel knows it for the last frame, and for those before it the
-    /// stall is the upper bound.
+    /// How long the frames of the last read waited in the socket. The OS reports the time only for the last frame; for
+    /// earlier frames, the length of the stall is an upper bound.
     struct {
         Duration current{0}, earlier{0}, last{0};
     } unread_;
     struct Flags {
-        bool reading : 1 = false;    ///< what arrives is read at once
-        bool arrived : 1 = false;    ///< the socket may have unread bytes, or its end
-        bool hung_up : 1 = false;    ///< nothing more will arrive but the end
-        bool tls_ended : 1 = false;  ///< TLS has said that nothing more comes
+        bool reading : 1 = false;    ///< Input is read as soon as it arrives.
+        bool arrived : 1 = false;    ///< The socket may have unread bytes or an end-of-file.
+        bool hung_up : 1 = false;    ///< The peer has hung up, so reading will reach the end-of-file.
+        bool tls_ended : 1 = false;  ///< The peer has sent close_notify.
         bool writing : 1 = false;
-        bool behind : 1 = false;    ///< in_ may hold complete requests that were not handled yet
-        bool going_on : 1 = false;  ///< a handler that continues with them is queued
-        bool dirty : 1 = false;     ///< in the listener's list for the end of this turn
+        bool behind : 1 = false;    ///< in_ may hold complete requests that have not been handled yet.
+        bool going_on : 1 = false;  ///< A task that will handle those requests is queued.
+        bool dirty : 1 = false;     ///< The listener will call turn_ended() after this turn.
         bool frame_open : 1 = false;
-        bool first_taken : 1 = false;  ///< the first complete frame was a valid message
-        bool ended : 1 = false;        ///< the client sends no more
+        bool first_taken : 1 = false;  ///< The first complete frame was a valid message.
+        bool ended : 1 = false;        ///< The client has closed its sending side.
         bool proven : 1 = false;
-        bool may_renew : 1 = false;    ///< it was opened well before its certificate expires
-        bool refused : 1 = false;      ///< the client has its refusal, or will have; nothing more is taken
-        bool waiter : 1 = false;       ///< it has made a call that waits for a write
-        bool turned_away : 1 = false;  ///< it exceeds a limit, and is open only to be told so
+        bool may_renew : 1 = false;    ///< The connection was opened well before its certificate expires.
+        bool refused : 1 = false;      ///< A rejection has been queued or sent, and further input is ignored.
+        bool waiter : 1 = false;       ///< The client has made a call that waits for a write.
+        bool turned_away : 1 = false;  ///< The connection exceeds a limit, and is open only to report that.
         bool closed : 1 = false;
     } is_;
 };

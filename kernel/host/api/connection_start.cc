@@ -1,5 +1,5 @@
-// Connection: until the reactor watches its socket. Its first byte tells whether it speaks TLS, and then a handshake
-// comes.
+// The first phase of a Connection, before the reactor watches its socket: detecting TLS from the first byte, the
+// handshake, and authentication.
 #include "host/api/connection.h"
 #include "host/api/listener.h"
 
@@ -37,7 +37,7 @@ void Connection::watch() {
     await_input();
 }
 
-/// Which tells whether it is TLS.
+/// Waits for the first byte, which distinguishes TLS from plaintext.
 void Connection::await_first_byte() {
     new_socket_.async_wait(boost::asio::ip::tcp::socket::wait_read,
                            [self = shared_from_this()](const boost::system::error_code& error) {
@@ -64,11 +64,11 @@ void Connection::find_protocol() {
     handshake_ = security.handshakes().begin(
         new_socket_, security.keys(),
         [self = shared_from_this()](std::unique_ptr<TlsSession> session, const std::string& why) {
-            self->shaken(std::move(session), why);
+            self->handshake_ended(std::move(session), why);
         });
 }
 
-void Connection::shaken(std::unique_ptr<TlsSession> session, const std::string& why) {
+void Connection::handshake_ended(std::unique_ptr<TlsSession> session, const std::string& why) {
     handshake_.reset();
     if (!session) {
         listener_.tell(*this, why);
@@ -81,14 +81,15 @@ void Connection::shaken(std::unique_ptr<TlsSession> session, const std::string& 
     if (listener_.security_mode() == SecurityMode::required) judge_client();
     watch();
     if (!socket_.is_open()) return;
-    // What came right behind the handshake is as good as read: it may be more than one turn serves.
+    // Handle any bytes that arrived together with the end of the handshake as if they had just been read. They may hold
+    // more requests than one turn serves.
     is_.reading = false;
-    take_bytes({});
+    handle_received({});
 }
 
-/// Requests under way are answered; the next one hears why it is not served.
+/// Requests in progress are still answered. If the client is no longer accepted, its next request gets the reason.
 void Connection::security_changed() {
-    // Until it is known whether it speaks TLS, nothing was decided.
+    // There is nothing to re-evaluate before the protocol is known, or once the client has been rejected.
     if (!is_watched() || is_.refused || is_.turned_away) return;
     refusal_.reset();
     if (tls_) {

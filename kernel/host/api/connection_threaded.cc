@@ -1,5 +1,5 @@
-// Connection: with threads.io, where a thread of its own has the socket. What it has received waits in the inbox as it
-// would in the system, so that frames, limits and time-outs are handled as without the thread.
+// The part of Connection that is used with threads.io, where an I/O thread owns the socket. Received bytes wait in the
+// inbox as they otherwise would in the socket, so frames, limits and timeouts are handled in the same way.
 #include <utility>
 
 #include "host/api/connection.h"
@@ -19,9 +19,9 @@ void Connection::io_received(View bytes, std::size_t count) {
     const std::shared_ptr<Connection> self = shared_from_this();
     listener_.received(count);
     Reactor& reactor = listener_.shared().reactor;
-    // Who has had its part of this turn waits for the others.
+    // A connection that has already been served in this turn waits until the others have been.
     const bool is_due = is_.reading && !is_.arrived && !reactor.full() && moments_.active != reactor.now().steady;
-    if (is_due) return take_from_thread(bytes, count);
+    if (is_due) return consume_from_thread(bytes, count);
     inbox_.bytes.append(bytes);
     inbox_.count += count;
     note_arrival();
@@ -32,7 +32,7 @@ void Connection::io_ended() {
     note_arrival();
 }
 
-/// It is taken once the connection reads, behind what others have to do in this turn.
+/// Schedules the inbox to be read once the connection is reading, after the other work of this turn.
 void Connection::note_arrival() {
     account();
     const bool was_noted = is_.arrived;
@@ -46,10 +46,10 @@ void Connection::read_inbox() {
     const Inbox inbox = std::exchange(inbox_, {});
     if (inbox.count == 0 && inbox.bytes.empty() && is_.hung_up) return end_of_input();
     is_.arrived = is_.hung_up;
-    take_from_thread(inbox.bytes, inbox.count);
+    consume_from_thread(inbox.bytes, inbox.count);
 }
 
-void Connection::take_from_thread(View bytes, std::size_t count) {
+void Connection::consume_from_thread(View bytes, std::size_t count) {
     is_.reading = false;
     note_read();
     threaded_->taken(count);
@@ -75,7 +75,8 @@ bool Connection::send_to_thread() {
     sent_ += taken;
     listener_.sent(taken);
     if (taken != 0) moments_.active = listener_.shared().reactor.now().steady;
-    // A connection that is about to end must know when its last reply has left, and the budget when a large one has.
+    // Wait for the thread to drain if the connection is about to close, or if so much is unsent that the memory budget
+    // must learn when it is freed.
     const bool ends = (is_.ended || is_.refused) && slots_.empty();
     return sent_ == out_.size() && threaded_->unsent() <= (ends ? 0 : io_send_window / 4);
 }

@@ -1,4 +1,4 @@
-// Handles the frames of a connection. Loop only.
+// The interface through which a connection passes on the frames that it receives. It is called only on the event loop.
 #pragma once
 
 #include "ashlar/result.h"
@@ -10,12 +10,13 @@ class Connection;
 
 class FrameHandler {
 public:
-    /// `payload` is valid only during the call. Opens one slot of the connection and answers it, now or later. False:
-    /// the frame is not a valid call, and the connection is closed.
+    /// Handles a call by opening one reply slot, which it finishes now or later. `payload` is valid only during the
+    /// call. Returns false if the frame is not a valid call, and the connection is then closed.
     virtual bool take(Connection& from, View payload) = 0;
-    /// Answers a call that is not served, of which this is the beginning. False: it is not a valid call.
+    /// Answers a call with the error `why`, given only the first bytes of the call. Returns false if they do not begin
+    /// a valid call.
     virtual bool refuse_call(Connection& from, View beginning, const Error& why) = 0;
-    /// The connection of this call has closed: its answer is no longer needed.
+    /// Reports that the call's connection has closed, so its answer is no longer needed.
     virtual void forget(port::Ticket ticket) = 0;
 
 protected:

@@ -43,7 +43,7 @@ Result<std::unique_ptr<IoThread>> IoThread::start(std::function<void()> wake) {
                                         ". Lower threads.io, or raise LimitNOFILE and TasksMax"));
     };
     std::unique_ptr<IoThread> out(new IoThread(std::move(wake)));
-    // Edge-triggered: each write to it wakes the thread, and nobody needs to read it.
+    // The eventfd is edge-triggered, so every write wakes the thread and the counter never needs to be read.
     epoll_event event{};
     event.events = EPOLLIN | EPOLLET;
     if (!out->epoll_.is_open() || !out->bell_.is_open() ||
@@ -69,7 +69,7 @@ IoThread::~IoThread() {
 
 void IoThread::ring() {
     const std::uint64_t one = 1;
-    // Fails only if the counter is full, and then the thread is awake anyway.
+    // The write fails only if the counter is full, in which case the thread is awake anyway.
     (void)!::write(bell_.get(), &one, sizeof one);
 }
 
@@ -105,7 +105,7 @@ void IoThread::run() {
             may_wait = is_waiting_ = to_thread_.empty() && !is_ending_ && (listed_.empty() || wants_room_);
         }
         if (has_news) wake_();
-        // Before the orders, so that no event is left of a socket that one of them closes.
+        // Handle events before orders, so that no event refers to a socket that an order has closed.
         note_events(may_wait);
         std::size_t room = 0;
         {
@@ -152,11 +152,11 @@ void IoThread::carry_out(const IoBatch::Piece& order, View bytes) {
             socket.credit += order.count;
             return list(socket);
         case Kind::await_drained:
-            socket.tells_drained = !socket.unsent.empty();
+            socket.reports_drained = !socket.unsent.empty();
             if (socket.unsent.empty()) news_.add(socket, Kind::drained);
             return;
         case Kind::shut_down:
-            if (socket.tls && !socket.is_broken) say_end(*socket.tls, socket.descriptor.get());
+            if (socket.tls && !socket.is_broken) send_close_notify(*socket.tls, socket.descriptor.get());
             (void)::shutdown(socket.descriptor.get(), SHUT_WR);
             return;
         case Kind::close:
@@ -172,13 +172,13 @@ void IoThread::open(ThreadSocket& socket) {
     event.data.ptr = &socket;
     if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, socket.descriptor.get(), &event) != 0)
         return give_up(socket, IoBatch::Kind::failed);
-    // What came right behind the handshake.
+    // Deliver any bytes that arrived together with the end of the handshake.
     if (socket.tls) deliver(socket, {});
 }
 
 void IoThread::close(ThreadSocket& socket, bool with_notice) {
     if (with_notice && socket.tls && !socket.is_broken && socket.unsent.empty())
-        say_end(*socket.tls, socket.descriptor.get());
+        send_close_notify(*socket.tls, socket.descriptor.get());
     if (socket.is_listed) std::erase(listed_, &socket);
     (void)::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, socket.descriptor.get(), nullptr);
     const FileDescriptor closed = std::move(socket.descriptor);
@@ -191,7 +191,7 @@ void IoThread::list(ThreadSocket& socket) {
     listed_.push_back(&socket);
 }
 
-/// Each of them once. Who has more comes behind the others.
+/// Reads each listed socket once. A socket with more data goes to the end of the list.
 void IoThread::read_listed(std::size_t room) {
     const std::size_t count = listed_.size();
     std::size_t served = 0;
@@ -208,7 +208,7 @@ void IoThread::read(ThreadSocket& socket) {
     const std::size_t most = std::min(socket.credit, scratch_.size());
     const ssize_t got = ::recv(socket.descriptor.get(), scratch_.data(), most, MSG_DONTWAIT);
     if (got < 0 && errno == EINTR) return;
-    // Fewer bytes than asked for: there are no more, and the next ones are announced.
+    // A short read has drained the socket, and epoll will report the next bytes.
     socket.is_readable = got == static_cast<ssize_t>(most) || (got > 0 && socket.is_hung_up);
     if (got < 0 && errno == EAGAIN) return;
     if (got < 0) return give_up(socket, IoBatch::Kind::failed);
@@ -217,7 +217,8 @@ void IoThread::read(ThreadSocket& socket) {
     news_.add(socket, IoBatch::Kind::ended);
 }
 
-/// Also a part of a record is told, without bytes: its credit must come back.
+/// Passes received bytes to the loop. An incomplete TLS record is reported with an empty payload, so that its credit is
+/// returned.
 void IoThread::deliver(ThreadSocket& socket, View received) {
     socket.credit -= received.size();
     if (!socket.tls) return news_.add(socket, IoBatch::Kind::received, received, received.size());
@@ -246,7 +247,7 @@ void IoThread::send(ThreadSocket& socket, View plain) {
     socket.unsent_plain += plain.size();
 }
 
-/// Gives how much the system has taken.
+/// Writes without blocking, and returns the number of bytes that the socket accepted.
 std::size_t IoThread::write(ThreadSocket& socket, View bytes) {
     std::size_t sent = 0;
     while (sent < bytes.size()) {
@@ -266,7 +267,7 @@ void IoThread::write_unsent(ThreadSocket& socket) {
     if (!socket.unsent.empty()) return;
     Bytes().swap(socket.unsent);
     socket.written.fetch_add(std::exchange(socket.unsent_plain, 0), std::memory_order_relaxed);
-    if (std::exchange(socket.tells_drained, false)) news_.add(socket, IoBatch::Kind::drained);
+    if (std::exchange(socket.reports_drained, false)) news_.add(socket, IoBatch::Kind::drained);
 }
 
 void IoThread::give_up(ThreadSocket& socket, IoBatch::Kind how, View why) {

@@ -1,8 +1,8 @@
-// One thread that reads and writes sockets of clients for the loop, and makes and opens their TLS records.
+// An I/O thread, which reads and writes client sockets for the event loop and encrypts and decrypts their TLS records.
 //
-// The two sides exchange batches, under a lock that is held only to swap them. Who is awake is not woken, so under load
-// neither makes a system call for the other. The thread decides nothing: who may do what, all limits and all time-outs
-// stay with the Connection on the loop. What is under way is bounded by the three numbers below (decision 86).
+// The thread and the loop exchange batches under a lock that is held only for the swap. A side that is already awake is
+// not signalled, so under load the exchange needs no system calls. The thread makes no decisions: permissions, limits
+// and timeouts stay with the Connection on the loop. The three constants below bound the data in flight (decision 86).
 #pragma once
 
 #include <atomic>
@@ -22,47 +22,48 @@ namespace ashlar::host {
 
 class IoSocket;
 
-/// Of one socket: bytes that are read before its connection has taken them.
+/// How many bytes the thread may read from a socket before the connection has consumed them.
 inline constexpr std::size_t io_receive_window = 64 * 1024;
-/// Of one socket: replies that the thread holds because the system has not taken them yet.
+/// How many bytes of replies the thread may hold for a socket that is not accepting them.
 inline constexpr std::size_t io_send_window = 256 * 1024;
-/// Of one thread: with so much received that the loop has not fetched, it reads nothing more.
+/// A thread stops reading when this many received bytes are waiting for the loop to fetch them.
 inline constexpr std::size_t io_batch_bytes = 1024 * 1024;
 
-/// What the thread has of a socket. From `open` until `gone` the loop touches only `written`.
+/// The thread's state for one socket. Between the `open` and `gone` messages, the loop accesses only `written`.
 struct ThreadSocket {
-    IoSocket* owner = nullptr;  ///< never looked into by the thread
+    IoSocket* owner = nullptr;  ///< The thread never dereferences this pointer.
     FileDescriptor descriptor;
-    std::shared_ptr<TlsSession> tls;        ///< nullptr: plain
-    std::atomic<std::uint64_t> written{0};  ///< bytes of replies that the system has taken, in all
+    std::shared_ptr<TlsSession> tls;        ///< Null for a plaintext connection.
+    std::atomic<std::uint64_t> written{0};  ///< The total bytes of replies written to the socket.
     std::size_t credit = io_receive_window;
-    Bytes unsent;                  ///< as they go on the wire
-    std::size_t unsent_plain = 0;  ///< the replies in them, with what has left since it was last empty
-    bool is_readable = false;      ///< it may have unread bytes, or its end
+    Bytes unsent;                  ///< Bytes waiting to be written, already encrypted if TLS is used.
+    std::size_t unsent_plain = 0;  ///< The plaintext bytes added to `unsent` since it was last empty.
+    bool is_readable = false;      ///< The socket may have unread bytes or an end-of-file.
     bool is_hung_up = false;
-    bool is_listed = false;  ///< among those to be read
-    bool is_ended = false;   ///< nothing more is read
-    bool is_broken = false;  ///< nor written
-    bool tells_drained = false;
+    bool is_listed = false;  ///< The socket is in the thread's list of sockets to read.
+    bool is_ended = false;   ///< Nothing more will be read.
+    bool is_broken = false;  ///< The socket has failed, so nothing more will be written either.
+    bool reports_drained = false;
 };
 
-/// What one side tells the other about its sockets, in order, with the bytes one behind the other.
+/// An ordered batch of messages about sockets, from the loop to the thread or back. The payloads of all messages are
+/// concatenated in `bytes`.
 struct IoBatch {
     enum class Kind : std::uint8_t {
-        // To the thread.
+        // Messages to the thread.
         open,
         send,
-        credit,         ///< `count` more bytes may be read
-        await_drained,  ///< answer with `drained` once nothing is unsent
-        shut_down,      ///< nothing more is sent
-        close,          ///< `count` 1: with TLS's notice of the end. Answered with `gone`
-        // To the loop.
-        received,  ///< `count`: the credit that they took
-        ended,     ///< the client sends no more
+        credit,         ///< The thread may read `count` more bytes.
+        await_drained,  ///< Reply with `drained` once everything has been sent.
+        shut_down,      ///< Shut down the sending side.
+        close,          ///< Close the socket and reply with `gone`. If `count` is 1, send close_notify first.
+        // Messages to the loop.
+        received,  ///< Bytes have arrived, and used up `count` bytes of credit.
+        ended,     ///< The client has closed its sending side.
         failed,
-        tls_failed,  ///< the bytes say why
+        tls_failed,  ///< The payload is the reason.
         drained,
-        gone,  ///< the last word about this socket
+        gone,  ///< The last message about this socket.
     };
     struct Piece {
         ThreadSocket* socket;
@@ -74,9 +75,9 @@ struct IoBatch {
         pieces.push_back({&socket, kind, more.size(), count});
         bytes.append(more);
     }
-    /// Leaves `from` empty.
+    /// Appends the messages of `from` and leaves it empty.
     void take(IoBatch& from);
-    /// Keeps its memory, unless a burst has made that large.
+    /// Empties the batch, but keeps its memory unless a burst has made the buffer large.
     void clear();
     bool empty() const { return pieces.empty(); }
 
@@ -86,24 +87,24 @@ struct IoBatch {
 
 class IoThread {
 public:
-    /// The thread calls `wake` when there is something to fetch(). Fails with io.
+    /// Starts the thread, which calls `wake` whenever there is something to fetch(). Fails with io.
     static Result<std::unique_ptr<IoThread>> start(std::function<void()> wake);
-    /// Carries out what was handed over, as far as the sockets take it at once.
+    /// Carries out the remaining orders, as far as the sockets allow without blocking, and joins the thread.
     ~IoThread();
     IoThread(const IoThread&) = delete;
     IoThread& operator=(const IoThread&) = delete;
 
-    // Loop only.
-    /// Leaves `orders` empty.
+    // Call the following methods only on the event loop.
+    /// Passes `orders` to the thread and leaves the batch empty.
     void hand_over(IoBatch& orders);
-    /// Appends what has happened since the last time.
+    /// Appends the thread's messages since the last call to `news`.
     void fetch(IoBatch& news);
 
 private:
     explicit IoThread(std::function<void()> wake);
     void ring();
 
-    // The thread only.
+    // The following methods run only on the I/O thread.
     void run();
     void note_events(bool may_wait);
     void carry_out(const IoBatch::Piece& order, View bytes);
@@ -121,14 +122,14 @@ private:
     const std::function<void()> wake_;
     FileDescriptor epoll_, bell_;
 
-    std::mutex lock_;  ///< of the next five
+    std::mutex lock_;  ///< Protects the next five members.
     IoBatch to_thread_, to_loop_;
-    bool is_waiting_ = false;  ///< only the bell wakes the thread
-    bool wants_room_ = false;  ///< it waits for the loop to fetch
+    bool is_waiting_ = false;  ///< The thread may be asleep, and must be woken through bell_.
+    bool wants_room_ = false;  ///< The thread has stopped reading until the loop fetches.
     bool is_ending_ = false;
 
     IoBatch orders_, news_;
-    std::vector<ThreadSocket*> listed_;  ///< readable, and with credit; oldest first
+    std::vector<ThreadSocket*> listed_;  ///< Readable sockets that have credit, oldest first.
     Bytes scratch_, plain_, records_;
 
     std::thread thread_;

@@ -12,7 +12,8 @@ std::size_t IoSocket::send(View bytes) {
     return bytes.size();
 }
 
-/// Told only once half of the window is used up, so that a request usually costs no order but its reply.
+/// Credit is returned only once half of the window is used, so that a request usually needs no order other than its
+/// reply.
 void IoSocket::taken(std::size_t count) {
     taken_ += count;
     if (taken_ >= io_receive_window / 2) order(IoBatch::Kind::credit, {}, std::exchange(taken_, 0));
@@ -30,7 +31,7 @@ Result<std::unique_ptr<IoThreads>> IoThreads::start(Reactor& reactor, std::size_
         if (!thread) return thread.error();
         out->workers_.emplace_back(std::make_unique<Worker>())->thread = std::move(*thread);
     }
-    reactor.on_wake_too([own = out.get()] { own->take_news(); });
+    reactor.on_wake_too([own = out.get()] { own->dispatch_events(); });
     return out;
 }
 
@@ -56,7 +57,7 @@ void IoThreads::flush() {
         if (!worker->orders.empty()) worker->thread->hand_over(worker->orders);
 }
 
-void IoThreads::take_news() {
+void IoThreads::dispatch_events() {
     using Kind = IoBatch::Kind;
     for (const auto& worker : workers_) {
         worker->thread->fetch(news_);

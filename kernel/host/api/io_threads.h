@@ -1,7 +1,7 @@
-// threads.io as the loop sees it: sockets that a thread of their own reads and writes (io_thread.h).
+// The event loop's side of threads.io: handles to sockets that an I/O thread reads and writes (see io_thread.h).
 //
-// Loop only. To its connection such a socket is much like one of the system: it takes replies while it has room, says
-// when it has room again, and receives no more while nobody takes what it has.
+// To its connection, an IoSocket behaves much like an OS socket. It accepts replies while it has room, reports when it
+// has room again, and stops receiving while its input is not consumed. Use these classes only on the event loop.
 #pragma once
 
 #include <memory>
@@ -13,16 +13,16 @@
 
 namespace ashlar::host {
 
-/// Hears of an IoSocket, until it closes that.
+/// Receives the events of an IoSocket until the socket is closed.
 class IoEvents {
 public:
-    /// Plain bytes; perhaps none. IoSocket::taken() is owed `count` for them.
+    /// Delivers plaintext, which may be empty. Once it is consumed, pass `count` to IoSocket::taken().
     virtual void io_received(View bytes, std::size_t count) = 0;
-    /// The client sends no more.
+    /// The client has closed its sending side.
     virtual void io_ended() = 0;
-    /// `tls_why`: empty unless it was TLS that failed.
+    /// The socket has failed. `tls_why` gives the reason for a TLS failure, and is empty otherwise.
     virtual void io_failed(View tls_why) = 0;
-    /// What await_drained() waited for.
+    /// Everything has been sent. This is the reply to IoSocket::await_drained().
     virtual void io_drained() = 0;
 
 protected:
@@ -31,19 +31,20 @@ protected:
 
 class IoSocket {
 public:
-    /// Good for setsockopt() until close().
+    /// The descriptor may be used for setsockopt() until close() is called.
     int descriptor() const { return descriptor_; }
-    /// Gives how many of these bytes it has taken; at most io_send_window are unsent.
+    /// Queues bytes for sending and returns how many were accepted. At most io_send_window bytes can be queued.
     std::size_t send(View bytes);
     std::size_t unsent() const {
         return static_cast<std::size_t>(handed_ - shared_.written.load(std::memory_order_relaxed));
     }
     void await_drained() { order(IoBatch::Kind::await_drained); }
-    /// Lets the thread read so many more.
+    /// Reports that `count` bytes have been consumed, which lets the thread read that many more.
     void taken(std::size_t count);
-    /// Call it when nothing is unsent.
+    /// Shuts down the sending side. Call it only when unsent() is 0.
     void shut_down() { order(IoBatch::Kind::shut_down); }
-    /// The last call. `with_notice`: TLS says that this is the end, if all has left.
+    /// Closes the socket, which must not be used afterwards. With `with_notice`, close_notify is sent if all replies
+    /// have been written.
     void close(bool with_notice);
 
 private:
@@ -52,36 +53,37 @@ private:
     void order(IoBatch::Kind kind, View bytes = {}, std::size_t count = 0) { orders_.add(shared_, kind, bytes, count); }
 
     IoBatch& orders_;
-    IoEvents* events_;  ///< nullptr: closed
+    IoEvents* events_;  ///< Null once the socket is closed.
     int descriptor_ = -1;
     std::uint64_t handed_ = 0;
-    std::size_t taken_ = 0;  ///< of which the thread has not heard yet
+    std::size_t taken_ = 0;  ///< Consumed bytes whose credit has not been returned to the thread yet.
     ThreadSocket shared_;
 };
 
 class IoThreads {
 public:
-    /// The reactor must not run once this has ended. Fails with io.
+    /// Starts `count` threads, or fails with io. The reactor must not run after the object has been destroyed.
     static Result<std::unique_ptr<IoThreads>> start(Reactor& reactor, std::size_t count);
-    /// All sockets must have been closed.
+    /// All sockets must have been closed before the object is destroyed.
     ~IoThreads();
     IoThreads(const IoThreads&) = delete;
     IoThreads& operator=(const IoThreads&) = delete;
 
-    /// Gives the socket to the thread that has fewest. `tls`: behind its handshake, or nullptr. From now on the loop
-    /// may only ask it who the other side is.
+    /// Assigns the socket to the thread with the fewest sockets. `tls` is a session that has completed its handshake,
+    /// or null. From now on, the loop may use the session only to query the peer's identity.
     IoSocket& adopt(FileDescriptor socket, std::shared_ptr<TlsSession> tls, IoEvents& events);
-    /// At the end of a turn: the threads get what the sockets were told since the last one.
+    /// Passes the orders that have accumulated to the threads. Call it at the end of each turn.
     void flush();
 
 private:
     struct Worker {
         IoBatch orders;
-        std::unordered_map<const IoSocket*, std::unique_ptr<IoSocket>> sockets;  ///< until the thread says `gone`
-        std::unique_ptr<IoThread> thread;                                        ///< ends before they do
+        /// A socket is kept until the thread reports `gone`.
+        std::unordered_map<const IoSocket*, std::unique_ptr<IoSocket>> sockets;
+        std::unique_ptr<IoThread> thread;  ///< Declared last, so that it stops before the sockets are destroyed.
     };
     IoThreads() = default;
-    void take_news();
+    void dispatch_events();
 
     std::vector<std::unique_ptr<Worker>> workers_;
     IoBatch news_;

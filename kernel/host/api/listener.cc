@@ -18,23 +18,25 @@ using boost::system::error_code;
 
 constexpr std::size_t scratch_bytes = 256 * 1024;
 
-/// Short enough for the shortest time limit, long enough to cost nothing.
+/// Returns the interval between timeout checks: a quarter of the shortest timeout, within 5 to 500 ms.
 Duration tick_of(const ListenerLimits& limits) {
     std::int64_t shortest = std::min({limits.idle.us, limits.handshake.us, limits.frame.us});
     return microseconds(std::clamp<std::int64_t>(shortest / 4, 5'000, 500'000));
 }
 
-/// How many of so many places clients can fill that are proven: the others are for those who are about to be.
+/// Returns how many of `places` connections may be authenticated. The rest are reserved for clients that are still in
+/// their handshake.
 std::size_t for_proven(std::size_t places) {
     return places - places / 16;
 }
 
-/// How many of these places waiting clients may take. Followers get more, so that watches cannot stall a mirror.
+/// Returns how many of `places` connections may wait for writes. Followers of a change feed get more, so that watches
+/// cannot stall a mirror.
 std::size_t for_waiters(std::size_t places, port::Call call) {
     return places - places / (call == port::Call::changes ? 8 : 6);
 }
 
-/// Beyond the limits, this many connections are kept open to be told the reason. Further ones are closed at once.
+/// This many connections beyond the limits are kept open to receive an error message. Further ones are closed at once.
 constexpr std::size_t turned_away_most = 8;
 
 }  // namespace
@@ -48,7 +50,7 @@ Listener::Listener(ListenerContext shared, std::string name, ListenerLimits limi
       acceptor_(shared.reactor.io()),
       ticker_(shared.reactor),
       scratch_(scratch_bytes, '\0') {
-    // From the start, since monitoring takes no notice of a counter that appears with its first burst.
+    // Create the counters now, because monitoring misses the first burst of a counter that did not exist before.
     const PortCounters counters(shared.meter, name_);
     counters.accepted();
     counters.accept_failed();
@@ -95,7 +97,7 @@ void Listener::accept() {
         accepting_ = false;
         if (!acceptor_.is_open()) return;
         if (error && error != boost::asio::error::connection_aborted) {
-            // Most likely there is no free descriptor: the next tick tries again.
+            // The process has probably run out of file descriptors. The next tick tries again.
             count("accept_failed");
             return;
         }
@@ -104,9 +106,9 @@ void Listener::accept() {
     });
 }
 
-/// Closes the connection that is idle longest, from one address or (nullptr) of all, if it has been idle for at least
-/// the time a first request may take. After a miss the search rests until the next tick, so that a flood of new
-/// connections does not search each time. False: none was closed.
+/// Closes the longest-idle connection from the address `from`, or from any address if `from` is null, provided that it
+/// has been idle for the handshake timeout. Returns false if there is no such connection. The search is then suspended
+/// for one tick, so that a flood of new connections does not cause a search each.
 bool Listener::make_room(const boost::asio::ip::address* from, bool among_proven) {
     const Instant now = shared_.reactor.now().steady;
     Crowded& crowded = crowded_[among_proven ? 1 : 0];
@@ -229,7 +231,7 @@ void Listener::closed(Connection& connection, CloseReason why) {
     std::size_t position = connection.position;
     connections_.back()->position = position;
     std::swap(connections_[position], connections_.back());
-    // A pending handler or the list of this turn may still hold the connection. The last of them destroys it.
+    // A pending handler or dirty_ may still refer to the connection, and then destroys it later.
     connections_.pop_back();
     if (connection.is_turned_away()) return;
     count(kit::text("closed_", name_of(why)));
@@ -237,7 +239,7 @@ void Listener::closed(Connection& connection, CloseReason why) {
     if (is_usual(why)) return;
     Instant now = shared_.reactor.now().steady;
     if (now < next_note_) return;
-    next_note_ = now + seconds(1);  // at most one line a second, however many connections fail
+    next_note_ = now + seconds(1);  // Log at most one line per second.
     const std::string address = connection.address().to_string();
     shared_.log.write_fields(
         LogLevel::info,
@@ -258,7 +260,7 @@ void Listener::tick() {
 }
 
 void Listener::end_turn() {
-    // A connection that registers again here does so for the next turn.
+    // A connection that calls at_turn_end() during this loop is handled in the next turn.
     std::vector<std::shared_ptr<Connection>> now_dirty;
     now_dirty.swap(dirty_);
     for (auto& connection : now_dirty) connection->turn_ended();
@@ -266,7 +268,7 @@ void Listener::end_turn() {
     if (!dirty_.empty())
         shared_.reactor.run_again();
     else
-        dirty_.swap(now_dirty);  // keeps the list's memory
+        dirty_.swap(now_dirty);  // Reuse the list's memory.
     if (io_) io_->flush();
 }
 

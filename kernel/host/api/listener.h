@@ -1,10 +1,10 @@
-// Listens on one port: accepts connections within limits and closes those that take too long.
+// Listens on one port, accepts connections within limits, and closes those that time out.
 //
-// Loop only. Limits the number of connections (in all and per address), the time of each step, and the memory of all
-// buffers, for which listeners may share a budget. At the limit, the connection that is idle longest makes room for a
-// new one. Where clients must prove who they are (security.mode: required), those who have never make room for those
-// who have not. Clients that wait for writes are never idle, so they get only a share of the connections. Every close
-// is counted by its reason: front_NAME_closed_REASON.
+// The listener limits the number of connections (in total and per address), the duration of each step, and the memory
+// of all buffers, for which several listeners may share a budget. At the connection limit, the connection that has been
+// idle longest is evicted for a new one. With security.mode set to required, an authenticated client is never evicted
+// for an unauthenticated one. Clients that wait for writes are never idle, so they may use only a part of the
+// connections. Every close is counted by its reason, as front_NAME_closed_REASON. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -38,7 +38,7 @@ struct ListenerContext {
     BufferBudget& budget;
     Meter& meter;
     Log& log;
-    PortSecurity* security = nullptr;  ///< nullptr: plain connections only
+    PortSecurity* security = nullptr;  ///< If null, only plaintext connections are served.
 };
 
 class Listener {
@@ -48,39 +48,39 @@ public:
     Listener(const Listener&) = delete;
     Listener& operator=(const Listener&) = delete;
 
-    /// Binds the port without serving yet. Returns the real address, which matters for port 0. Fails with io.
+    /// Binds the port without serving it yet. Returns the bound address, which matters for port 0. Fails with io.
     Result<std::string> bind(const ListenAddress& address);
-    /// `io_threads`: so many threads of their own have the sockets; 0: the loop has them.
+    /// Starts to accept connections. `io_threads` threads do the socket I/O; with 0, the event loop does it.
     Result<void> serve(std::size_t io_threads = 0);
-    /// Accepts no new connections; open ones continue.
+    /// Stops accepting new connections. Open connections are still served.
     void stop_accepting();
-    /// Takes effect at once, also for open connections.
+    /// Replaces the limits. The new limits apply at once, including to open connections.
     void limit(const ListenerLimits& limits) { limits_ = limits; }
-    /// Judges open connections by the security.mode of now.
+    /// Re-evaluates the open connections after the security settings have changed.
     void security_changed();
 
-    // For Connection.
+    // The following methods are for Connection.
     ListenerContext& shared() { return shared_; }
     const ListenerLimits& limits() const { return limits_; }
-    /// nullptr: the loop has the sockets.
+    /// Returns null if the event loop does the socket I/O.
     IoThreads* io() { return io_.get(); }
     Bytes& scratch() { return scratch_; }
     SecurityMode security_mode() const {
         return shared_.security == nullptr ? SecurityMode::off : shared_.security->mode();
     }
-    /// For what TLS makes of the bytes in scratch(); within one handler only.
+    /// A shared buffer for the decrypted contents of scratch(). It is valid only within one event handler.
     Bytes& plain_scratch();
-    /// For the replies of one connection while they are encrypted.
+    /// A shared buffer for encrypting a connection's replies.
     Bytes& records_scratch() { return records_scratch_; }
-    /// Logs why a client was not served.
+    /// Logs why a client was rejected.
     void tell(const Connection& connection, View why);
-    /// The client has proven who it is. False: there is no place for it.
+    /// Counts the connection as authenticated. Returns false if the limit on such connections has been reached.
     bool keep_proven(Connection& connection);
-    /// Counts the connection among those that wait for writes. Fails with overloaded if they have their share.
+    /// Counts the connection among those that wait for writes. Fails with overloaded if their limit has been reached.
     Result<void> keep_waiter(const Connection& connection, port::Call call);
-    /// Tells a client that speaks TLS that this port does not.
+    /// Sends a TLS alert to a client that tries TLS although it is off on this node, and logs the attempt.
     void refuse_tls(const Connection& connection, int socket);
-    /// Only the loop writes these counters, so no lock is needed.
+    /// Count the traffic. Only the event loop writes these counters, so no atomic addition is needed.
     void received(std::size_t bytes) { add_alone(received_, bytes); }
     void sent(std::size_t bytes) { add_alone(sent_, bytes); }
     void at_turn_end(std::shared_ptr<Connection> connection) { dirty_.push_back(std::move(connection)); }
@@ -91,7 +91,7 @@ private:
     void admit(boost::asio::ip::tcp::socket socket);
     void turn_away(boost::asio::ip::tcp::socket socket);
     void add(std::shared_ptr<Connection> connection);
-    /// The connections that count towards the limit.
+    /// Returns the number of connections that count towards the limit.
     std::size_t served() const { return connections_.size() - turned_away_; }
     bool make_room(const boost::asio::ip::address* from, bool among_proven);
     void tick();
@@ -108,7 +108,7 @@ private:
     Meter::Counter& sent_;
     boost::asio::ip::tcp::acceptor acceptor_;
     Timer ticker_;
-    Bytes scratch_;  ///< receive buffer; used within one handler only
+    Bytes scratch_;  ///< The shared receive buffer, valid only within one event handler.
     Bytes plain_scratch_;
     Bytes records_scratch_;
     std::unique_ptr<IoThreads> io_;
@@ -120,14 +120,15 @@ private:
         std::size_t waiters = 0;
     };
     std::map<boost::asio::ip::address, Count> per_address_;
-    std::size_t proven_ = 0, waiters_ = 0, turned_away_ = 0;  ///< of connections_
+    std::size_t proven_ = 0, waiters_ = 0, turned_away_ = 0;  ///< Counts of such connections in connections_.
     bool accepting_ = false;
-    /// No search for an idle connection before then, among others and among those who are proven.
+    /// After a search for an idle connection has failed, the next search waits until these times. Index 0 is for
+    /// unauthenticated connections, and index 1 for authenticated ones.
     struct Crowded {
         Instant until;
         Instant address_until;
     } crowded_[2];
-    Instant next_note_;  ///< no log line about a closed connection before then
+    Instant next_note_;  ///< The earliest time for the next log line about a closed connection.
 };
 
 }  // namespace ashlar::host

@@ -1,7 +1,7 @@
-// The calls that wait for the node's answer, by the ticket that the node knows them by. Loop only.
+// The calls that are waiting for the node's answer, indexed by ticket.
 //
-// Shared by all ports. A call is removed when it is answered or when its connection closes, whichever is first. A later
-// answer is dropped.
+// All ports share one table. A call is removed when it is answered or when its connection closes, and an answer that
+// arrives after that is dropped. Use the class only on the event loop.
 #pragma once
 
 #include "base/slab.h"
@@ -24,7 +24,8 @@ protected:
     ~AnswerEncoder() = default;
 };
 
-/// Who asks the node and is no connection of Thrift: the console. Called once for each call. Views are valid during it.
+/// Receives the answers for an in-process caller, such as the console. Exactly one method is called for each call, and
+/// the views in its arguments are valid only until it returns.
 class Asker {
 public:
     virtual void told(port::Ticket ticket, const port::Reply& reply) = 0;
@@ -37,11 +38,11 @@ protected:
 
 struct PendingCall {
     Connection* connection = nullptr;
-    Asker* asker = nullptr;  ///< instead of a connection
+    Asker* asker = nullptr;  ///< Set instead of `connection` for an in-process caller.
     std::uint64_t slot = 0;
     ReplyTo to;
-    const AnswerEncoder* method = nullptr;  ///< of an operator's call
-    // Of a client's request:
+    const AnswerEncoder* method = nullptr;  ///< Set for an admin call.
+    // The remaining members are used for the metrics of client requests.
     bool is_request = false;
     port::Call call = port::Call::get;
     Level level = Level::table_default;
@@ -52,13 +53,13 @@ struct PendingCall {
 class PendingCalls {
 public:
     port::Ticket open(Connection& connection, const ReplyTo& to, const AnswerEncoder& method);
-    /// A client's request, which is counted with its result.
+    /// Opens a client's request, whose result and latency will be counted in the metrics.
     port::Ticket open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant arrived);
     port::Ticket open(Asker& asker);
-    /// The call, or nullptr if it was removed.
+    /// Returns the call, or nullptr if it has been removed.
     PendingCall* find(port::Ticket ticket) { return calls_.find(slot_of(ticket)); }
     void close(port::Ticket ticket) { calls_.give_back(slot_of(ticket)); }
-    /// Counts a client's request whose answer is known; it still has to be closed.
+    /// Records the result of a client's request in the metrics. The caller must still close() the call.
     void answered(const PendingCall& call, RequestResult result) {
         if (call.is_request) requests_.answered(call.call, call.level, result, call.began);
     }

@@ -15,7 +15,7 @@ namespace {
 /// a larger frame, even if that holds only an error.
 constexpr std::size_t client_frame_max = 16'384'000;
 constexpr std::size_t length_bytes = 4;
-/// Upper bounds of what the protocols add to an item, and to each of its versions.
+/// Upper bounds on the encoding overhead of an item, and of each of its versions.
 constexpr std::size_t item_overhead = 256;
 constexpr std::size_t version_overhead = 64;
 
@@ -52,7 +52,7 @@ port::Failure too_large(std::size_t bytes, View advice) {
     return out;
 }
 
-/// Of a batch: the first error in it.
+/// Returns the result under which a reply is counted, which for a batch is its first error.
 RequestResult result_of_all(const port::Reply& reply) {
     if (reply.call == port::Call::scan) return result_ok;
     for (const port::ReplyItem& item : reply.items)
@@ -62,9 +62,9 @@ RequestResult result_of_all(const port::Reply& reply) {
 
 }  // namespace
 
-/// True: the call was the console's, and is answered.
+/// If the call came from an Asker, such as the console, delivers the answer to it and returns true.
 template <class Told>
-bool ReplyWriter::tell_asker(port::Ticket ticket, const Told& told) {
+bool ReplyWriter::deliver_to_asker(port::Ticket ticket, const Told& told) {
     const PendingCall* call = calls_.find(ticket);
     if (call == nullptr || call->asker == nullptr) return false;
     Asker& asker = *call->asker;
@@ -85,7 +85,7 @@ void ReplyWriter::send(port::Ticket ticket, RequestResult result, Write write) {
 }
 
 void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
-    if (tell_asker(ticket, reply)) return;
+    if (deliver_to_asker(ticket, reply)) return;
     send(ticket, result_of_all(reply), [&](const ReplyTo& to, Bytes& out) {
         const std::size_t before = out.size();
         const auto fits = [&] { return out.size() - before <= client_frame_max + length_bytes; };
@@ -111,7 +111,7 @@ void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
 }
 
 void ReplyWriter::refuse(port::Ticket ticket, const port::Failure& failure) {
-    if (tell_asker(ticket, failure)) return;
+    if (deliver_to_asker(ticket, failure)) return;
     send(ticket, result_of(failure.error.code), [&](const ReplyTo& to, Bytes& out) {
         if (to.format == WireFormat::binary)
             encode_hot_refusal(to, failure, out);
@@ -121,7 +121,7 @@ void ReplyWriter::refuse(port::Ticket ticket, const port::Failure& failure) {
 }
 
 void ReplyWriter::answer(port::Ticket ticket, const port::AdminAnswer& answer) {
-    if (tell_asker(ticket, answer)) return;
+    if (deliver_to_asker(ticket, answer)) return;
     const PendingCall* call = calls_.find(ticket);
     if (call == nullptr) return;
     send(ticket, result_ok,

@@ -1,4 +1,5 @@
-// Writes the node's replies to the connections that wait for them. Loop only. Views are read during the call only.
+// Writes the node's replies to the connections that are waiting for them. Views in the arguments are read only during
+// the call. Use the class only on the event loop.
 #pragma once
 
 #include "host/api/pending_calls.h"
@@ -15,7 +16,7 @@ public:
 
 private:
     template <class Told>
-    bool tell_asker(port::Ticket ticket, const Told& told);
+    bool deliver_to_asker(port::Ticket ticket, const Told& told);
     template <class Write>
     void send(port::Ticket ticket, RequestResult result, Write write);
     PendingCalls& calls_;

@@ -1,8 +1,8 @@
-// Counts the requests of clients by call, level and result, and how long they took. Loop only.
+// Counts client requests by call, consistency level and result, and records their latency.
 //
-// Single writer, fixed buckets, no locks. An answered request is only noted; its time ends with the turn of the loop,
-// in which the reply leaves, so one reading of the clock serves all requests of a turn. It begins when the request
-// arrived, which is before it was read if the loop was stalled.
+// Only the event loop uses the class, so it needs no locks. An answered request is first only queued. Its latency ends
+// with the turn in which the reply is sent, so one clock reading serves all requests of a turn. The latency starts when
+// the request arrived, which is before it was read if the loop was stalled.
 #pragma once
 
 #include <array>
@@ -16,14 +16,14 @@
 
 namespace ashlar::host {
 
-/// What came of a request: ok, disconnected, or an error by its Code.
+/// The outcome of a request: ok, disconnected, or the Code of an error.
 using RequestResult = std::uint8_t;
 inline constexpr RequestResult result_ok = 0;
 inline constexpr RequestResult result_disconnected = static_cast<RequestResult>(Code::closed) + 1;
 constexpr RequestResult result_of(Code code) {
     return static_cast<RequestResult>(code);
 }
-/// Results for which the store is to blame.
+/// The results that are the store's fault rather than the client's.
 inline constexpr std::array store_failures{
     result_of(Code::unavailable), result_of(Code::timed_out), result_of(Code::overloaded), result_of(Code::no_space),
     result_of(Code::io),          result_of(Code::corrupt),   result_of(Code::closed)};
@@ -34,18 +34,18 @@ public:
     static constexpr std::size_t levels = static_cast<std::size_t>(Level::any) + 1;
     static constexpr std::size_t results = result_disconnected + 1;
 
-    /// `level`: as the client asked; table_default if it left that to the table.
+    /// Records an answered request. `level` is the level that the client asked for, which may be table_default.
     void answered(port::Call call, Level level, RequestResult result, Instant began) {
         finished_.push_back({began, call, level, result});
     }
     bool any_answered() const { return !finished_.empty(); }
-    /// Counts what was answered since the last call. `now`: when the replies have left.
+    /// Counts the requests that were answered since the last call. `now` is the time at which their replies were sent.
     void end_turn(Instant now);
 
     std::uint64_t count(port::Call call, Level level, RequestResult result) const {
         return counts_[index(call)][index(level)][result];
     }
-    /// Of every call and level.
+    /// Returns the total for `result` over all calls and levels.
     std::uint64_t count(RequestResult result) const;
     const Latency& latency(port::Call call) const { return latencies_[index(call)]; }
 

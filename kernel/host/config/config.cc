@@ -28,7 +28,8 @@ std::string full_name(const ConfigSection& section, const SettingSpec& spec) {
 
 constexpr std::string_view environment = "environment ";
 
-/// The file, or the environment. Empty for flags: the last of them wins.
+/// Returns the file that a setting came from, or the marker for the environment. Returns an empty string for flags,
+/// which may be repeated.
 std::string_view source_of(const WrittenSetting& setting) {
     const std::string_view origin = setting.origin;
     if (origin.starts_with(environment)) return environment;
@@ -46,7 +47,8 @@ std::string renamed(const WrittenSetting& setting, std::string_view now) {
                      variable ? environment_name(now) : std::string(now), "; the old name still works");
 }
 
-/// The only setting of another section that ends in the same word; empty: none, or several.
+/// Returns the setting in another section that has the same last component as `name`. Returns an empty string unless
+/// there is exactly one.
 std::string namesake(std::string_view name, const std::vector<std::string>& names) {
     const std::string_view end = name.substr(std::min(name.rfind('.'), name.size()));
     std::string out;
@@ -58,7 +60,8 @@ std::string namesake(std::string_view name, const std::vector<std::string>& name
     return out;
 }
 
-/// The plugin whose settings these would be, if it were installed: "lsm" of "storage_engine.lsm.table_bytes".
+/// If `name` looks like a setting of a plugin that is not installed, returns the plugin's name, such as "lsm" for
+/// "storage_engine.lsm.table_bytes".
 std::string_view missing_plugin(const ConfigSchema& schema, std::string_view name) {
     const std::size_t first = name.find('.');
     const std::size_t second = first == std::string_view::npos ? first : name.find('.', first + 1);

@@ -1,7 +1,7 @@
-// The effective configuration: the checked value of every setting, and where it was written.
+// The effective configuration: the validated value of every setting, and where it was set.
 //
-// Made on the main thread before anything else; only lower() and take() change it later. make() reports all mistakes at
-// once: an invalid_request with one line each, "origin: reason".
+// It is created on the main thread at startup, and afterwards only lower() and take() change it. make() reports all
+// errors at once, as an invalid_request with one line of the form "origin: reason" for each.
 #pragma once
 
 #include <map>
@@ -18,33 +18,33 @@ namespace ashlar::host {
 class Config {
 public:
     struct Entry {
-        std::string name;                    ///< such as "limits.entry_bytes"
-        std::string text;                    ///< the effective value, as an operator would write it
-        std::string origin;                  ///< "default", "file:line", "environment NAME", "command line"
-        const Resource* resource = nullptr;  ///< set if a storage engine has declared it as memory or disk space
+        std::string name;                    ///< The full name, such as "limits.entry_bytes".
+        std::string text;                    ///< The effective value, as an operator would write it.
+        std::string origin;                  ///< "default", "file:line", "environment NAME" or "command line".
+        const Resource* resource = nullptr;  ///< Set if a storage engine declares the setting as memory or disk space.
     };
 
-    /// `written` in rising precedence: the last setting of a name wins. All names must be known and all values valid,
-    /// also those that are overridden.
+    /// Builds the configuration from `written`, in which later settings override earlier ones. All names must be known
+    /// and all values valid, including the overridden ones.
     static Result<Config> make(const ConfigSchema& schema, const std::vector<WrittenSetting>& written);
 
     /// The settings of a section. Aborts the process if the schema has no such section.
     const Settings& section(std::string_view name) const;
     const std::vector<Entry>& entries() const { return entries_; }
     const Entry& entry(std::string_view name) const;
-    /// Returns the number of a setting, given its full name.
+    /// Returns the numeric value of a setting, given its full name.
     std::int64_t number(std::string_view name) const;
     /// Returns the settings of this kind that the configured storage engine has declared.
     std::vector<const Entry*> engine_resources(Resource::Kind kind) const;
-    /// A complaint about a valid value, with the place where it was written.
+    /// Formats an error about a setting's value, prefixed with the place where the value was set.
     std::string complaint(std::string_view name, std::string_view reason) const;
-    /// Lines about settings that were written by a former name.
+    /// Warnings about settings that were given under a former name.
     const std::vector<std::string>& warnings() const { return warnings_; }
 
-    /// Lowers a number that cannot be had as written; `why` becomes part of its origin. `text`: how an operator would
-    /// write it, if not as a number.
+    /// Lowers a numeric setting whose configured value cannot be honoured, and appends `why` to its origin. `text` is
+    /// the value as an operator would write it, if that is not a plain number.
     void lower(std::string_view name, std::int64_t number, std::string_view why, std::string text = {});
-    /// Takes one setting over from another configuration of the same schema.
+    /// Copies one setting from another configuration with the same schema.
     void take(std::string_view name, const Config& from);
 
 private:
@@ -52,11 +52,12 @@ private:
     void set(std::string_view name, Settings::Value value);
 
     std::map<std::string, Settings, std::less<>> sections_;
-    std::vector<Entry> entries_;  ///< in the order of the schema
+    std::vector<Entry> entries_;  ///< In the order of the schema.
     std::vector<std::string> warnings_;
 };
 
-/// A setting that is needed before the whole schema is known: what was written last, or its default.
+/// Looks up a setting that is needed before the whole schema is known. Returns the value that was set last, or the
+/// default.
 Config::Entry effective(const std::vector<WrittenSetting>& written, const ConfigSchema& schema, std::string_view name);
 
 }  // namespace ashlar::host

@@ -125,16 +125,17 @@ constexpr std::array security{
                 "if security.mode is required."},
 };
 
-/// The sections whose rows name members. They are made at the first use, since their defaults are no constants.
+/// The sections whose rows are bound to struct members. They are built on first use, because their defaults are not
+/// compile-time constants.
 struct MemberRows {
-    /// What a SettingSpec has no place for. Each call of member() adds one.
+    /// The parts of a bound setting that do not fit into a SettingSpec. Each call of member() adds one.
     struct BoundMember {
         std::string default_text;
         std::function<void(const Config&, ConfiguredLimits&)> fill;
     };
     std::deque<BoundMember> bound_members;
 
-    /// The row of a setting that fills a member of ConfiguredLimits. The member's initialiser is the default.
+    /// Returns the row for a setting that fills a member of ConfiguredLimits. The member's initialiser is the default.
     template <class T, class Owner>
     SettingSpec member(View name, T Owner::*at, std::int64_t min, std::int64_t max, const char* sentence,
                        const char* formerly = nullptr) {
@@ -372,7 +373,7 @@ std::map<std::string, std::string, std::less<>> former_names(const ConfigSchema&
             const std::string& before = section.formerly.empty() ? section.name : section.formerly;
             out.emplace(before + "." + spec.formerly, section.name + "." + spec.name);
         }
-    // A name that is in use again means what it means today.
+    // A former name that a current setting has reused refers to the current setting.
     for (const ConfigSection& section : schema)
         for (const SettingSpec& spec : section.settings) out.erase(section.name + "." + spec.name);
     return out;

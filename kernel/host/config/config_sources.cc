@@ -58,7 +58,7 @@ Result<std::vector<std::string>> find_drop_ins(const std::filesystem::path& dire
             passed_over.push_back(
                 kit::text(path.string(), " is ignored: only *.yaml and *.yml files are read from this directory"));
     }
-    // A link that leads nowhere is no missing directory: its settings were meant.
+    // A missing directory is fine, but a dangling symbolic link is an error, because its settings were meant to apply.
     std::error_code unknown;
     const auto there = std::filesystem::symlink_status(directory, unknown).type();
     if (error && (error != std::errc::no_such_file_or_directory || there == std::filesystem::file_type::symlink))
@@ -67,7 +67,7 @@ Result<std::vector<std::string>> find_drop_ins(const std::filesystem::path& dire
     return out;
 }
 
-/// Kubernetes sets variables in every container that are named after its services.
+/// Whether the variable looks like those that Kubernetes sets in every container for each service.
 bool is_of_a_service(std::string_view name) {
     for (std::string_view end : {"_SERVICE_HOST", "_SERVICE_PORT", "_PORT"})
         if (name.ends_with(end)) return true;
@@ -104,7 +104,7 @@ Result<void> add_node_file(const std::string& file, unsigned node, std::vector<W
     const bool is_missing =
         std::filesystem::symlink_status(own, unknown).type() == std::filesystem::file_type::not_found;
     if (node == 0 || (node == 1 && is_missing)) return {};
-    // Without it this would be the first node once more.
+    // Without its own file, this node would start with the settings of node 1.
     if (is_missing)
         return fail(Code::not_found,
                     kit::text(own.string(), ": this machine has no node ", node,
@@ -124,7 +124,7 @@ void add_environment(const ConfigSources& sources, const ConfigSchema& schema, s
 }
 
 EnvironmentNotes unknown_environment(const ConfigSources& sources, const ConfigSchema& schema) {
-    // Variables of the command `ashlar`. A shell that sets them may also start a node.
+    // These variables belong to the `ashlar` command, and a shell that sets them may also start a node.
     constexpr std::array<std::string_view, 7> of_the_client{"ASHLAR_ENDPOINTS", "ASHLAR_ADMIN", "ASHLAR_TABLE",
                                                             "ASHLAR_TIMEOUT",   "ASHLAR_KEYS",  "ASHLAR_TLS_DIR",
                                                             "ASHLAR_TLS_BUNDLE"};

@@ -1,6 +1,6 @@
-// Reads the settings from where they are written: the file, the drop-ins beside it, the environment, the command line.
+// Reads settings from their sources: the configuration file, its drop-in files, the environment and the command line.
 //
-// At the start and at each reload. Fails with invalid_request ("file:line: reason") or not_found.
+// This happens at startup and at every reload. Errors are invalid_request ("file:line: reason") or not_found.
 #pragma once
 
 #include <map>
@@ -14,9 +14,9 @@
 namespace ashlar::host {
 
 struct ConfigSources {
-    std::string file;                                ///< empty: none
-    std::map<std::string, std::string> environment;  ///< only those that begin with ASHLAR_
-    std::vector<std::string> command_line;           ///< "name=value" of each --set
+    std::string file;                                ///< Empty if there is no configuration file.
+    std::map<std::string, std::string> environment;  ///< Only the variables that begin with ASHLAR_.
+    std::vector<std::string> command_line;           ///< The "name=value" argument of each --set.
 };
 
 /// The variables of this process that begin with ASHLAR_.
@@ -26,13 +26,15 @@ std::map<std::string, std::string> ashlar_environment();
 /// that may have been meant as a drop-in.
 Result<std::vector<WrittenSetting>> read_config_files(const std::string& file, std::vector<std::string>& passed_over);
 
-/// Adds what only one node of a machine has: nodes/NUMBER.yaml beside the file. The first needs none, and 0 has none.
+/// Adds the settings of one node on a machine with several, from nodes/NUMBER.yaml next to `file`. That file is
+/// optional for node 1, and node 0 reads no such file.
 Result<void> add_node_file(const std::string& file, unsigned node, std::vector<WrittenSetting>& written);
 
 /// Adds the settings in the environment. Their names come from the schema.
 void add_environment(const ConfigSources& sources, const ConfigSchema& schema, std::vector<WrittenSetting>& written);
 
-/// Variables that name no setting: `mistakes` has a line for each that was most likely meant as one.
+/// Reports on variables that match no setting. `mistakes` has a line for each variable that was probably meant as a
+/// setting, and `warnings` covers the others.
 struct EnvironmentNotes {
     std::string mistakes;
     std::vector<std::string> warnings;

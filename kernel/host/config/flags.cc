@@ -60,7 +60,7 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
         if (!takes_value)
             return fail(Code::invalid_request,
                         kit::text("unknown argument '", arguments[i], "'; see `ashlard --help`"));
-        // Without a file it checks what a start would read.
+        // The file argument is optional. Without it, the files that a normal start would read are checked.
         const bool is_last = i + 1 >= arguments.size();
         if (name == "--check-config" && !joined && (is_last || arguments[i + 1].starts_with("--"))) continue;
         if (!joined && is_last) return fail(Code::invalid_request, kit::text(name, " needs a value"));

@@ -7,16 +7,17 @@
 namespace ashlar::host {
 namespace {
 
-/// The longest a write may take between two nodes: until a connection is open, in the send queue, in the sockets until
-/// the connection is closed for silence (PeerLimits), and until a busy loop handles it. More than the sum
-/// of these limits.
+/// An upper bound on how long a write can be in transit between two nodes. It exceeds the sum of the times for
+/// connecting, waiting in the send queue, waiting in the sockets until the connection times out (see PeerLimits), and
+/// waiting for a busy event loop.
 constexpr Duration under_way_most = seconds(60);
 
-/// A page may exceed this by one large entry, and must still fit the largest frame that clients accept
-/// (host/api/reply_writer.cc).
+/// The cap on limits.page_bytes. A page may exceed it by one large entry, and must still fit into the largest frame
+/// that clients accept (host/api/reply_writer.cc).
 constexpr std::uint32_t page_bytes_most = 12 << 20;
 
-/// Twice what the engine keeps in reserve, and some more for what is being written.
+/// Returns the free disk space that a backup must leave: twice the engine's reserve, plus 64 MiB for writes in
+/// progress.
 std::uint64_t backup_room(const Config& config) {
     const auto reserves = config.engine_resources(Resource::Kind::disk_reserve);
     return reserves.empty() ? 0 : 2 * static_cast<std::uint64_t>(config.number(reserves.front()->name)) + (64u << 20);
@@ -30,8 +31,9 @@ port::Limits node_limits(const Config& config) {
     out.batch_items = std::min(out.batch_items, out.requests_in_flight);
     out.page_bytes = std::min(out.page_bytes, page_bytes_most);
     out.backup_room_bytes = backup_room(config);
-    // A coordinator sends a write to owners until the deadline of the request. A write that arrives after the tombstone
-    // of its key was purged would bring deleted data back. So tombstones are kept this long, whatever the setting.
+    // A coordinator keeps sending a write to the replicas until the request's deadline. If the write arrived after its
+    // key's tombstone was purged, it would resurrect deleted data. Tombstones are therefore kept at least this long,
+    // whatever the setting says.
     out.tombstone_grace = std::max(out.tombstone_grace, deadline_rules(config).longest + under_way_most);
     if (auto window = parse_window(config.section("repair").text("window"))) out.repair_window = *window;
     const std::string& mode = config.section("sync").text("mode");
@@ -54,7 +56,7 @@ ListenerLimits admin_limits(const Config& config) {
 PeerLimits peer_limits(const Config& config) {
     PeerLimits out = configured_limits(config);
     out.connections_per_address = out.connections / 4;
-    // A queue may take only as much as it leaves free.
+    // A queue may use only as much of the budget as it leaves free, so a full queue needs twice its size.
     out.all_queues_bytes = std::max(out.all_queues_bytes, 2 * out.queue_bytes);
     return out;
 }

@@ -1,5 +1,5 @@
-// Makes the manual of all settings (--explain) and a configuration file with every default (--print-default-config)
-// from the schema.
+// Generates, from the schema, the reference of all settings (--explain) and a configuration file with all defaults
+// (--print-default-config).
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 namespace ashlar::host {
 
 std::string manual(const ConfigSchema& schema);
-/// A file that sets everything to its default, with the sections of all plugins, used or not.
+/// Returns a configuration file that sets every setting to its default, including those of unused plugins.
 std::string default_config(const ConfigSchema& schema);
 
 }  // namespace ashlar::host

@@ -19,7 +19,8 @@
 namespace ashlar::host {
 namespace {
 
-/// Parts of a line come from outside, and JSON is UTF-8.
+/// Replaces non-ASCII bytes if the text is not valid UTF-8. JSON requires UTF-8, and parts of a line are untrusted
+/// input.
 std::string as_unicode(View text) {
     boost::system::error_code bad;
     std::string out(text);
@@ -40,7 +41,7 @@ std::string audit_line(WallTime at, View node, View kind, View user, View text) 
 
 }  // namespace
 
-/// Opens the file for each batch, so that it may be moved or removed at any time.
+/// Reopens the file for each batch, so that the file may be moved or deleted at any time.
 class AuditFile::Outlet final : public LogOutlet {
 public:
     Outlet(std::string path, Limits limits, std::shared_ptr<Condition> condition)
@@ -65,7 +66,7 @@ public:
 private:
     std::string older(unsigned steps) const { return steps == 0 ? path_ : kit::text(path_, ".", steps); }
 
-    /// Gives an errno, or 0.
+    /// Appends the lines, rotating the file first if it is full. Returns an errno, or 0 on success.
     int append(View lines) const {
         struct stat facts {};
         const bool is_there = ::stat(path_.c_str(), &facts) == 0;
@@ -75,7 +76,7 @@ private:
             if (std::rename(older(steps - 1).c_str(), older(steps).c_str()) != 0 && errno != ENOENT) return errno;
         const FileDescriptor file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
         if (file.get() < 0) return errno;
-        // For auditors in the group of its directory, whatever the node's umask is.
+        // Make a new file readable by auditors in its group, whatever the node's umask is.
         if (!is_there || is_full) (void)::fchmod(file.get(), 0640);
         const off_t before = is_there && !is_full ? facts.st_size : 0;
         while (!lines.empty()) {
@@ -83,7 +84,7 @@ private:
             if (written >= 0) lines.remove_prefix(static_cast<std::size_t>(written));
             if (written >= 0 || errno == EINTR) continue;
             const int failure = errno;
-            (void)!::ftruncate(file.get(), before);  // no half line
+            (void)!::ftruncate(file.get(), before);  // Remove a partly written line.
             return failure;
         }
         return ::fdatasync(file.get()) == 0 || errno == EINVAL ? 0 : errno;

@@ -1,7 +1,8 @@
-// The lines of the audit log in files of their own (security.audit_file): one JSON object a line.
+// Writes the audit log to its own file (security.audit_file), with one JSON object per line.
 //
-// A thread appends and syncs them, so no request waits. A full file gets the ending .1, the one before it .2, and the
-// oldest goes. What cannot be written is counted, and a line says so once there is room again.
+// A background thread appends and syncs the lines, so no request waits. A full file is rotated to the suffix .1, older
+// files move up by one, and the oldest is deleted. Lines that cannot be written are counted, and a line reports the gap
+// once writing works again.
 #pragma once
 
 #include <memory>
@@ -16,24 +17,26 @@ public:
     struct Limits {
         std::uint64_t file_bytes = 64 << 20;
         unsigned files = 8;
-        Duration blocked = seconds(5);  ///< a write that takes longer is reported as a problem
+        Duration blocked = seconds(5);  ///< A write that takes longer is reported as a problem.
     };
-    /// `node`: its name, for each line.
+    /// `node` is the node's name, which is included in every line.
     AuditFile(std::string path, std::string node, std::shared_ptr<Meter> meter, Limits limits);
 
-    /// One thread at a time.
+    /// Queues a record. Only one thread at a time may call this.
     void write(WallTime at, View kind, View user, View text);
-    /// Why the last lines were not written, for the status; empty: they were. Any thread.
+    /// Returns why the last lines could not be written, for the status, or an empty string. May be called on any
+    /// thread.
     std::string problem() const;
-    /// Has the thread look whether the file could be written, so that problem() knows before a line is lost.
+    /// Asks the writer thread to check that the file is writable, so that problem() reports a fault before a line is
+    /// lost.
     void check() const { writer_.check_outlet(); }
     bool drain(Duration patience) const { return writer_.drain(patience); }
 
 private:
     class Outlet;
-    /// What the writing thread tells the others.
+    /// The state that the writer thread publishes to other threads.
     struct Condition {
-        std::atomic<int> failure{0};  ///< an errno
+        std::atomic<int> failure{0};  ///< The errno of the last write or check, or 0.
         std::atomic<std::int64_t> busy_since_us{INT64_MAX};
     };
     const std::string path_;

@@ -41,7 +41,7 @@ std::string formatted(spdlog::formatter& formatter, LogLevel level, View text) {
     return {line.data(), line.size()};
 }
 
-/// Called on the log thread.
+/// Formats the line that reports dropped lines. Called on the log thread.
 std::string lost_note(std::uint64_t lost, bool in_journal) {
     const std::string text =
         kit::text(lost, " log lines were dropped here because the log reader was too slow or its disk was full");
@@ -55,10 +55,10 @@ std::unique_ptr<LogWriter> writer_to(bool in_journal, std::shared_ptr<Meter> met
                       : std::make_unique<LogWriter>(STDERR_FILENO, std::move(meter), note);
 }
 
-/// Signals of a crash.
+/// The signals that indicate a crash.
 constexpr std::array crashes{SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT};
 
-/// Static, because a signal handler needs it.
+/// The state of the crash handler. Its instance is global, because a signal handler has no other way to reach it.
 struct LastLines {
     std::atomic<const LogWriter*> writer{nullptr};
     std::array<struct sigaction, crashes.size()> before{};
@@ -95,7 +95,7 @@ struct ConsoleLog::Sink {
     const std::shared_ptr<Meter> meter;
     const bool in_journal = leads_to_journal(STDERR_FILENO);
     std::atomic<LogLevel> least{LogLevel::info};
-    std::mutex lock;  ///< for everything below
+    std::mutex lock;  ///< Protects the members below.
     spdlog::pattern_formatter formatter{pattern};
     std::string always;
     std::unique_ptr<LogWriter> writer;
@@ -123,7 +123,7 @@ void ConsoleLog::always(std::initializer_list<LogField> fields) {
 void ConsoleLog::audit_to(const std::string& path, const std::string& node) {
     const std::lock_guard held(sink_->lock);
     sink_->audit = std::make_unique<AuditFile>(path, node, sink_->meter, AuditFile::Limits{});
-    // Shows at once whether it can be written, and auditors see where the node was down.
+    // This record shows at once whether the file is writable, and lets auditors see when the node was down.
     sink_->audit->write(wall_now(), "start", {}, "the node has started");
 }
 

@@ -1,8 +1,8 @@
-// The log on standard error: time, level, text; in systemd's journal: level, text, fields. Any thread. The only code
-// that uses spdlog.
+// The node's log. On standard error a line has a time, a level and a text; in systemd's journal it has a level, a text
+// and fields. The class may be used on any thread, and is the only user of spdlog.
 //
-// Writing never blocks on the reader of the log (log_writer.h). Lines written before a crash still appear. Control
-// characters are replaced by spaces: part of a line may come from peers, which could otherwise forge lines.
+// Writing never blocks on the log's reader (see log_writer.h), and queued lines are flushed at a crash. Control
+// characters are replaced by spaces, because parts of a line may come from peers, which could otherwise forge lines.
 #pragma once
 
 #include <initializer_list>
@@ -15,25 +15,26 @@ namespace ashlar::host {
 
 class ConsoleLog final : public Log {
 public:
-    /// Drops lines below `least`, but none with the field `audit`. Only one instance per process: its signal handlers
-    /// write the last lines at a crash.
+    /// Drops lines below the level `least`, except those with the field `audit`. A process may have only one instance,
+    /// because it installs the signal handlers that flush the log at a crash.
     ConsoleLog(LogLevel least, std::shared_ptr<Meter> meter);
     ~ConsoleLog() override;
     void write(LogLevel level, View line) noexcept override { write_fields(level, line, {}); }
     void write_fields(LogLevel level, View line, std::initializer_list<LogField> fields) noexcept override;
     void set_least(LogLevel least);
-    /// Fields of every line from now on.
+    /// Sets fields that are added to every later line.
     void always(std::initializer_list<LogField> fields);
-    /// Lines with the field `audit` also go to this file from now on (audit_file.h).
+    /// Copies all later lines with the field `audit` to the file at `path` (see audit_file.h).
     void audit_to(const std::string& path, const std::string& node);
-    /// Empty: there is none.
+    /// Returns AuditFile::problem(), or an empty string if there is no audit file.
     std::string audit_problem() const;
-    /// AuditFile::check(), if there is an audit file.
+    /// Calls AuditFile::check() if there is an audit file.
     void check_audit_file() const;
-    /// The last line of a process that ends. In the journal it comes through standard error, of which systemd knows
-    /// whose it is: a busy journal no longer finds that out of other lines once the process is gone.
+    /// Writes the last line before the process exits. With the journal, the line goes through standard error, which
+    /// systemd already associates with the service. A busy journal cannot attribute other messages once their process
+    /// is gone.
     void last_word(LogLevel level, View line);
-    /// Waits until all lines are written; false: time-out.
+    /// Waits until all lines have been written. Returns false on a timeout.
     bool drain(Duration patience) const;
 
 private:
@@ -41,7 +42,7 @@ private:
     std::unique_ptr<Sink> sink_;
 };
 
-/// "debug", "info", "warn" or "error"; any other name is info.
+/// Parses "debug", "info", "warn" or "error". Any other name means info.
 LogLevel log_level_of(View name);
 
 }  // namespace ashlar::host

@@ -1,4 +1,4 @@
-// All lines leave through one function, whose place in the source says nothing of them.
+// Omit the source location from journal entries, since all lines are sent from one function.
 #define SD_JOURNAL_SUPPRESS_LOCATION
 
 #include "host/log/journal.h"
@@ -19,13 +19,13 @@
 namespace ashlar::host {
 namespace {
 
-/// Between the fields of a line. Text has no control characters.
+/// Separates the fields of a line. It cannot occur in a text, because texts contain no control characters.
 constexpr char separator = '\x1f';
 constexpr std::size_t batch = 64 << 10;
 constexpr std::size_t text_bytes_most = batch / 2;
 constexpr std::size_t value_bytes_most = 1000;
 
-/// The levels of syslog.
+/// Returns the syslog priority of a level.
 char priority_of(LogLevel level) {
     return level == LogLevel::error ? '3' : level == LogLevel::warn ? '4' : level == LogLevel::debug ? '7' : '6';
 }
@@ -49,7 +49,7 @@ private:
         fields_.clear();
         while (!line.empty()) {
             const std::size_t end = std::min(line.find(separator), line.size());
-            // The journal only reads what it is given.
+            // The const_cast is safe because sd_journal_sendv only reads the data.
             fields_.push_back({const_cast<char*>(line.data()), end});
             line.remove_prefix(std::min(end + 1, line.size()));
         }
@@ -80,7 +80,7 @@ std::string journal_fields(std::initializer_list<LogField> fields) {
         out += kit::text(separator, "ASHLAR_");
         for (char c : field.name) out += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
         out += '=';
-        // Some values come from other nodes.
+        // Sanitise the value, since it may come from another node.
         out += without_controls(field.value.substr(0, value_bytes_most));
     }
     return out;

@@ -1,4 +1,4 @@
-// Log lines for systemd's journal: each with its level and what it is about, so that journalctl can select them.
+// Formats log lines for systemd's journal, with a priority and fields by which journalctl can filter them.
 #pragma once
 
 #include <initializer_list>
@@ -10,18 +10,20 @@
 
 namespace ashlar::host {
 
-/// systemd says in the environment which stream of this process leads to the journal.
+/// Whether `descriptor` is connected to the journal, according to the variable JOURNAL_STREAM.
 bool leads_to_journal(int descriptor);
 
-/// With a space for each control character.
+/// Returns `text` with each control character replaced by a space.
 std::string without_controls(View text);
 
-/// A whole line for the outlet below. `text` must have no control characters. `always`: from journal_fields().
+/// Formats a line for journal_outlet(). `text` must not contain control characters. `always` holds additional fields,
+/// formatted by journal_fields().
 std::string journal_line(LogLevel level, View text, std::initializer_list<LogField> fields, View always = {});
 std::string journal_fields(std::initializer_list<LogField> fields);
 std::unique_ptr<LogOutlet> journal_outlet();
 
-/// Prints lines on standard error before there is a log. The journal gets their level.
+/// Prints lines directly to standard error, for use before the log exists. If standard error is connected to the
+/// journal, each line is prefixed with its priority.
 void print_lines(LogLevel level, View lines);
 
 }  // namespace ashlar::host

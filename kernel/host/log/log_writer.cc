@@ -16,9 +16,9 @@ namespace ashlar::host {
 namespace {
 
 constexpr Duration last_patience = seconds(2);
-constexpr Duration rest = milliseconds(100);  // pause after a failed write
+constexpr Duration rest = milliseconds(100);  // The pause after a failed write.
 
-/// std::this_thread::sleep_for is not safe in a signal handler.
+/// Sleeps with nanosleep, because std::this_thread::sleep_for is not safe in a signal handler.
 void sleep_for(Duration length) {
     timespec left{length.us / 1'000'000, length.us % 1'000'000 * 1000};
     while (::nanosleep(&left, &left) != 0 && errno == EINTR) {
@@ -28,7 +28,7 @@ void sleep_for(Duration length) {
 class DescriptorOutlet final : public LogOutlet {
 public:
     explicit DescriptorOutlet(int descriptor) : descriptor_(descriptor) {}
-    /// A pipe takes this many in one piece, so lines of other writers cannot come between.
+    /// Writes of up to PIPE_BUF bytes to a pipe are atomic, so they are not interleaved with other writers' lines.
     std::size_t batch_bytes() const override { return PIPE_BUF; }
     bool write(View lines) override;
 
@@ -64,8 +64,8 @@ struct LogWriter::SharedState {
           note(std::move(n)) {}
 
     void serve();
-    bool carry_out();
-    bool tell_lost();
+    bool write_batch();
+    bool report_lost_lines();
     bool put(View lines);
     View next_lines();
     void lose(std::uint64_t lines) {
@@ -73,7 +73,7 @@ struct LogWriter::SharedState {
         lost_in_all.add(static_cast<std::int64_t>(lines));
     }
     bool is_idle() const { return taken.load() == written.load() && lost.load() == 0; }
-    /// Everything that can be written was written.
+    /// Whether everything has been written that can be written at present.
     bool is_done() const { return taken.load() == written.load() && (lost.load() == 0 || refuses.load()); }
     void ring_bell() {
         bell.fetch_add(1);
@@ -81,15 +81,15 @@ struct LogWriter::SharedState {
     }
 
     const std::unique_ptr<LogOutlet> outlet;
-    std::string batch;  ///< of the log thread
+    std::string batch;  ///< Used only by the log thread.
     const std::shared_ptr<Meter> meter;
     Meter::Counter& lost_in_all;
     const Note note;
     std::array<char, room_bytes> ring;
-    std::atomic<std::uint64_t> written{0};  ///< bytes ever put into the ring
-    std::atomic<std::uint64_t> taken{0};    ///< bytes ever removed from the ring
-    std::atomic<std::uint64_t> lost{0};     ///< lost lines not yet reported in the log
-    std::atomic<bool> refuses{false};       ///< the last write to the outlet failed
+    std::atomic<std::uint64_t> written{0};  ///< The total bytes ever put into the ring.
+    std::atomic<std::uint64_t> taken{0};    ///< The total bytes ever removed from the ring.
+    std::atomic<std::uint64_t> lost{0};     ///< Lost lines that the log has not reported yet.
+    std::atomic<bool> refuses{false};       ///< Whether the last write to the outlet failed.
     std::atomic<std::uint32_t> bell{0};
     std::atomic<bool> is_closing{false};
     std::atomic<bool> wants_check{false};
@@ -97,21 +97,22 @@ struct LogWriter::SharedState {
 
 void LogWriter::SharedState::serve() {
     for (;;) {
-        // The bell before all that it tells of: a ring between a look and the wait would be lost otherwise.
+        // Read the bell before checking the state. Otherwise a notification between the check and the wait would be
+        // lost.
         const std::uint32_t heard = bell.load();
         if (is_closing.load()) return;
         if (is_idle() && wants_check.exchange(false))
             outlet->check();
         else if (is_idle())
             bell.wait(heard);
-        else if (!carry_out())
+        else if (!write_batch())
             sleep_for(rest);
     }
 }
 
-/// Writes some of the queued lines. False: the descriptor accepts no data now.
-bool LogWriter::SharedState::carry_out() {
-    if (taken.load() == written.load()) return tell_lost();
+/// Writes one batch of the queued lines. Returns false if the outlet did not accept it.
+bool LogWriter::SharedState::write_batch() {
+    if (taken.load() == written.load()) return report_lost_lines();
     const View lines = next_lines();
     const bool has_left = put(lines);
     if (!has_left) lose(static_cast<std::uint64_t>(std::count(lines.begin(), lines.end(), '\n')));
@@ -119,14 +120,14 @@ bool LogWriter::SharedState::carry_out() {
     return has_left;
 }
 
-bool LogWriter::SharedState::tell_lost() {
+bool LogWriter::SharedState::report_lost_lines() {
     const std::uint64_t lines = lost.load();
     if (!put(note(lines))) return false;
     lost.fetch_sub(lines);
     return true;
 }
 
-/// As many whole lines as the outlet takes at once. Of a longer line, a part.
+/// Returns as many whole lines as fit into one batch, or the first part of a line that is longer than a batch.
 View LogWriter::SharedState::next_lines() {
     const std::uint64_t from = taken.load();
     const std::size_t size = std::min<std::uint64_t>(written.load() - from, batch.size());
@@ -150,13 +151,13 @@ LogWriter::LogWriter(int descriptor, std::shared_ptr<Meter> meter, Note note)
 
 LogWriter::LogWriter(std::unique_ptr<LogOutlet> outlet, std::shared_ptr<Meter> meter, Note note)
     : shared_(std::make_shared<SharedState>(std::move(outlet), std::move(meter), std::move(note))) {
-    thread_ = std::thread([desk = shared_] {
+    thread_ = std::thread([state = shared_] {
         enter_thread("log");
-        // The thread uses little time, and log lines should not be late on a busy machine. Without the permission for
-        // this priority it runs at the normal one.
+        // Raise the thread's priority, since it uses little CPU time and log lines should not be late on a busy
+        // machine. If that is not permitted, the thread keeps the normal priority.
         constexpr int sooner = -10;
         (void)::setpriority(PRIO_PROCESS, 0, sooner);
-        desk->serve();
+        state->serve();
     });
 }
 
@@ -171,15 +172,15 @@ LogWriter::~LogWriter() {
 }
 
 void LogWriter::write(View line) noexcept {
-    SharedState& desk = *shared_;
-    const std::uint64_t at = desk.written.load();
-    if (desk.lost.load() != 0 || line.size() > room_bytes - (at - desk.taken.load())) return desk.lose(1);
+    SharedState& state = *shared_;
+    const std::uint64_t at = state.written.load();
+    if (state.lost.load() != 0 || line.size() > room_bytes - (at - state.taken.load())) return state.lose(1);
     const std::size_t start = at % room_bytes;
     const std::size_t first = std::min(line.size(), room_bytes - start);
-    std::copy_n(line.begin(), first, desk.ring.begin() + static_cast<std::ptrdiff_t>(start));
-    std::copy_n(line.begin() + static_cast<std::ptrdiff_t>(first), line.size() - first, desk.ring.begin());
-    desk.written.store(at + line.size());
-    desk.ring_bell();
+    std::copy_n(line.begin(), first, state.ring.begin() + static_cast<std::ptrdiff_t>(start));
+    std::copy_n(line.begin() + static_cast<std::ptrdiff_t>(first), line.size() - first, state.ring.begin());
+    state.written.store(at + line.size());
+    state.ring_bell();
 }
 
 void LogWriter::check_outlet() const noexcept {

@@ -1,10 +1,10 @@
-// Writes log lines to a descriptor or the journal without blocking the caller, even if the reader is slow, stalled or
-// gone.
+// Writes log lines to a file descriptor or the journal without blocking the caller, even if the reader is slow, stalled
+// or gone.
 //
 // Lines wait in a bounded ring buffer, and a thread writes them in batches of whole lines. If a line does not fit, it
 // and all later lines are counted as lost until the buffer is empty; then one line reports how many were lost. Lines
-// that fail to be written, because the disk is full or the reader is gone, are counted too. write(): one thread at a
-// time. The other functions: any thread.
+// that fail to be written, because the disk is full or the reader is gone, are counted too. Only one thread at a time
+// may call write(), while any thread may call the other functions.
 #pragma once
 
 #include <atomic>
@@ -18,13 +18,13 @@
 
 namespace ashlar::host {
 
-/// Where the lines go. May block. Used by the log thread alone.
+/// The destination of log lines. Its methods may block, and only the log thread calls them.
 class LogOutlet {
 public:
     virtual ~LogOutlet() = default;
-    /// The most that write() is given at once. Of a longer line it gets parts.
+    /// The maximum size of one write(). A longer line is passed in parts.
     virtual std::size_t batch_bytes() const = 0;
-    /// Writes whole lines. False: it cannot now, and they are lost.
+    /// Writes whole lines. Returns false if they could not be written, in which case they are lost.
     virtual bool write(View lines) = 0;
     /// See LogWriter::check_outlet().
     virtual void check() {}
@@ -45,11 +45,11 @@ public:
     LogWriter(const LogWriter&) = delete;
     LogWriter& operator=(const LogWriter&) = delete;
 
-    /// `line` is a whole line with its line feed.
+    /// Queues a line, which must end with a line feed.
     void write(View line) noexcept;
-    /// Has the log thread call LogOutlet::check() once it has nothing to write.
+    /// Asks the log thread to call LogOutlet::check() once it has nothing to write.
     void check_outlet() const noexcept;
-    /// Waits until all lines are written; false: time-out. Safe in a signal handler.
+    /// Waits until all lines have been written, and returns false on a timeout. It is safe to call in a signal handler.
     bool drain(Duration patience) const noexcept;
 
 private:

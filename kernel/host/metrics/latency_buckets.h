@@ -1,4 +1,4 @@
-// The buckets of all histograms of times.
+// The buckets that all latency histograms share.
 #pragma once
 
 #include <array>
@@ -7,7 +7,7 @@
 
 namespace ashlar::host {
 
-/// Upper bounds in microseconds. One more bucket has all that took longer.
+/// The buckets' upper bounds in microseconds. A final bucket counts everything above the last bound.
 inline constexpr std::array<std::int64_t, 16> latency_bounds_us{
     100,    250,     500,     1'000,   2'500,     5'000,     10'000,    25'000,
     50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000};
@@ -19,7 +19,7 @@ constexpr std::size_t latency_bucket(std::int64_t took_us) {
     return bucket;
 }
 
-/// How often something took how long.
+/// A latency histogram.
 struct Latency {
     std::array<std::uint64_t, latency_buckets> buckets{};
     std::uint64_t sum_us = 0;

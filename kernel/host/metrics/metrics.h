@@ -1,5 +1,6 @@
-// The counters of a node by name, with their descriptions. Getting one may lock and allocate; counting never does. Any
-// thread. Counters and descriptions live as long as this object.
+// The registry of a node's counters and their descriptions. Looking up a counter may lock and allocate, but
+// incrementing it never does. The class may be used on any thread. Counters and descriptions live as long as the
+// registry.
 #pragma once
 
 #include <map>
@@ -11,10 +12,10 @@
 
 namespace ashlar::host {
 
-/// The metric of all figures that nobody has described.
+/// The metric name under which values without a description are exported.
 inline constexpr View plugin_value = "ashlar_plugin_value";
 
-/// A number for status and /metrics. Meter::describe() explains the texts.
+/// A named value for the status and /metrics. See Meter::describe() for the meaning of the text members.
 struct Figure {
     std::string name;
     std::int64_t value = 0;
@@ -45,7 +46,8 @@ public:
             out.push_back(described(name, counter.value.load(std::memory_order_relaxed)));
         return out;
     }
-    /// A number that is kept elsewhere, such as a fact of the storage engine, with the description of its name.
+    /// Attaches the registered description to a value that is kept elsewhere, such as a statistic of the storage
+    /// engine.
     Figure figure(const std::string& name, std::int64_t value) const {
         std::lock_guard lock(mutex_);
         return described(name, value);

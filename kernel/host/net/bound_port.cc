@@ -13,10 +13,10 @@ using boost::asio::ip::tcp;
 
 namespace {
 
-/// Why a port could not be bound, and what to do; `error` is an errno.
+/// Builds the error, with advice, for a port that could not be bound. `error` is an errno.
 Error port_refused(const ListenAddress& address, View whom, int error) {
     const char* advice = "";
-    // A machine that has just started may get its address later.
+    // A missing address is reported as unavailable, because a machine that has just booted may get it later.
     Code code = Code::io;
     if (error == EADDRINUSE) {
         advice =
@@ -62,8 +62,8 @@ boost::asio::ip::address remote_address(const tcp::socket& socket, boost::system
 
 Result<void> listen_port(tcp::acceptor& acceptor, View whom) {
     boost::system::error_code error;
-    // Accepted connections inherit the option. Without it their remains would keep a restarted node from binding the
-    // port.
+    // Accepted connections inherit SO_REUSEADDR. Without it, their TIME_WAIT sockets would keep a restarted node from
+    // binding the port.
     acceptor.set_option(tcp::acceptor::reuse_address(true), error);
     if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
     if (error) return fail(Code::io, kit::text("cannot listen for ", whom, ": ", error.message()));

@@ -10,10 +10,10 @@
 
 namespace ashlar::host {
 
-/// Binds the port without accepting connections yet. Returns the real address, which matters for port 0. Fails with io,
-/// or with unavailable if the machine does not have the address now; the message names `whom` the port is for.
+/// Binds the port without accepting connections yet. Returns the bound address, which matters for port 0. Fails with
+/// io, or with unavailable if the machine does not have the address at present. `whom` names the port in the message.
 Result<std::string> bind_port(boost::asio::ip::tcp::acceptor& acceptor, const ListenAddress& address, View whom);
-/// Who is at the other end. An IPv4 address is given as such, also on a port that serves both kinds.
+/// Returns the peer's address. An IPv4-mapped address on a dual-stack port is converted to plain IPv4.
 boost::asio::ip::address remote_address(const boost::asio::ip::tcp::socket& socket, boost::system::error_code& gone);
 /// Starts to accept connections. Fails with io.
 Result<void> listen_port(boost::asio::ip::tcp::acceptor& acceptor, View whom);

@@ -1,10 +1,10 @@
-// Resolves host names on a thread of its own, since the system's resolver may block for a long time.
+// Resolves host names on a separate thread, since the system's resolver may block for a long time.
 //
-// One lookup at a time, at most names_max names and questions_max queued lookups; more are refused. An answer is fresh
-// for 30 s; after that the name is looked up again, and the old answer serves until the new one arrives. A failed
-// lookup is repeated after a pause. If an address does not respond, the caller reports it with doubt() and gets the
-// next address of the name. Loop only. The thread starts with the first lookup, and a pending lookup does not delay the
-// shutdown.
+// Lookups run one at a time. At most names_max names are cached and questions_max lookups queued, and further ones are
+// refused. An answer is fresh for 30 s; after that the name is looked up again, and the old answer is used until the
+// new one arrives. A failed lookup is retried after a pause. If an address does not respond, the caller calls
+// report_failure() and then gets the name's next address. The thread starts with the first lookup, and a pending lookup
+// does not delay shutdown. Use the class only on the event loop.
 #pragma once
 
 #include <functional>
@@ -36,7 +36,7 @@ public:
     void begin(std::function<void()> answered) { answered_ = std::move(answered); }
     /// Returns an IP address. Fails with unavailable if the name has none or its lookup is pending.
     Result<std::string> find(const std::string& name, Instant now);
-    /// The address that find() returned does not respond.
+    /// Reports that the address that find() returned does not respond.
     void report_failure(const std::string& name, Instant now);
 
 private:
@@ -46,8 +46,8 @@ private:
     };
     struct Known {
         std::vector<std::string> addresses;
-        std::string why;       ///< why the last lookup failed
-        std::size_t turn = 0;  ///< index of the current address, modulo their number
+        std::string why;       ///< Why the last lookup failed.
+        std::size_t turn = 0;  ///< The index of the current address, modulo the number of addresses.
         Instant used;
         Instant answered;
         bool is_asked = false;
@@ -58,7 +58,7 @@ private:
     bool make_room();
 
     Reactor& reactor_;
-    Duration rest_;  ///< minimum time between lookups after a failure or a doubt()
+    Duration rest_;  ///< The minimum time between lookups after a failure or a report_failure().
     std::function<void()> answered_;
     std::map<std::string, Known> names_;
     JobThread<Question> thread_;

@@ -16,7 +16,7 @@
 namespace ashlar::host {
 namespace {
 
-/// Without the zone, which means nothing to others.
+/// Formats an address without its IPv6 zone, which means nothing on other machines.
 std::string text_of(const sockaddr* address) {
     char out[INET6_ADDRSTRLEN] = "";
     if (address->sa_family == AF_INET)
@@ -59,7 +59,7 @@ std::string address_towards(const std::string& address) {
     addrinfo* found = nullptr;
     if (::getaddrinfo(address.c_str(), "9", &wish, &found) != 0) return {};
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> held(found, ::freeaddrinfo);
-    // To connect a datagram socket only chooses the way.
+    // Connecting a datagram socket selects a route without sending anything.
     const FileDescriptor probe(::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     if (!probe.is_open()) return {};
     sockaddr_storage own{};
@@ -69,7 +69,7 @@ std::string address_towards(const std::string& address) {
     return is_found ? text_of(reinterpret_cast<const sockaddr*>(&own)) : std::string();
 }
 
-ListenAddress as_kernel_can(ListenAddress wanted) {
+ListenAddress supported_listen_address(ListenAddress wanted) {
     if (!wanted.any || wanted.host.find(':') == std::string::npos) return wanted;
     const FileDescriptor probe(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
     if (!probe.is_open() && errno == EAFNOSUPPORT) wanted.host = "0.0.0.0";
@@ -89,7 +89,7 @@ bool SeedRoutes::find(const std::vector<std::string>& seeds) {
         bool is_known = false;
         bool is_own = false;
         for (const std::string& there : addresses ? *addresses : std::vector<std::string>()) {
-            // The name of this node leads to all of its networks.
+            // A seed that is this node does not count as a route, because its name resolves to all of its networks.
             if (const auto at = std::ranges::find(own_, there); at != own_.end()) {
                 is_seed_[static_cast<std::size_t>(at - own_.begin())] = is_own = true;
                 continue;

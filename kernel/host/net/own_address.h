@@ -1,4 +1,4 @@
-// By which of its addresses others reach this machine. Sends nothing and never fails.
+// Determines the address by which other machines reach this one. The functions send no packets and never fail.
 #pragma once
 
 #include <functional>
@@ -10,35 +10,36 @@
 
 namespace ashlar::host {
 
-/// The addresses that other machines may know: not those of loopback or of one cable. IPv4 comes first.
+/// Returns this machine's addresses, except loopback and IPv6 link-local ones. IPv4 addresses come first.
 std::vector<std::string> machine_addresses();
-/// The address of this machine from which a packet to `address` would leave; empty: no way leads there.
+/// Returns the local address from which a packet to `address` would be sent, or an empty string if there is no route.
 std::string address_towards(const std::string& address);
-/// `[::]` is every address of the machine, and those of IPv4 alone where the kernel has no IPv6.
-ListenAddress as_kernel_can(ListenAddress wanted);
+/// Replaces the wildcard `[::]` by 0.0.0.0 if the operating system has no IPv6 support.
+ListenAddress supported_listen_address(ListenAddress wanted);
 
-/// What is known of the seeds, and which address of this machine follows from it. Pure but for its functions.
+/// Chooses the local address to advertise, from the routes to the seeds. All I/O goes through the injected functions.
 class SeedRoutes {
 public:
     using LookUp = std::function<Result<std::vector<std::string>>(const std::string& name)>;
     using Towards = std::function<std::string(const std::string& address)>;
 
-    /// `own`: machine_addresses(), those that the ports are open at.
+    /// `own` lists those of machine_addresses() on which the node listens.
     SeedRoutes(std::vector<std::string> own, LookUp look_up, Towards towards);
 
-    /// Looks the seeds up, HOST:PORT each. True: another node is among them, and a way leads there.
+    /// Resolves the seeds, each given as HOST:PORT. Returns true if at least one is another node with a route to it.
     bool find(const std::vector<std::string>& seeds);
-    /// The address that leads to the most seeds; else that of a seed which is this node; else the first.
+    /// Returns the local address that has a route to the most seeds. Failing that, it returns a local address that is
+    /// itself a seed, or else the first one.
     std::string best() const;
-    /// The seeds that have no address, or none that a way leads to.
+    /// The seeds that could not be resolved or have no route.
     const std::vector<std::string>& missing() const { return missing_; }
 
 private:
     std::vector<std::string> own_;
     LookUp look_up_;
     Towards towards_;
-    std::vector<std::size_t> leads_;  ///< of each own address: to how many other seeds
-    std::vector<bool> is_seed_;       ///< of each own address: a seed has it
+    std::vector<std::size_t> leads_;  ///< For each local address, the number of other seeds that it has a route to.
+    std::vector<bool> is_seed_;       ///< For each local address, whether a seed resolves to it.
     std::vector<std::string> missing_;
 };
 

@@ -1,4 +1,5 @@
-// The counters that all ports have. /metrics tells the ports apart by a label, status by a prefix of the name.
+// The counters that every port has. /metrics distinguishes the ports by a label, and the status by a prefix of the
+// counter's name.
 #pragma once
 
 #include <string>
@@ -9,12 +10,12 @@
 
 namespace ashlar::host {
 
-/// Each call makes a counter: keep the reference.
+/// Every call looks up or creates its counter, so callers should keep the reference.
 class PortCounters {
 public:
     PortCounters(Meter& meter, std::string port, std::string prefix)
         : meter_(meter), port_(std::move(port)), prefix_(std::move(prefix)) {}
-    /// Of a port for clients, operators or monitoring.
+    /// Creates the counters of the client, admin or monitoring port.
     PortCounters(Meter& meter, const std::string& port) : PortCounters(meter, port, "front_" + port) {}
 
     Meter::Counter& open() const { return counter("open", "ashlar_connections", "Open connections."); }
@@ -38,7 +39,7 @@ public:
     }
     Meter::Counter& sent(View name) const { return counter(name, "ashlar_sent_bytes_total", "Bytes sent."); }
 
-    /// `name`: in status, behind the prefix. `reason`: a second label.
+    /// Registers a counter. The status shows it as `name` after the prefix, and `reason` becomes a second label.
     Meter::Counter& counter(View name, View metric, View help, View reason = {}, View formerly = {}) const {
         const std::string more = reason.empty() ? "" : kit::text(",reason=\"", reason, "\"");
         return meter_.metric(kit::text(metric, "{port=\"", port_, "\"", more, "}"), help, kit::text(prefix_, "_", name),

@@ -1,4 +1,4 @@
-// Asks the kernel how long ago data last arrived on a TCP socket.
+// Asks the operating system how long ago data last arrived on a TCP socket.
 #pragma once
 
 #include <netinet/in.h>
@@ -12,8 +12,8 @@
 
 namespace ashlar::host {
 
-/// Returns a lower bound, or 0 if the age is not known. The kernel counts in ticks of 1 to 10 ms, and data that has
-/// just arrived can be one tick old, so a tick is subtracted.
+/// Returns a lower bound, or 0 if the age is not known. Linux counts in ticks of 1 to 10 ms, and data that has just
+/// arrived can be one tick old, so a tick is subtracted.
 inline Duration receive_age(int socket) {
     tcp_info info;
     info.tcpi_last_data_recv = 0;

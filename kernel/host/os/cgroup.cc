@@ -8,14 +8,14 @@ namespace ashlar::host {
 std::vector<std::string> cgroup_directories(const std::string& root, const std::string& controller) {
     std::vector<std::string> out;
     std::ifstream groups(root + "/proc/self/cgroup");
-    // HIERARCHY:CONTROLLERS:GROUP; version 2 has the hierarchy 0.
+    // Each line is HIERARCHY:CONTROLLERS:GROUP. Under cgroup v2 the hierarchy is 0.
     for (std::string line; std::getline(groups, line);) {
         const std::size_t first = line.find(':');
         const std::size_t second = line.find(':', first + 1);
         if (first == std::string::npos || second == std::string::npos) continue;
         const std::string controllers = line.substr(first + 1, second - first - 1);
-        // Several may share a tree, as "cpu,cpuacct" do. It is mounted by their names, in any order, and has a link for
-        // each.
+        // Several controllers may share a hierarchy, as in "cpu,cpuacct". Its mount point lists their names in any
+        // order, and each controller has a symbolic link to it.
         if (!controllers.empty() && ("," + controllers + ",").find("," + controller + ",") == std::string::npos)
             continue;
         std::string mount = root + "/sys/fs/cgroup";

@@ -6,8 +6,8 @@
 
 namespace ashlar::host {
 
-/// The directories of its group and of those around it, which limit it as well. `controller`: of version 1, which has
-/// one tree for each. `root` is where the system's files are; tests have their own.
+/// Returns the directories of the process's cgroup and of its ancestors, whose limits also apply. `controller` selects
+/// the hierarchy under cgroup v1. `root` is prepended to the system paths, so that tests can supply their own files.
 std::vector<std::string> cgroup_directories(const std::string& root, const std::string& controller);
 
 }  // namespace ashlar::host

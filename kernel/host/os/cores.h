@@ -1,4 +1,4 @@
-// node.cores: the processors on which a node runs, so that the nodes of a machine keep out of each other's caches.
+// Implements node.cores, which pins a node to certain CPUs so that the nodes of one machine do not share CPU caches.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace ashlar::host {
 
-/// "0-3,8" as numbers; none of an empty text. Fails with invalid_request. Pure.
+/// Parses a CPU list such as "0-3,8". An empty text gives an empty list. Fails with invalid_request.
 Result<std::vector<unsigned>> parse_cores(View text);
 
-/// Binds this thread, and those that it starts, to a valid list. Gives a warning for the log, or nothing: a node that
-/// has moved to a smaller machine shall still start.
+/// Pins the calling thread, and the threads that it starts later, to a valid CPU list. Problems are returned as a
+/// warning for the log rather than as an error, so that a node that has moved to a smaller machine still starts.
 std::string bind_to_cores(View text);
 
 }  // namespace ashlar::host

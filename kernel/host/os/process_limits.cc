@@ -13,14 +13,14 @@ namespace ashlar::host {
 void hold_standard_descriptors() {
     for (int number = STDIN_FILENO; number <= STDERR_FILENO; ++number) {
         if (::fcntl(number, F_GETFD) >= 0) continue;
-        // open() returns the lowest free number, which is this one. No O_CLOEXEC: child processes inherit standard
-        // descriptors.
+        // open() returns the lowest free number, which is `number`. O_CLOEXEC is not set, because child processes
+        // inherit standard descriptors.
         if (::open("/dev/null", O_RDWR) < 0) (void)::open("/", O_PATH);
     }
 }
 
 void ignore_stray_signals() {
-    // SIGHUP only until the event loop handles it.
+    // SIGHUP is ignored only until the event loop installs its handler.
     for (int number : {SIGPIPE, SIGHUP, SIGXFSZ, SIGTTOU, SIGUSR1, SIGUSR2}) (void)::signal(number, SIG_IGN);
 }
 
@@ -36,7 +36,8 @@ std::size_t raise_descriptor_limit() {
 void forbid_core_dumps() {
     rlimit limit{};
     ::getrlimit(RLIMIT_CORE, &limit);
-    // Too little for any dump. Where a program takes the dumps through a pipe, Linux ignores a limit of 0 and heeds 1.
+    // One byte is too small for any dump. The limit is not 0 because Linux ignores that value when dumps are piped to a
+    // program, whereas it honours 1.
     limit.rlim_cur = std::min<rlim_t>(1, limit.rlim_max);
     ::setrlimit(RLIMIT_CORE, &limit);
 }

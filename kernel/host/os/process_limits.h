@@ -1,5 +1,5 @@
-// Makes the process independent of the state its parent left it in: closed standard descriptors, fatal signals, a low
-// limit on open files. Main thread, before anything else.
+// Makes the process independent of the state that it inherited: closed standard descriptors, fatal signals and a low
+// limit on open files. Call these functions on the main thread before anything else.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ void ignore_stray_signals();
 /// Raises the limit on open files to the hard limit and returns it.
 std::size_t raise_descriptor_limit();
 
-/// From now on a crash leaves no memory of this process behind.
+/// Disables core dumps, so that a crash does not write the process's memory to disk.
 void forbid_core_dumps();
 
 }  // namespace ashlar::host

@@ -1,4 +1,4 @@
-// What the threads beside the event loop do first.
+// Initialises threads other than the event loop.
 #pragma once
 
 #include <pthread.h>

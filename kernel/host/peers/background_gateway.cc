@@ -26,21 +26,21 @@ using boost::asio::ip::tcp;
 using boost::asio::local::stream_protocol;
 using boost::system::error_code;
 
-/// Of connections to and from other nodes: seconds of silence, then the other system is probed ...
+/// The idle time in seconds after which TCP keepalive probes are sent on connections between nodes.
 constexpr int keepalive_s = 3;
-/// ... so often, one second apart, all unanswered.
+/// The number of unanswered probes, one second apart, after which a connection is closed.
 constexpr int keepalive_probes = 3;
-/// The longest time without acknowledgement of sent data. If it is set, the system uses only this limit to end a
-/// connection, so it leaves time for all probes.
+/// TCP_USER_TIMEOUT, the longest wait for an acknowledgement. Once it is set, Linux closes a connection by this limit
+/// alone, so it must leave time for all probes.
 constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
-/// No descriptor was left, say.
+/// The pause after accept() fails, for example because no file descriptor is left.
 constexpr Duration no_room_rest = seconds(1);
-/// ZeroMQ connects again as soon as its connection ends.
+/// How long ZeroMQ's side of a failed dial is held open, because ZeroMQ reconnects as soon as it closes.
 constexpr Duration failed_rest = seconds(1);
-/// Of a Unix socket towards ZeroMQ, which reads what is in it even after the connection was closed for sending too
-/// much, and may take 32 bytes of memory for each.
+/// The send buffer of a Unix socket towards ZeroMQ. It is small because ZeroMQ still reads the buffered bytes after a
+/// peer has been disconnected for sending too much, and may use 32 bytes of memory for each.
 constexpr int inward_buffer_bytes = 8 * 1024;
-/// Until ZeroMQ's thread has read what was sent to it.
+/// How long ZeroMQ's side of an ended connection stays open, so that ZeroMQ's thread can read the remaining bytes.
 constexpr Duration linger = seconds(1);
 
 void set_up(tcp::socket& socket) {
@@ -55,7 +55,7 @@ void set_up(tcp::socket& socket) {
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &silence_ms, sizeof silence_ms);
 }
 
-/// The name of a Unix socket (::getsockname), or of the one that it is connected to (::getpeername).
+/// Returns the name of a Unix socket (with ::getsockname) or of its peer (with ::getpeername).
 std::string name_of_socket(int descriptor, decltype(&::getpeername) ask) {
     sockaddr_un at{};
     socklen_t size = sizeof at;
@@ -63,8 +63,8 @@ std::string name_of_socket(int descriptor, decltype(&::getpeername) ask) {
     return {at.sun_path, size - offsetof(sockaddr_un, sun_path)};
 }
 
-/// For a Unix socket that listens. It is in the abstract namespace, so the node needs no disk for it. Nobody can guess
-/// it and take it first.
+/// Returns a name for a listening Unix socket in the abstract namespace, which needs no file. The name is random, so
+/// that no other process can bind it first.
 std::string unguessable_name() {
     std::uint64_t number = 0;
     if (::getrandom(&number, sizeof number, 0) != sizeof number) std::abort();
@@ -75,15 +75,17 @@ stream_protocol::endpoint abstract_endpoint(const std::string& name) {
     return {'\0' + name};
 }
 
-/// A socket in the abstract namespace has no owner and no permissions: any process on the machine can connect.
+/// Whether the socket's peer is this process. Sockets in the abstract namespace have no permissions, so any process on
+/// the machine can connect.
 bool is_this_process(int descriptor) {
     ucred other{};
     socklen_t size = sizeof other;
     return ::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &other, &size) == 0 && other.pid == ::getpid();
 }
 
-/// libzmq 4.3 aborts the process if it has no descriptor to accept a connection on a Unix socket. The system gives out
-/// the lowest number that is free, so the highest ones show how near the limit is; poll() tells without taking any.
+/// Whether enough file descriptors are free. libzmq 4.3 aborts the process if it has no descriptor to accept a
+/// connection on a Unix socket. Descriptors are allocated lowest first, so the highest numbers show how near the limit
+/// is, and poll() tests them without allocating any.
 bool has_spare_descriptors() {
     constexpr int spare = 16;
     rlimit limit{};
@@ -95,8 +97,8 @@ bool has_spare_descriptors() {
     return std::ranges::count(highest, POLLNVAL, &pollfd::revents) >= spare;
 }
 
-/// Gives a Unix socket a name that no other has.
-bool take_name(int descriptor) {
+/// Binds a Unix socket to a unique name that the operating system chooses.
+bool bind_unique_name(int descriptor) {
     sockaddr_un any{};
     any.sun_family = AF_UNIX;
     return ::bind(descriptor, reinterpret_cast<const sockaddr*>(&any), sizeof any.sun_family) == 0;
@@ -104,7 +106,7 @@ bool take_name(int descriptor) {
 
 }  // namespace
 
-/// A connection to or from another node until it is passed on.
+/// A connection to or from another node that has not been handed to a relay yet.
 struct BackgroundGateway::Opening {
     Opening(Reactor& reactor, tcp::socket with, std::string there)
         : node(std::move(with)), address(std::move(there)), deadline(reactor) {}
@@ -112,7 +114,8 @@ struct BackgroundGateway::Opening {
     tcp::socket node;
     std::string address;
     Timer deadline;
-    std::optional<stream_protocol::socket> zeromq = std::nullopt;  ///< it has asked for this connection
+    /// For an outgoing connection, the Unix socket on which ZeroMQ requested it.
+    std::optional<stream_protocol::socket> zeromq = std::nullopt;
     std::shared_ptr<Handshake> handshake = nullptr;
     bool is_closed = false;
 };
@@ -133,7 +136,8 @@ BackgroundGateway::BackgroundGateway(PeerContext shared, const PeerLimits& limit
 BackgroundGateway::~BackgroundGateway() {
     while (!openings_.empty()) close(Shared(openings_.back()));
     for (auto& [name, guest] : guests_) guest.relay->close();
-    // The last messages of a node say that it stops. ZeroMQ's sockets are closed by now, and still send them.
+    // A node's last messages announce that it is stopping. ZeroMQ's sockets are closed by now but are still flushing
+    // those messages, so keep relaying for a moment.
     const Instant until = steady_now() + milliseconds(last_messages_ms);
     for (const auto& one : dialled_)
         if (const auto relay = one.lock()) relay->finish(until);
@@ -150,14 +154,14 @@ Result<std::string> BackgroundGateway::listen(const ListenAddress& address) {
 void BackgroundGateway::accept() {
     acceptor_.async_accept([this](const error_code& error, tcp::socket socket) {
         if (!acceptor_.is_open()) return;
-        if (!error) welcome(std::move(socket));
+        if (!error) start_incoming(std::move(socket));
         if (!error || error == boost::asio::error::connection_aborted) return accept();
         notes_.counters().accept_failed.add();
         pause_.after(no_room_rest, [this] { accept(); });
     });
 }
 
-void BackgroundGateway::welcome(tcp::socket socket) {
+void BackgroundGateway::start_incoming(tcp::socket socket) {
     error_code gone;
     const std::string address = remote_address(socket, gone).to_string();
     if (gone) return;
@@ -179,11 +183,11 @@ void BackgroundGateway::welcome(tcp::socket socket) {
     opening->node.async_wait(tcp::socket::wait_read, [this, opening](const error_code& error) {
         if (opening->is_closed) return;
         if (error) return close(opening);
-        take_first_byte(opening);
+        detect_protocol(opening);
     });
 }
 
-void BackgroundGateway::take_first_byte(const Shared& opening) {
+void BackgroundGateway::detect_protocol(const Shared& opening) {
     switch (first_byte(opening->node.native_handle())) {
         case FirstByte::tls:
             if (security_.mode() != SecurityMode::off) return shake(opening);
@@ -230,7 +234,8 @@ void BackgroundGateway::refuse(const Shared& opening, PeerProblem problem, const
     opening->zeromq ? close_after(failed_rest, opening) : close(opening);
 }
 
-/// ZeroMQ dials again when its connection ends.
+/// Closes the TCP connection now, but ZeroMQ's side only after `rest`, because ZeroMQ reconnects as soon as its side
+/// closes.
 void BackgroundGateway::close_after(Duration rest, const Shared& opening) {
     error_code ignored;
     opening->node.close(ignored);
@@ -245,7 +250,7 @@ void BackgroundGateway::shake(const Shared& opening) {
             opening->handshake = nullptr;
             if (!session && is_ours && security_.mode() == SecurityMode::both) {
                 if (const auto way = ways_[opening->address].lock()) way->plain_until_ = now() + limits_.plain;
-                return close(opening);  // ZeroMQ connects again at once
+                return close(opening);  // ZeroMQ reconnects at once.
             }
             if (!session)
                 return refuse(opening, PeerProblem::refused_identity, kit::text(why, is_ours ? tls_missing : ""));
@@ -277,7 +282,7 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
     error_code error;
     zeromq->open(stream_protocol(), error);
     if (!error) zeromq->set_option(stream_protocol::socket::send_buffer_size(inward_buffer_bytes), error);
-    if (!error && take_name(zeromq->native_handle())) zeromq->connect(abstract_endpoint(inner_name_), error);
+    if (!error && bind_unique_name(zeromq->native_handle())) zeromq->connect(abstract_endpoint(inner_name_), error);
     const std::string name = name_of_socket(zeromq->native_handle(), ::getsockname);
     if (error || name.empty()) {
         return notes_.tell(LogLevel::warn, address, PeerProblem::closed_error,
@@ -315,11 +320,11 @@ Result<std::shared_ptr<const BackgroundGateway::Way>> BackgroundGateway::way_to(
     if (!error) way->acceptor_.listen(boost::asio::socket_base::max_listen_connections, error);
     if (error) return fail(Code::io, kit::text("cannot open a Unix socket for ZeroMQ: ", error.message()));
     ways_[address] = way;
-    take_request(way);
+    await_dial_request(way);
     return std::shared_ptr<const Way>(way);
 }
 
-void BackgroundGateway::take_request(const std::shared_ptr<Way>& way) {
+void BackgroundGateway::await_dial_request(const std::shared_ptr<Way>& way) {
     way->acceptor_.async_accept(
         [this, weak = std::weak_ptr(way)](const error_code& error, stream_protocol::socket zeromq) {
             const auto still = weak.lock();
@@ -329,9 +334,9 @@ void BackgroundGateway::take_request(const std::shared_ptr<Way>& way) {
                 opening->zeromq = std::move(zeromq);
                 dial(opening);
             }
-            if (!error) return take_request(still);
+            if (!error) return await_dial_request(still);
             still->pause_.after(no_room_rest, [this, weak] {
-                if (const auto again = weak.lock()) take_request(again);
+                if (const auto again = weak.lock()) await_dial_request(again);
             });
         });
 }
@@ -342,7 +347,8 @@ void BackgroundGateway::dial(const Shared& opening) {
     const tcp::endpoint to(boost::asio::ip::make_address(there ? there->host : "", bad), there ? there->port : 0);
     if (bad) return dial_failed(opening, "not an IP address with a port");
     notes_.counters().dialled.add();
-    // Left to itself, the system would try ever more rarely, and be late to find that a network is back.
+    // Give up on the connect and start again, because TCP's own exponential backoff would be slow to notice that the
+    // network is back.
     opening->deadline.after(limits_.handshake, [this, opening] {
         if (opening->is_closed || opening->handshake) return;
         notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: no response",
@@ -363,9 +369,10 @@ void BackgroundGateway::dial(const Shared& opening) {
     });
 }
 
-/// The first pauses are short, since the nodes of a cluster often start within the same second.
+/// Logs a failed dial and backs off. The first delays are short, since the nodes of a cluster often start within the
+/// same second.
 void BackgroundGateway::dial_failed(const Shared& opening, const std::string& why) {
-    // A node that is down is told of by gossip.
+    // Debug level is enough, because gossip reports nodes that are down.
     notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: " + why, now());
     const auto way = ways_[opening->address].lock();
     close_after(way ? way->rest_ : Duration{}, opening);
@@ -373,7 +380,7 @@ void BackgroundGateway::dial_failed(const Shared& opening, const std::string& wh
         way->rest_ = std::clamp(way->rest_ + way->rest_, limits_.redial_min, std::max(limits_.redial_min, failed_rest));
 }
 
-void BackgroundGateway::tell_encrypted(std::set<std::string>& names) const {
+void BackgroundGateway::add_encrypted_peers(std::set<std::string>& names) const {
     const auto add = [&](const BackgroundRelay& relay) {
         if (relay.is_open() && !relay.proven_name().empty()) names.insert(relay.proven_name());
     };

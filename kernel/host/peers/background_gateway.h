@@ -1,10 +1,10 @@
-// All connections between ZeroMQ and other nodes pass this gateway, with TLS or without.
+// A proxy through which all connections between ZeroMQ and other nodes pass, with or without TLS.
 //
-// ZeroMQ listens and connects only on Unix sockets that no other process can use. The gateway accepts the connections
-// of other nodes on the background port, and dials them. With TLS each must prove by its certificate that it is a node
-// of this cluster, and what it has proven is known for every message by the descriptor that it came on. In mode `both`
-// plain connections pass, too, and a node that does not speak TLS is dialled without it for a while. Loop only; lives
-// as long as the loop runs.
+// ZeroMQ listens and connects only on Unix sockets that no other process can use. The gateway accepts connections from
+// other nodes on the background port, and dials outgoing ones. With TLS, a peer must present a node certificate of this
+// cluster, and each message is attributed to its peer by the descriptor on which it arrived. In mode `both`, plaintext
+// connections are accepted too, and a node that does not accept TLS is dialled in plaintext for a while. Use the class
+// only on the event loop, and keep it alive while the loop runs.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -33,29 +33,31 @@ public:
     BackgroundGateway(const BackgroundGateway&) = delete;
     BackgroundGateway& operator=(const BackgroundGateway&) = delete;
 
-    /// Where ZeroMQ is to listen.
+    /// The endpoint on which ZeroMQ must listen.
     std::string inner_endpoint() const { return "ipc://@" + inner_name_; }
-    /// Accepts connections on the background port, once ZeroMQ listens. Returns the real address. Fails with io.
+    /// Starts to accept connections on the background port. Call it once ZeroMQ listens. Returns the bound address, or
+    /// fails with io.
     Result<std::string> listen(const ListenAddress& address);
-    /// Where ZeroMQ is to connect to reach the node at this IP address and port, as long as the result is kept. Fails
-    /// with io.
+    /// way_to() returns the local endpoint to which ZeroMQ must connect to reach the node at an IP address and port.
+    /// The endpoint exists for as long as the caller keeps the result. Fails with io.
     class Way;
     Result<std::shared_ptr<const Way>> way_to(const std::string& address);
 
-    /// Closes the connections of nodes whose certificates count no more.
+    /// Closes the connections of nodes whose certificates are no longer accepted.
     void close_revoked();
     /// Adds the names of the nodes that are connected with TLS.
-    void tell_encrypted(std::set<std::string>& names) const;
+    void add_encrypted_peers(std::set<std::string>& names) const;
 
-    /// A connection of another node that was passed on to ZeroMQ.
+    /// An incoming connection from another node that is relayed to ZeroMQ.
     struct Guest {
         std::shared_ptr<BackgroundRelay> relay;
         std::string address;
-        std::optional<Instant> ended = std::nullopt;  ///< on the other node's side
+        std::optional<Instant> ended = std::nullopt;  ///< When the connection to the other node ended.
     };
-    /// By the descriptor that ZeroMQ has for it now; nullptr: it is closed.
+    /// Looks up a connection by ZeroMQ's current descriptor for it. Returns nullptr if it has been closed.
     const Guest* guest_of(int descriptor) const;
-    /// No message waits to be handled: ZeroMQ may close and reuse the descriptors of guests that ended a while ago.
+    /// Reports that all received messages have been handled. The gateway then closes the ZeroMQ side of connections
+    /// that ended a while ago, so that their descriptors can be reused.
     void all_heard();
 
 private:
@@ -63,9 +65,9 @@ private:
     using Shared = std::shared_ptr<Opening>;
 
     void accept();
-    void welcome(boost::asio::ip::tcp::socket socket);
-    void take_first_byte(const Shared& opening);
-    void take_request(const std::shared_ptr<Way>& way);
+    void start_incoming(boost::asio::ip::tcp::socket socket);
+    void detect_protocol(const Shared& opening);
+    void await_dial_request(const std::shared_ptr<Way>& way);
     void dial(const Shared& opening);
     void dial_failed(const Shared& opening, const std::string& why);
     void await_handshake(const Shared& opening);
@@ -85,13 +87,13 @@ private:
     boost::asio::ip::tcp::acceptor acceptor_;
     Timer pause_;
     std::vector<Shared> openings_;
-    std::map<std::string, Guest, std::less<>> guests_;  ///< who has connected to ZeroMQ, by the name of the Unix socket
-    std::map<std::string, std::weak_ptr<Way>, std::less<>> ways_;  ///< by address
+    std::map<std::string, Guest, std::less<>> guests_;  ///< Incoming connections, by the name of their Unix socket.
+    std::map<std::string, std::weak_ptr<Way>, std::less<>> ways_;  ///< Indexed by the peer's address.
     std::size_t ways_after_sweep_ = 0;
     std::vector<std::weak_ptr<BackgroundRelay>> dialled_;
 };
 
-/// Where ZeroMQ asks for connections to one address.
+/// A Unix socket to which ZeroMQ connects to request a connection to one address.
 class BackgroundGateway::Way {
 public:
     Way(Reactor& reactor, std::string to);
@@ -104,7 +106,7 @@ private:
     boost::asio::local::stream_protocol::acceptor acceptor_;
     Timer pause_;
     Instant plain_until_{0};
-    Duration rest_{0};  ///< before the next dial, if this one fails
+    Duration rest_{0};  ///< The delay before the next dial if the current one fails.
 };
 
 }  // namespace ashlar::host

@@ -12,7 +12,7 @@ constexpr Duration between_looks = milliseconds(50);
 /// The length of ZeroMQ's header of a message of more than 255 bytes. Smaller messages have 2 bytes; look() corrects
 /// the difference.
 constexpr std::uint64_t head_bytes = 9;
-/// Checks in a row that may be skipped while complete messages wait.
+/// How many checks in a row may be skipped while complete messages are waiting.
 constexpr int unjudged_max = 4;
 
 }  // namespace
@@ -48,22 +48,23 @@ void BackgroundInbound::read_reports() {
     shared_.reactor.post([this] { read_reports(); });
 }
 
-/// A report has two parts: the event with its descriptor, and the address listened on.
+/// Handles one report, or returns false if none is waiting. A report has two parts: the event with its descriptor, and
+/// the listening address.
 bool BackgroundInbound::read_report() {
-    zmq::message_t said;
+    zmq::message_t report;
     zmq::message_t endpoint;
-    if (!reports_->readable() || !reports_->receive(said) || !reports_->receive(endpoint)) return false;
+    if (!reports_->readable() || !reports_->receive(report) || !reports_->receive(endpoint)) return false;
     std::uint16_t event = 0;
     std::int32_t descriptor = 0;
-    if (said.size() < sizeof event + sizeof descriptor) return true;
-    std::memcpy(&event, said.data(), sizeof event);
-    std::memcpy(&descriptor, said.data<char>() + sizeof event, sizeof descriptor);
-    event == ZMQ_EVENT_ACCEPTED ? came(descriptor) : gone(descriptor);
+    if (report.size() < sizeof event + sizeof descriptor) return true;
+    std::memcpy(&event, report.data(), sizeof event);
+    std::memcpy(&descriptor, report.data<char>() + sizeof event, sizeof descriptor);
+    event == ZMQ_EVENT_ACCEPTED ? connection_opened(descriptor) : connection_closed(descriptor);
     return true;
 }
 
-void BackgroundInbound::came(int descriptor) {
-    gone(descriptor);
+void BackgroundInbound::connection_opened(int descriptor) {
+    connection_closed(descriptor);
     Connection connection{nullptr, {}, 0, 0, true};
     if (const BackgroundGateway::Guest* guest = gateway_.guest_of(descriptor)) {
         connection.relay = guest->relay;
@@ -71,18 +72,18 @@ void BackgroundInbound::came(int descriptor) {
     }
     notes_.counters().accepted.add();
     Share& share = shares_[connection.from.address];
-    const PeerProblem why = welcome_ >= limits_.connections ? PeerProblem::refused_connections
+    const PeerProblem why = counted_connections_ >= limits_.connections ? PeerProblem::refused_connections
                             : share.visitors >= limits_.connections_per_address
                                 ? PeerProblem::refused_connections_per_address
                                 : PeerProblem::none;
     ++share.visitors;
-    ++welcome_;
+    ++counted_connections_;
     auto place = connections_.emplace(descriptor, std::move(connection)).first;
     open_.set(static_cast<std::int64_t>(connections_.size()));
     if (why != PeerProblem::none) refuse(place, why, "too many connections (limits.peer_connections)");
 }
 
-void BackgroundInbound::gone(int descriptor) {
+void BackgroundInbound::connection_closed(int descriptor) {
     auto found = connections_.find(descriptor);
     if (found == connections_.end()) return;
     if (found->second.is_counted) discount(found->second);
@@ -92,7 +93,7 @@ void BackgroundInbound::gone(int descriptor) {
 
 void BackgroundInbound::discount(Connection& connection) {
     connection.is_counted = false;
-    --welcome_;
+    --counted_connections_;
     auto share = shares_.find(connection.from.address);
     if (--share->second.visitors == 0) shares_.erase(share);
 }
@@ -119,14 +120,14 @@ void BackgroundInbound::refuse(Place at, PeerProblem problem, const std::string&
 BackgroundInbound::Origin BackgroundInbound::heard(int descriptor, std::size_t bytes) {
     auto found = connections_.find(descriptor);
     if (found == connections_.end()) {
-        read_reports();  // the message arrived before the report of its connection was read
+        read_reports();  // The message arrived before the report of its connection was read.
         found = connections_.find(descriptor);
     }
     if (found == connections_.end()) return {"an unknown address", {}};
     Connection& connection = found->second;
     connection.handled += bytes + head_bytes;
-    // The message became complete after the last check, so all bytes counted then belong to it or to messages before
-    // it. This also settles heartbeats.
+    // The message became complete after the last check, so all bytes counted then belong to it or to earlier messages.
+    // This also accounts for the bytes of heartbeats.
     if (heard_all_since_ == looks_) connection.handled = std::max(connection.handled, connection.received);
     return connection.from;
 }
@@ -140,8 +141,8 @@ void BackgroundInbound::look() {
     }
     drain_();
     if (heard_all_since_ == looks_) gateway_.all_heard();
-    // While complete messages wait for this loop, unread bytes prove nothing against a peer. But a flood of messages
-    // must not put the check off for long.
+    // While complete messages are waiting for this loop, unread bytes are not the peer's fault, so the check is
+    // skipped. It is skipped only a few times in a row, so that a flood of messages cannot disable it.
     if (heard_all_since_ != looks_ && ++unjudged_ < unjudged_max) return;
     unjudged_ = 0;
     judge();

@@ -1,10 +1,11 @@
-// Counts and bounds the connections to the background port, and the memory that ZeroMQ uses for them.
+// Limits the number of connections to the background port, and the memory that ZeroMQ uses for them.
 //
-// ZeroMQ accepts any number of connections, and buffers the parts of a message until the last one arrives, however many
-// they are. It reports here each connection that opens or closes. One above the limit, in all or from one address, is
-// closed at once. Twenty times a second each connection is checked for received bytes that belong to no complete
-// message yet. If one address or all together exceed their limit, the connection with the most such bytes is closed.
-// ZeroMQ waits once a thousand reports are unread, so the bound holds even while this loop is blocked. Loop only.
+// ZeroMQ itself accepts any number of connections, and buffers any number of parts of a message until the last one
+// arrives. It reports each opened and closed connection to this class, which at once closes a connection that exceeds
+// the total or per-address limit. Twenty times a second, each connection is checked for received bytes that do not
+// belong to a complete message yet. If one address or all together exceed their limit, the connection with the most
+// such bytes is closed. ZeroMQ blocks once a thousand reports are unread, so the bound holds even while the event loop
+// is stalled. Use the class only on the event loop.
 #pragma once
 
 #include <algorithm>
@@ -33,28 +34,28 @@ public:
     void begin(std::function<void()> drain);
     struct Origin {
         std::string address;
-        std::string proven_name;  ///< of the node; empty: none
+        std::string proven_name;  ///< The authenticated node name, or empty without TLS.
     };
-    /// A complete message of `bytes` arrived on this connection. Returns where it is from.
+    /// Records that a complete message of `bytes` has arrived on a connection, and returns the message's origin.
     Origin heard(int descriptor, std::size_t bytes);
-    /// No complete message waits any more.
+    /// Reports that all complete messages have been handled.
     void all_heard() { heard_all_since_ = looks_; }
     /// Closes the connection if it is still open.
     void disconnect(int descriptor);
-    /// Closes those whose other end has not proven which node it is.
+    /// Closes the connections whose peers have not authenticated as nodes.
     void disconnect_unproven();
 
 private:
     struct Connection {
-        std::shared_ptr<BackgroundRelay> relay;  ///< nullptr: it was closed before its report was read
+        std::shared_ptr<BackgroundRelay> relay;  ///< Null if the connection closed before its report was read.
         Origin from;
-        std::uint64_t received = 0;  ///< received on it by the last check
-        std::uint64_t handled = 0;   ///< bytes of complete messages handled until now
-        bool is_counted = false;     ///< not told to close: counts towards the limits
+        std::uint64_t received = 0;  ///< The bytes received as of the last check.
+        std::uint64_t handled = 0;   ///< The bytes of the complete messages handled so far.
+        bool is_counted = false;     ///< Whether it counts towards the limits. False once it is being closed.
 
         std::uint64_t left() const { return received - std::min(received, handled); }
     };
-    /// All connections from one address.
+    /// The totals of all connections from one address.
     struct Share {
         std::size_t visitors = 0;
         std::uint64_t left = 0;
@@ -63,8 +64,8 @@ private:
 
     void read_reports();
     bool read_report();
-    void came(int descriptor);
-    void gone(int descriptor);
+    void connection_opened(int descriptor);
+    void connection_closed(int descriptor);
     void refuse(Place connection, PeerProblem problem, const std::string& sentence);
     void discount(Connection& connection);
     void look();
@@ -80,13 +81,13 @@ private:
     std::shared_ptr<ZmqSocket> reports_;
     std::function<void()> drain_;
     Timer timer_;
-    std::map<int, Connection> connections_;  ///< by descriptor
+    std::map<int, Connection> connections_;  ///< Indexed by descriptor.
     std::map<std::string, Share> shares_;
-    std::size_t welcome_ = 0;
-    std::uint64_t left_ = 0;  ///< bytes of incomplete messages on all connections at the last check
+    std::size_t counted_connections_ = 0;
+    std::uint64_t left_ = 0;  ///< The bytes of incomplete messages on all connections at the last check.
     std::uint64_t looks_ = 0;
-    std::uint64_t heard_all_since_ = 0;  ///< the last check after which no complete message waited
-    int unjudged_ = 0;                   ///< checks in a row that were skipped because complete messages waited
+    std::uint64_t heard_all_since_ = 0;  ///< The number of the last check after which no complete message was waiting.
+    int unjudged_ = 0;  ///< Consecutive checks that were skipped because complete messages were waiting.
 };
 
 }  // namespace ashlar::host

@@ -31,7 +31,7 @@ void BackgroundRelay::start() {
     error_code ignored;
     node_.non_blocking(true, ignored);
     zeromq_.non_blocking(true, ignored);
-    // The other side may have spoken right behind its handshake.
+    // The peer may have sent data together with the end of its handshake.
     if (session_ && (!convert(inward_, {}) || !flush(inward_))) return;
     go_on(inward_);
     go_on(outward_);
@@ -51,7 +51,7 @@ void BackgroundRelay::finish(Instant until) {
         pollfd wanted{(waits ? node_ : zeromq_).native_handle(), static_cast<short>(waits ? POLLOUT : POLLIN), 0};
         const std::int64_t left_ms = std::max<std::int64_t>((until - steady_now()).us / 1000, 0);
         if (::poll(&wanted, 1, static_cast<int>(left_ms)) != 1) break;
-        if (!waits) take(outward_);
+        if (!waits) read_input(outward_);
     }
     close();
 }
@@ -59,7 +59,7 @@ void BackgroundRelay::finish(Instant until) {
 void BackgroundRelay::end(const std::string& why) {
     if (!is_open_) return;
     is_open_ = false;
-    if (session_) say_end(*session_, node_.native_handle());
+    if (session_) send_close_notify(*session_, node_.native_handle());
     error_code ignored;
     node_.close(ignored);
     if (!ended_) return close();
@@ -75,12 +75,12 @@ void BackgroundRelay::go_on(Way& way) {
                       [self = shared_from_this(), &way](const error_code& error) {
                           if (!self->is_open_) return;
                           if (error) return self->end(kit::text("connection lost: ", error.message()));
-                          if (way.unsent.empty()) self->take(way);
+                          if (way.unsent.empty()) self->read_input(way);
                           if (self->is_open_ && self->flush(way)) self->go_on(way);
                       });
 }
 
-void BackgroundRelay::take(Way& way) {
+void BackgroundRelay::read_input(Way& way) {
     static thread_local std::array<char, relay_bytes> received;
     const ssize_t got = ::recv(way.from.native_handle(), received.data(), received.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
@@ -89,7 +89,7 @@ void BackgroundRelay::take(Way& way) {
     convert(way, View(received.data(), static_cast<std::size_t>(got)));
 }
 
-/// False: the connection has ended.
+/// Encrypts or decrypts `received` into `way.unsent`. Returns false if the connection has ended.
 bool BackgroundRelay::convert(Way& way, View received) {
     if (!session_) {
         way.unsent.assign(received);
@@ -109,7 +109,7 @@ bool BackgroundRelay::convert(Way& way, View received) {
     return false;
 }
 
-/// False: the connection has ended.
+/// Sends as much of `way.unsent` as the socket accepts. Returns false if the connection has ended.
 bool BackgroundRelay::flush(Way& way) {
     while (way.sent < way.unsent.size()) {
         const ssize_t n = ::send(way.to.native_handle(), way.unsent.data() + way.sent, way.unsent.size() - way.sent,

@@ -1,7 +1,7 @@
-// Carries the bytes of one connection between another node and ZeroMQ's socket of this one, with or without TLS.
+// Relays the bytes of one connection between another node and this node's ZeroMQ socket, with or without TLS.
 //
-// Each direction reads on only once what it read before has left, so a relay keeps at most `relay_bytes` for each. Loop
-// only.
+// Each direction reads more only after its previous bytes have been sent, so a relay buffers at most `relay_bytes` per
+// direction. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/generic/stream_protocol.hpp>
@@ -15,7 +15,7 @@
 
 namespace ashlar::host {
 
-/// Read from a socket at once: a turn of the loop is not held up for longer than it takes to encrypt them.
+/// The most that is read from a socket at once, which bounds how long encryption holds up the event loop.
 inline constexpr std::size_t relay_bytes = 64 * 1024;
 
 class BackgroundRelay : public std::enable_shared_from_this<BackgroundRelay> {
@@ -23,23 +23,23 @@ public:
     using Socket = boost::asio::generic::stream_protocol::socket;
     using Ended = std::function<void(const std::string& why)>;
 
-    /// `session`: empty without TLS. `ended` is called once, unless close() came first; ZeroMQ's side then stays open
-    /// until close(), so that no other connection gets its descriptor while messages of this one wait to be handled.
-    /// Without `ended` both sides close.
+    /// `session` is null without TLS. `ended` is called once when the connection ends, unless close() was called first.
+    /// ZeroMQ's side then stays open until close(), so that its descriptor is not reused while messages from this
+    /// connection are waiting. If `ended` is empty, both sides close together.
     BackgroundRelay(Socket node, std::unique_ptr<TlsSession> session, Socket zeromq, Ended ended);
 
     void start();
     void close();
-    /// For a loop that has stopped: passes on what ZeroMQ sends until it closes its side, and closes. Blocks, at most
-    /// until then.
+    /// Forwards ZeroMQ's remaining output until ZeroMQ closes its side, and then closes the relay. It is for use after
+    /// the event loop has stopped, and blocks until `until` at the latest.
     void finish(Instant until);
-    /// As if the other node had ended it.
+    /// Ends the connection as if the other node had closed it.
     void end(const std::string& why);
-    /// Bytes handed to ZeroMQ.
+    /// The total bytes passed to ZeroMQ.
     std::uint64_t handed_over() const { return inward_.sent_in_all; }
-    /// The name in the other node's certificate; empty: it has proven none.
+    /// The name in the other node's certificate, or an empty string without TLS.
     const std::string& proven_name() const { return proven_name_; }
-    /// nullptr without TLS.
+    /// Returns nullptr without TLS.
     const TlsSession* session() const { return session_.get(); }
     bool is_open() const { return is_open_; }
 
@@ -52,7 +52,7 @@ private:
         std::uint64_t sent_in_all = 0;
     };
     void go_on(Way& way);
-    void take(Way& way);
+    void read_input(Way& way);
     bool convert(Way& way, View received);
     bool flush(Way& way);
 

@@ -14,8 +14,8 @@ namespace {
 /// Opening a socket takes a dozen system calls, so a message to all members is spread over several turns.
 constexpr std::size_t opened_at_once = 64;
 constexpr Duration unused = seconds(60);
-/// Frames handed to ZeroMQ in one go; clients wait meanwhile.
-constexpr int said_at_once = 64;
+/// How many frames are passed to ZeroMQ at once. Client requests wait meanwhile.
+constexpr int frames_at_once = 64;
 
 wire::FrameWriter writer_of(const PeerSelf& self) {
     return {self.sender, wire::cluster_mark(self.greeting.cluster), self.greeting.protocol_min};
@@ -63,13 +63,14 @@ BackgroundSenders::BackgroundSenders(PeerContext shared, const PeerLimits& limit
 
 void BackgroundSenders::serve(const PeerSelf& self) {
     self_ = self;
-    senders_.clear();  // their frames name the previous identity
+    senders_.clear();  // The queued frames carry the previous identity.
     if (std::exchange(serving_, true)) return;
     names_.begin([this] { reach_all(); });
     tick();
 }
 
-/// The receiver never answers on this transport, so no protocol is negotiated: the caller says which one it speaks.
+/// Adds a message to the sender's next frame. The receiver never answers on this transport, so the protocol version is
+/// not negotiated but taken from `to`.
 bool BackgroundSenders::add(Sender& sender, const port::Peer& to, const wire::Message& message) {
     const bool is_other = !sender.writer.empty() && sender.writer.protocol() != to.protocol;
     if (is_other && !sender.next.empty()) return false;
@@ -116,7 +117,7 @@ BackgroundSenders::Sender* BackgroundSenders::sender_to(View address) {
     return senders_.emplace(std::string(address), std::move(sender)).first->second.get();
 }
 
-/// Opens the first socket of a sender. False: that failed, and the sender is of no use.
+/// Opens a sender's first socket. Returns false if that fails, and the sender must then be discarded.
 bool BackgroundSenders::begin(const std::string& address, Sender& sender) {
     sender.is_new = false;
     if (sender.name.empty() ? open(sender, sender.at) : reach(sender)) return true;
@@ -125,7 +126,8 @@ bool BackgroundSenders::begin(const std::string& address, Sender& sender) {
     return false;
 }
 
-/// Connects to the current address of the host name, or waits if it has none yet. False: the connection failed.
+/// Connects to the host name's current address, or does nothing if it has none yet. Returns false if the socket cannot
+/// be opened.
 bool BackgroundSenders::reach(Sender& sender) {
     auto number = names_.find(sender.name, now());
     if (!number) {
@@ -171,7 +173,7 @@ void BackgroundSenders::greet(Sender& sender) {
     sender.waiting_since = now();
 }
 
-/// Closes the least recently used socket, unless even that one may still have something to send.
+/// Closes the least recently used socket, unless even that socket may still have something to send.
 void BackgroundSenders::make_room() {
     if (now() < no_idle_until_) return;
     const auto rank = [](const auto& one) { return std::pair(one.second->waiting() != 0, one.second->used); };
@@ -183,9 +185,9 @@ void BackgroundSenders::make_room() {
 }
 
 void BackgroundSenders::speak(Sender& sender) {
-    for (int turns = 0; turns < said_at_once && sender.socket; ++turns) {
+    for (int turns = 0; turns < frames_at_once && sender.socket; ++turns) {
         // No messages are expected on this socket. Drop them, so that they cannot pile up.
-        for (int n = 0; n < said_at_once && sender.socket->readable(); ++n) {
+        for (int n = 0; n < frames_at_once && sender.socket->readable(); ++n) {
             zmq::message_t unexpected;
             if (!sender.socket->receive(unexpected)) break;
             unexpected_.add();
@@ -222,8 +224,8 @@ void BackgroundSenders::drop_stale(const std::string& address, Sender& sender) {
     if ((!sender.frame.empty() && !sender.greets) || !sender.next.empty())
         notes_.tell(LogLevel::info, address, PeerProblem::dropped, sender.socket ? "cannot be reached" : sender.why,
                     now());
-    // Messages queued meanwhile get their full time: the peer may have just come back, and they may be sent because of
-    // that.
+    // Messages that were queued in the meantime get a full timeout of their own, since they may have been sent because
+    // the peer has just come back.
     Bytes().swap(sender.next);
     if (!sender.writer.empty()) sender.writer.take(sender.next);
     greet(sender);

@@ -1,10 +1,10 @@
-// The sending half of the background transport: one ZeroMQ DEALER socket for each address.
+// The sending half of the background transport, with one ZeroMQ DEALER socket for each address.
 //
-// Messages to one address within a turn leave as one frame. What cannot be sent within PeerLimits::stale, for lack of a
-// connection or of an address for the host name, is dropped. The gateway only gets IP addresses:
-// host/net/dns_resolver.h resolves host names, and does so again if their address does not respond. Every member of
-// the largest cluster can have a socket, and none is closed while it has messages to send. Each address has at most two
-// frames waiting, within the QueueBudget. Loop only.
+// Messages to one address within a turn are sent as one frame. A message is dropped if it cannot be sent within
+// PeerLimits::stale, because there is no connection or the host name does not resolve. The gateway receives only IP
+// addresses: host/net/dns_resolver.h resolves host names, and does so again if their address does not respond. There
+// are enough sockets for the largest cluster, and no socket is evicted while it has messages to send. Each address has
+// at most two frames waiting, within the QueueBudget. Use the class only on the event loop.
 #pragma once
 
 #include <map>
@@ -27,49 +27,50 @@ namespace ashlar::host {
 
 class BackgroundSenders {
 public:
-    /// All members, and seeds or former addresses besides.
+    /// Enough for all members, plus seeds and former addresses.
     static constexpr std::size_t addresses_max = wire::members_max + 512;
 
     BackgroundSenders(PeerContext shared, const PeerLimits& limits, QueueBudget& budget, PeerErrorLog& notes,
                       zmq::context_t& context, BackgroundGateway& gateway, DnsResolver::LookUp look_up);
 
-    /// Starts to send, with this identity.
+    /// Starts sending under the identity `self`.
     void serve(const PeerSelf& self);
-    /// False: not accepted, because the message is too large, too much waits, or the address is invalid. Uses only the
-    /// address and the protocol of `to`.
+    /// Queues a message. Returns false if the message is too large, the queue is full or the address is invalid. Only
+    /// the address and the protocol of `to` are used.
     bool send(const port::Peer& to, const wire::Message& message);
     std::size_t size() const { return senders_.size(); }
-    /// An address that takes nothing.
+    /// Describes an address to which nothing can be sent.
     struct Lost {
         Instant since;
-        std::string tried;  ///< its IP address, or why there is none
+        std::string tried;  ///< The IP address that was tried, or why the name did not resolve.
     };
-    /// Nothing: it takes what is sent, or nothing was sent lately.
+    /// Returns the problem with an address, or nothing if sending works or has not been tried recently.
     std::optional<Lost> lost(View address) const;
 
 private:
-    /// Sends to one address.
+    /// The socket and the queue for one address.
     struct Sender {
         Sender(wire::FrameWriter empty, QueueBudget& budget) : writer(std::move(empty)), queued(budget) {}
         std::size_t waiting() const { return frame.size() + next.size() + writer.bytes(); }
 
-        std::string name;  ///< host name to resolve; empty: the address is an IP address
+        std::string name;  ///< The host name to resolve. Empty if the address is an IP address.
         std::string port;
-        std::string at;                     ///< IP address and port that the gateway dials
-        std::shared_ptr<ZmqSocket> socket;  ///< nullptr while the host name has no address
+        std::string at;                     ///< The IP address and port that the gateway dials.
+        std::shared_ptr<ZmqSocket> socket;  ///< Null while the host name has not been resolved.
         wire::FrameWriter writer;
-        Bytes frame;  ///< complete, but not accepted by ZeroMQ yet
-        Bytes next;   ///< complete as well: was queued behind a frame that was dropped, or in another protocol
+        Bytes frame;  ///< A complete frame that ZeroMQ has not accepted yet.
+        Bytes next;   ///< A second complete frame, cut when `frame` was dropped or the protocol changed.
         QueueBudget::Charge queued;
         Instant used;
         Instant waiting_since;
-        std::string why;                                              ///< why there is no connection
-        bool is_new = true;                                           ///< It has not tried to open a socket yet.
-        bool dirty = false;                                           ///< in the list for the end of this turn
-        bool greets = false;                                          ///< `frame` is the greeting
-        bool is_doubted = false;                                      ///< nothing could be sent to where it connects to
-        std::shared_ptr<const BackgroundGateway::Way> way = nullptr;  ///< where the socket connects to
-        std::optional<Instant> lost_since = std::nullopt;             ///< nothing could be sent since then
+        std::string why;          ///< Why there is no connection.
+        bool is_new = true;       ///< No attempt to open a socket has been made yet.
+        bool dirty = false;       ///< Whether the address is in dirty_.
+        bool greets = false;      ///< Whether `frame` is the greeting.
+        bool is_doubted = false;  ///< Sending to the current IP address has failed.
+        /// The gateway endpoint that the socket connects to.
+        std::shared_ptr<const BackgroundGateway::Way> way = nullptr;
+        std::optional<Instant> lost_since = std::nullopt;  ///< Since when nothing could be sent.
     };
 
     Sender* sender_to(View address);
@@ -96,9 +97,9 @@ private:
     std::size_t addresses_kept_;  ///< Beyond this number, a new socket replaces an idle one.
     Duration stale_;
     DnsResolver names_;
-    std::map<std::string, std::unique_ptr<Sender>, std::less<>> senders_;  ///< by address, as given
+    std::map<std::string, std::unique_ptr<Sender>, std::less<>> senders_;  ///< Indexed by the address as given.
     std::vector<std::string> dirty_;
-    Instant no_idle_until_{0};  ///< Until then make_room() would find nothing.
+    Instant no_idle_until_{0};  ///< Until this time, make_room() would find no idle socket.
     Timer ticker_;
     bool serving_ = false;
 };

@@ -7,16 +7,16 @@
 namespace ashlar::host {
 namespace {
 
-/// Messages handled in one go; clients wait meanwhile.
-constexpr int heard_at_once = 64;
-/// A socket that was closed keeps its place in ZeroMQ for a moment, during which its address may get a new one.
+/// How many messages are handled at once. Client requests wait meanwhile.
+constexpr int messages_at_once = 64;
+/// ZeroMQ counts a closed socket for a moment longer, during which its address may already get a new socket.
 constexpr int sockets_max = 2 * BackgroundSenders::addresses_max;
 
 View bytes_of(const zmq::message_t& part) {
     return {part.data<char>(), part.size()};
 }
 
-/// The connection it came on, which may be closed by now.
+/// Returns the descriptor of the connection on which a message arrived. That connection may have closed since.
 int descriptor_of(zmq::message_t& part) {
     return ::zmq_msg_get(part.handle(), ZMQ_SRCFD);
 }
@@ -49,7 +49,7 @@ Result<std::string> BackgroundTransport::bind(const ListenAddress& address) {
 void BackgroundTransport::security_changed() {
     if (security_.mode() != SecurityMode::off) gateway_.close_revoked();
     if (std::exchange(mode_, security_.mode()) == security_.mode()) return;
-    // What others send again goes the new way.
+    // Drop the outgoing connections, so that retried messages use new connections in the new mode.
     senders_.serve(self_);
     if (mode_ == SecurityMode::required) connections_.disconnect_unproven();
 }
@@ -61,16 +61,16 @@ void BackgroundTransport::serve(PeerSelf self) {
     if (std::exchange(serving_, true)) return;
     connections_.begin([this] { drain(); });
     listener_->watch([this] { drain(); });
-    // The descriptor only reports changes: handle what arrived before the watch began.
+    // ZeroMQ's descriptor is edge-triggered, so handle the messages that arrived before the watch began.
     shared_.reactor.post([this] { drain(); });
 }
 
 void BackgroundTransport::drain() {
-    for (int n = 0; n < heard_at_once; ++n) {
+    for (int n = 0; n < messages_at_once; ++n) {
         if (!listener_->readable()) return connections_.all_heard();
-        take_one();
+        receive_one();
     }
-    // The descriptor does not report again what is still there.
+    // ZeroMQ's descriptor will not signal the remaining messages again, so schedule another round.
     if (std::exchange(drains_again_, true)) return;
     shared_.reactor.post([this] {
         drains_again_ = false;
@@ -78,13 +78,13 @@ void BackgroundTransport::drain() {
     });
 }
 
-void BackgroundTransport::take_one() {
+void BackgroundTransport::receive_one() {
     zmq::message_t identity;
     zmq::message_t frame;
     if (!listener_->receive(identity) || !identity.more() || !listener_->receive(frame)) return;
     if (!frame.more()) {
         const BackgroundInbound::Origin from = connections_.heard(descriptor_of(frame), frame.size());
-        return take_frame(bytes_of(frame), from.address, from.proven_name);
+        return handle_frame(bytes_of(frame), from.address, from.proven_name);
     }
     for (bool more = true; more;) {
         zmq::message_t rest;
@@ -95,7 +95,7 @@ void BackgroundTransport::take_one() {
     connections_.disconnect(descriptor_of(frame));
 }
 
-void BackgroundTransport::take_frame(View frame, const std::string& from, View proven_name) {
+void BackgroundTransport::handle_frame(View frame, const std::string& from, View proven_name) {
     auto refuse = [&](PeerProblem problem, View sentence) {
         notes_.tell(LogLevel::warn, from, problem, sentence, now());
     };
@@ -106,8 +106,8 @@ void BackgroundTransport::take_frame(View frame, const std::string& from, View p
         return refuse(
             reader.error().code == Code::unsupported ? PeerProblem::refused_protocol : PeerProblem::refused_malformed,
             reader.error().detail);
-    // The seeds may include this node's own address, or another process has this node's identity. The roster detects
-    // the latter from its gossip.
+    // A frame carries this node's ID if the seeds include its own address, or if another process has its identity. The
+    // membership module detects the second case from the gossip.
     const bool is_own = reader->sender().node == self_.sender.node;
     reaches_itself_ = reaches_itself_ || reader->sender() == self_.sender;
     (is_own ? own_frames_ : notes_.counters().frames_in).add();

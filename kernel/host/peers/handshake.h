@@ -1,8 +1,8 @@
-// The greeting is the first frame on a connection, in both directions. It decides whether two nodes may talk to each
-// other, and in which protocol.
+// The greeting is the first frame on a connection, in both directions. It determines whether two nodes may talk to each
+// other, and in which protocol version.
 //
-// The frame holds one message, Greeting, in the oldest protocol its sender speaks. It is short, so that a foreign
-// connection costs little. Pure.
+// The frame holds one Greeting message in the oldest protocol that its sender supports. It is short, so that a
+// connection from a foreign program costs little. The functions are pure.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@
 
 namespace ashlar::host {
 
-/// Three texts of at most 1,024 bytes, with the frame's header and lengths.
+/// Enough for three texts of at most 1,024 bytes, plus the frame's header and the lengths.
 inline constexpr std::uint32_t greeting_bytes_max = 4096;
 
 Bytes greeting_frame(const PeerSelf& self);
@@ -27,13 +27,13 @@ Result<HeardGreeting> read_greeting(View frame);
 
 /// Why two nodes cannot talk to each other.
 struct Difference {
-    PeerProblem problem = PeerProblem::none;  ///< none: they can
-    std::string sentence;                     ///< names both values
+    PeerProblem problem = PeerProblem::none;  ///< `none` if the nodes are compatible.
+    std::string sentence;                     ///< An explanation that names both nodes' values.
 };
 Difference difference(const PeerSelf& ours, const HeardGreeting& theirs);
-/// A log message about a frame that carries another cluster's mark. Names both clusters if the frame is a greeting.
+/// Returns a log message about a frame from another cluster. It names both clusters if the frame is a greeting.
 std::string other_cluster(const PeerSelf& ours, View frame);
-/// The newest protocol that both know. Call it only if there is no difference.
+/// Returns the newest protocol that both nodes support. Call it only if difference() found no problem.
 std::uint8_t common_protocol(const wire::Greeting& ours, const wire::Greeting& theirs);
 
 }  // namespace ashlar::host

@@ -1,4 +1,4 @@
-// Handles the messages of other nodes. Loop only.
+// The interface that receives the messages of other nodes. It is called only on the event loop.
 #pragma once
 
 #include "port/event.h"
@@ -7,8 +7,8 @@ namespace ashlar::host {
 
 class MessageHandler {
 public:
-    /// Frame, cluster and protocol are already checked. `proven_name`: see port::Heard. `message` is valid only during
-    /// the call. May send.
+    /// Delivers a message whose frame, cluster and protocol have been checked. See port::Heard for `proven_name`.
+    /// `message` is valid only during the call. The handler may send messages.
     virtual void heard(const wire::Sender& from, View proven_name, port::Channel channel,
                        const wire::Message& message) = 0;
     /// The connection to a node broke or could not be made. Never called from within a send.

@@ -1,5 +1,5 @@
-// PeerConnection: until the reactor watches its socket. It is dialled or accepted, and then a handshake of TLS may
-// come.
+// The first phase of a PeerConnection, before the reactor watches its socket: dialling or accepting, and the TLS
+// handshake.
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
@@ -23,7 +23,7 @@ void PeerConnection::start() {
     (void)watch();
 }
 
-/// False: it had to be closed.
+/// Hands the socket to the reactor. If that fails, it closes the connection and returns false.
 bool PeerConnection::watch() {
     const bool is_watched = socket_.open(new_socket_);
     if (!is_watched) close(PeerProblem::closed_error, kit::text("connection lost: ", std::strerror(errno)));
@@ -41,7 +41,7 @@ void PeerConnection::dial(const ListenAddress& to) {
     });
 }
 
-/// Of a dialled connection, which greets first.
+/// Starts a dialled connection by sending the greeting. The dialling side greets first.
 void PeerConnection::begin() {
     is_.connected = true;
     if (!socket_.is_open() && !watch()) return;
@@ -49,7 +49,7 @@ void PeerConnection::begin() {
     send();
 }
 
-/// Which tells whether it is TLS.
+/// Waits for the first byte, which distinguishes TLS from plaintext.
 void PeerConnection::await_first_byte() {
     new_socket_.async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code& error) {
         if (self->is_.closed) return;
@@ -91,7 +91,7 @@ void PeerConnection::shaken(std::unique_ptr<TlsSession> session, const std::stri
     proven_name_ = std::move(*name);
     if (!watch()) return;
     if (is_.dialled) begin();
-    // What came right behind the handshake.
+    // Handle any bytes that arrived together with the end of the handshake.
     if (!is_.closed) take_bytes({});
 }
 
@@ -100,7 +100,7 @@ void PeerConnection::set_up() {
     new_socket_.non_blocking(true, ignored);
     new_socket_.set_option(tcp::no_delay(true), ignored);
     new_socket_.set_option(tcp::socket::keep_alive(true), ignored);
-    // Closes the connection if the peer's system acknowledges nothing for this long. By default ours would retry for
+    // Close the connection if the peer acknowledges nothing for this long. By default, TCP would retransmit for
     // minutes.
     auto unconfirmed_ms = static_cast<int>(2 * link_.limits().silence.us / 1000);
     ::setsockopt(new_socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &unconfirmed_ms, sizeof unconfirmed_ms);

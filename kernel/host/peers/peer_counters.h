@@ -1,5 +1,5 @@
-// The counters of a transport between nodes. All are there from the start, since monitoring takes no notice of a
-// counter that appears with its first burst.
+// The counters of a transport between nodes. All are created at startup, because monitoring misses the first burst of a
+// counter that did not exist before.
 #pragma once
 
 #include <vector>
@@ -58,7 +58,7 @@ private:
         return is_refusal(problem) ? port.refused(reason, formerly) : port.closed(reason, formerly);
     }
 
-    std::vector<Meter::Counter*> problems_;  ///< in the order of PeerProblem, without `none`
+    std::vector<Meter::Counter*> problems_;  ///< In the order of PeerProblem, without `none`.
 };
 
 }  // namespace ashlar::host

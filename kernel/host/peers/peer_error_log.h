@@ -1,6 +1,6 @@
-// Counts and logs what goes wrong on a transport between nodes. Each case is counted; the log gets a line for an
-// address at first, when the problem changes, and after a minute. So a flood of bad connections does not flood the log.
-// Loop only.
+// Counts and logs the errors of a transport between nodes. Every error is counted, but an address is logged only at its
+// first error, when the error changes, and then once a minute, so that a flood of bad connections does not flood the
+// log. Use the class only on the event loop.
 #pragma once
 
 #include <string>
@@ -17,9 +17,10 @@ public:
 
     PeerCounters& counters() { return counters_; }
     void tell(LogLevel level, const std::string& address, PeerProblem problem, View sentence, Instant now);
-    /// Logs an event that is no problem, with the same limit on repeated lines per `about`.
+    /// Logs an event that is not an error, with the same rate limit for each value of `about`.
     void mention(LogLevel level, const std::string& about, View sentence, Instant now);
-    /// The latest refusal because of another cluster, protocol, plugins or certificate, in words; empty: none.
+    /// Describes the latest refusal of a node with another cluster, protocol, plugin set or an invalid certificate. It
+    /// is empty if there was no such refusal.
     const std::string& newest_refusal() const { return newest_refusal_; }
 
 private:

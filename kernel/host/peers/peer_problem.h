@@ -1,4 +1,4 @@
-// Why another node is refused, or a connection to it ended. Each is a counter: CHANNEL_PROBLEM.
+// The reasons for refusing another node or closing a connection to it. Each has a counter named CHANNEL_PROBLEM.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ enum class PeerProblem : std::uint8_t {
     refused_another_node,
     refused_stale_incarnation,
     refused_malformed,
-    refused_identity,  ///< it has not proven to be a node of this cluster
+    refused_identity,  ///< The peer did not authenticate as a node of this cluster.
     refused_connections,
     refused_connections_per_address,
     refused_unread,
@@ -32,10 +32,10 @@ enum class PeerProblem : std::uint8_t {
     closed_superseded,
     closed_shutdown,
     closed_idle,
-    dropped,  ///< what waited for it too long
+    dropped,  ///< Messages for the peer were dropped because they had waited too long.
 };
 
-/// In the order of PeerProblem.
+/// The names are in the order of PeerProblem.
 inline constexpr View peer_problem_names[] = {"none",
                                               "refused_cluster",
                                               "refused_protocol",
@@ -66,7 +66,7 @@ constexpr View name_of(PeerProblem problem) {
     return peer_problem_names[static_cast<std::size_t>(problem)];
 }
 
-/// This node does not talk to that one, or not so.
+/// Whether this node refused the peer, as opposed to losing or closing a connection.
 constexpr bool is_refusal(PeerProblem problem) {
     return PeerProblem::refused_cluster <= problem && problem <= PeerProblem::refused_unread;
 }

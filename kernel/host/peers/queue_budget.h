@@ -1,8 +1,8 @@
-// The memory that the send queues for all other nodes share, on both transports.
+// The memory budget that the send queues to all other nodes share, on both transports.
 //
 // A queue may grow only to the amount that is still free, so a few nodes that read slowly cannot take it all. Every
-// queue may hold `guaranteed_bytes` in any case, which keeps gossip and small requests flowing. Loop only, unless
-// noted.
+// queue may hold `guaranteed_bytes` in any case, which keeps gossip and small requests flowing. Use the class only on
+// the event loop, except where noted.
 #pragma once
 
 #include <algorithm>
@@ -42,7 +42,7 @@ public:
     std::size_t used() const { return queued_ + in_zeromq_->load(std::memory_order_relaxed); }
     /// How large a queue may be after its next message.
     std::size_t allowance() const { return std::max(guaranteed_bytes, limit_ - std::min(limit_, used())); }
-    /// Counts the frames that ZeroMQ holds. Any thread may change it, even after the budget is destroyed.
+    /// Counts the bytes that ZeroMQ holds. Any thread may change the counter, even after the budget is destroyed.
     const std::shared_ptr<std::atomic<std::size_t>>& in_zeromq() const { return in_zeromq_; }
 
 private:

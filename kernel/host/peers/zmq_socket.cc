@@ -9,18 +9,19 @@
 namespace ashlar::host {
 namespace {
 
-/// Messages, each of at most background_bytes_max, that ZeroMQ queues for one peer. More wait in BackgroundSenders.
+/// How many messages, each of at most background_bytes_max, ZeroMQ queues for one peer. Further ones wait in
+/// BackgroundSenders.
 constexpr int queue_messages = 8;
-/// No limit on received messages. A limit would stop ZeroMQ's reading, and libzmq 4.3 aborts the process if such a
-/// connection breaks while a heartbeat or its reply is due. So this node sends no heartbeats either, and received data
-/// is limited by bytes (background_inbound.h). Decision 014.
+/// Received messages are not limited in number. A limit would stop ZeroMQ's reading, and libzmq 4.3 aborts the process
+/// if such a connection breaks while a heartbeat or its reply is due. For the same reason this node sends no
+/// heartbeats. Received data is limited in bytes instead (see background_inbound.h and decision 014).
 constexpr int arrived_messages = 0;
-/// ZeroMQ is connected to the gateway at once, and then waits for the way to the other node, for TLS and for its own
-/// greetings: eight round trips. The gateway has shorter limits for those who say nothing.
+/// ZeroMQ connects to the gateway at once, but then waits for the TCP connection, the TLS handshake and its own
+/// greetings, which take eight round trips. The gateway applies shorter timeouts to silent peers.
 constexpr int handshake_ms = 20'000;
-/// An accepted connection comes to ZeroMQ when only its own greetings are left: two round trips.
+/// An incoming connection reaches ZeroMQ when only ZeroMQ's own greetings remain, which take two round trips.
 constexpr int accepted_handshake_ms = 6000;
-constexpr int reconnect_ms = 50;  // plus up to as much at random
+constexpr int reconnect_ms = 50;  // ZeroMQ adds a random delay of up to the same length.
 constexpr int reconnect_max_ms = 1000;
 
 /// Owns the bytes of a message while ZeroMQ has it. ZeroMQ may destroy it on any thread.

@@ -1,8 +1,8 @@
-// One ZeroMQ socket on the event loop: never blocks, bounded in every direction.
+// A non-blocking ZeroMQ socket on the event loop, with bounded message size and send queue.
 //
-// ZeroMQ's descriptor reports only that something may have changed, and only once. So after a report, and after each
-// send, readable() and writable() must be checked until nothing is left to do. Loop only; held by shared_ptr, since a
-// pending wait may outlive the socket's owner.
+// ZeroMQ's descriptor signals only that something may have changed, and only once. After each signal and after each
+// send, the caller must therefore check readable() and writable() until nothing is left to do. Use the class only on
+// the event loop. It is held by shared_ptr, because a pending wait may outlive the socket's owner.
 #pragma once
 
 #include <atomic>
@@ -22,7 +22,7 @@ namespace ashlar::host {
 /// limits.
 inline constexpr std::size_t background_bytes_max = 2 << 20;
 
-/// How long a socket that connects goes on sending after it was closed.
+/// How long a connecting socket keeps sending queued messages after it is closed (ZMQ_LINGER).
 inline constexpr int last_messages_ms = 500;
 
 class ZmqSocket : public std::enable_shared_from_this<ZmqSocket> {
@@ -33,17 +33,17 @@ public:
     ZmqSocket(const ZmqSocket&) = delete;
     ZmqSocket& operator=(const ZmqSocket&) = delete;
 
-    /// On a Unix socket, where only this process gets in. Fails with io.
+    /// Listens on a Unix socket that accepts connections only from this process. Fails with io.
     Result<void> bind(const std::string& endpoint);
     Result<void> connect(const std::string& endpoint);
     /// `changed` is called on the loop whenever readable() or writable() may have changed.
     void watch(std::function<void()> changed);
     bool readable() { return (events() & ZMQ_POLLIN) != 0; }
     bool writable() { return (events() & ZMQ_POLLOUT) != 0; }
-    /// False: the queue is full, or there is no connection.
-    /// Otherwise ZeroMQ takes the message over, and its size is added to `held` until ZeroMQ has sent or dropped it.
+    /// Returns false if the queue is full or there is no connection. Otherwise ZeroMQ takes the message over, and its
+    /// size is added to `held` until ZeroMQ has sent or dropped it.
     bool send(Bytes& message, const std::shared_ptr<std::atomic<std::size_t>>& held);
-    /// Receives one part of a message. False: there is none.
+    /// Receives one part of a message. Returns false if none is waiting.
     bool receive(zmq::message_t& part);
     /// Reports opened and closed connections to a PAIR socket that connects to `endpoint`.
     Result<void> monitor(const std::string& endpoint);

@@ -20,7 +20,7 @@ std::uint32_t revision_with_hash(PluginKind kind, const char* hash) {
     return 0;
 }
 
-/// Every plugin uses std::string, whose mangled name differs between the ABIs.
+/// Deduces the C++ ABI from symbol names. Every plugin uses std::string, whose mangled name differs between the ABIs.
 const char* abi_of(View symbol_names) {
     const auto has = [&](View part) { return symbol_names.find(part) != View::npos; };
     if (has("_ZNSt3__1")) return "libc++";

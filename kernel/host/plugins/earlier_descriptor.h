@@ -1,4 +1,5 @@
-// The descriptors of revisions 1 to 4, which name their contract by a hash and end before Descriptor::resources.
+// Supports the plugin descriptors of revisions 1 to 4, which identify their contract by a hash and end before
+// Descriptor::resources.
 #pragma once
 
 #include <cstddef>
@@ -9,13 +10,13 @@ namespace ashlar::host {
 
 inline constexpr std::size_t earlier_descriptor_bytes = offsetof(Descriptor, resources);
 
-/// Copies a module's descriptor of that size, and fills in the later fields. The revision is 0 if the hash is unknown.
-/// These descriptors do not record the module's C++ ABI, so it is deduced from `symbol_names`, the module's dynamic
-/// string table.
+/// Copies a descriptor of earlier_descriptor_bytes, and fills in the later fields. The revision is 0 if the hash is
+/// unknown. These descriptors do not record the module's C++ ABI, so it is deduced from `symbol_names`, the module's
+/// dynamic string table.
 Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names);
 
-/// Returns the resources that a plugin declares. Storage engines that were written before revision 5 declare none, and
-/// could only mark their settings by giving them conventional names, so those names stand in.
+/// Returns the resources that a plugin declares. Storage engines from before revision 5 declare none, so their
+/// resources are recognised by the conventional names of their settings.
 Resources resources_of(const Descriptor& plugin);
 
 }  // namespace ashlar::host

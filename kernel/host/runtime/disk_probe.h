@@ -1,8 +1,8 @@
-// Finds out whether the disks of the data directory complete syncs, by making one.
+// Checks that the disks of the data directory still complete syncs, by performing one.
 //
 // A disk that hangs reports no error, and an idle node would never notice it. The probe overwrites one block of an
-// unnamed file on each disk and syncs it. It has a thread of its own, so that it never delays the commit log and never
-// keeps the process from ending. Loop only.
+// unnamed file on each disk and syncs it. It has its own thread, so that it never delays the commit log or keeps the
+// process from exiting. Use the class only on the event loop.
 #pragma once
 
 #include <string>
@@ -30,7 +30,7 @@ private:
 
     const SyncTimes& commit_log_;
     JobThread<Attempt> thread_;
-    Instant confirmed_{INT64_MIN};  ///< when the latest successful probe began
+    Instant confirmed_{INT64_MIN};  ///< When the latest successful probe began.
     bool is_running_ = false;
 };
 

@@ -7,7 +7,7 @@ namespace ashlar::host {
 NodeAccess::NodeAccess(Reactor& reactor, PortSecurity& security, const ledger::Ledger& ledger, const Config& config,
                        const ConsoleLog& log)
     : reactor_(reactor), security_(security), ledger_(ledger), config_(config), log_(log), timer_(reactor) {
-    follow();
+    update_revocations();
 }
 
 NodeAccess::~NodeAccess() {
@@ -19,8 +19,8 @@ void NodeAccess::serve(access::Guard& guard, std::function<void()> revoked) {
     revoked_ = std::move(revoked);
     security_.on_user([this](const port::User& user) { guard_->connected(reactor_.now(), user); });
     reactor_.at_turn_end([this] {
-        if (guard_->obeys() != epoch_) follow();
-        if (security_.nodes_changed() != nodes_changed_) tell_guard();
+        if (guard_->obeys() != epoch_) update_revocations();
+        if (security_.nodes_changed() != nodes_changed_) update_guard();
     });
     security_changed();
     check_each_second();
@@ -29,7 +29,7 @@ void NodeAccess::serve(access::Guard& guard, std::function<void()> revoked) {
 void NodeAccess::check_each_second() {
     timer_.after(seconds(1), [this] {
         if (security_.take_node_expiry()) revoked_();
-        if (log_.audit_problem().empty() == guard_->own().audit_fails) tell_guard();
+        if (log_.audit_problem().empty() == guard_->own().audit_fails) update_guard();
         log_.check_audit_file();
         check_each_second();
     });
@@ -41,11 +41,11 @@ kit::Names NodeAccess::revoked_here() const {
 }
 
 void NodeAccess::security_changed() {
-    tell_guard();
-    follow();
+    update_guard();
+    update_revocations();
 }
 
-void NodeAccess::tell_guard() {
+void NodeAccess::update_guard() {
     access::OwnSecurity own{security_.mode() == SecurityMode::required,
                             {},
                             revoked_here(),
@@ -57,7 +57,7 @@ void NodeAccess::tell_guard() {
     guard_->set_own(std::move(own));
 }
 
-void NodeAccess::follow() {
+void NodeAccess::update_revocations() {
     kit::Revocations all(revoked_here());
     if (ledger_.has_state()) {
         epoch_ = ledger_.state().agreed.epoch();

@@ -1,6 +1,6 @@
-// Keeps what the node and its ports know of certificates in step: the node hears who connects and how it is secured
-// itself, and the ports hear what the members have revoked. Once a second it also checks the audit file, and whether
-// the certificate of a connected node has expired. Loop only.
+// Keeps the node and its ports in step on security matters. The node's guard learns which users connect and how the
+// node itself is secured, and the ports learn which certificates the cluster has revoked. Once a second, the class also
+// checks the audit file, and whether the certificate of a connected node has expired. Use it only on the event loop.
 #pragma once
 
 #include <functional>
@@ -15,22 +15,24 @@ namespace ashlar::host {
 
 class NodeAccess {
 public:
-    /// The ports refuse what the ledger has revoked from now on. The references must outlive it.
+    /// From construction on, the ports reject the certificates that the ledger lists as revoked. The arguments must
+    /// outlive this object.
     NodeAccess(Reactor& reactor, PortSecurity& security, const ledger::Ledger& ledger, const Config& config,
                const ConsoleLog& log);
     ~NodeAccess();
     NodeAccess(const NodeAccess&) = delete;
     NodeAccess& operator=(const NodeAccess&) = delete;
 
-    /// Once there is a node. `revoked` is called when the connections to other nodes must be judged again.
+    /// Attaches the node's guard, once the node exists. `revoked` is called whenever the connections to other nodes
+    /// must be checked again.
     void serve(access::Guard& guard, std::function<void()> revoked);
-    /// The node has other keys, or another configuration.
+    /// Call this after the node's credentials or security settings have changed.
     void security_changed();
 
 private:
     kit::Names revoked_here() const;
-    void tell_guard();
-    void follow();
+    void update_guard();
+    void update_revocations();
     void check_each_second();
 
     Reactor& reactor_;
@@ -39,10 +41,10 @@ private:
     const Config& config_;
     const ConsoleLog& log_;
     Timer timer_;
-    std::uint32_t nodes_changed_ = 0;  ///< PortSecurity::nodes_changed() when the guard was last told
+    std::uint32_t nodes_changed_ = 0;  ///< PortSecurity::nodes_changed() when the guard was last updated.
     access::Guard* guard_ = nullptr;
     std::function<void()> revoked_;
-    Epoch epoch_;  ///< whose revocations the ports have
+    Epoch epoch_;  ///< The epoch of the revocations that the ports currently enforce.
 };
 
 }  // namespace ashlar::host

@@ -1,5 +1,5 @@
 // Checks once a second for the problems that only this node can observe (wire::Alarm), and puts them into the node's
-// gossip, so that the status of every node shows them. Loop only.
+// gossip, so that the status of every node shows them. Use the class only on the event loop.
 #pragma once
 
 #include <array>
@@ -28,7 +28,7 @@ private:
     const std::array<const Meter::Counter*, 3> refusals_;
     Timer timer_;
     // Time is counted in checks, so that a pause of the whole process is not mistaken for a hung disk.
-    Instant probed_at_;  ///< the moment that the disk has been asked to confirm
+    Instant probed_at_;  ///< The time that the disk probe has been asked to confirm.
     int checks_since_probe_ = 0;
     std::int64_t refusals_seen_ = 0;
     int checks_until_refusal_expires_ = 0;

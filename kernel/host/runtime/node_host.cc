@@ -10,8 +10,8 @@
 namespace ashlar::host {
 namespace {
 
-/// The client addresses of the ring's members, in the ring's order. This node takes the requests for members that it
-/// has not heard from since its start.
+/// Returns the client addresses of the ring's members, in the ring's order. For a member whose address is not known
+/// yet, this node's own address is given, so that it receives those requests.
 std::vector<std::string> reachable_addresses(const node::Node& node, NodeId self) {
     std::vector<std::string> out;
     for (const Member& member : node.ring().members) {
@@ -82,7 +82,7 @@ void NodeHost::limits_changed() {
     if (node_ != nullptr) node_->set_rebalance_rate(node_limits(config_).rebalance_bytes_per_second);
 }
 
-/// Checks the configuration against the ledger, and makes the ledger at the first start.
+/// Checks the configuration against the ledger, or creates the ledger at the first start.
 Result<void> NodeHost::find_identity(const Start& start) {
     if (setup_.clustered) start.progress("looking for a local address with a route to the other nodes");
     find_own_address(setup_, log_);
@@ -137,7 +137,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     node::Parts parts;
     if (keeps == node::EngineKeeps::all) {
         parts.watermarks = &watermarks_;
-        // A duplicate of a running node has begun no incarnation, so its last stop still counts as clean.
+        // A duplicate of a running node has not begun an incarnation, so its last shutdown still counts as clean.
         if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now(), *past);
     }
     parts.past = std::move(*past);

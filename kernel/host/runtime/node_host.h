@@ -16,10 +16,10 @@ namespace ashlar::host {
 class NodeHost {
 public:
     struct Start {
-        WallTime written{0};  ///< when the data directory was last written before this start
-        /// Is told what the start is waiting for.
+        WallTime written{0};  ///< When the data directory was last written before this start.
+        /// Called with a description of what the startup is waiting for.
         std::function<void(std::string)> progress = [](const std::string&) {};
-        /// Returns the HTTP address that the node announces, given the address for its clients.
+        /// Returns the HTTP address to advertise, given the advertised client address.
         std::function<std::string(const std::string&)> http_at = [](const std::string&) { return std::string(); };
         std::string admin_at = {};  ///< Where the admin port is bound, if there is one.
     };
@@ -29,7 +29,7 @@ public:
              PortSecurity& security, ConsoleLog& log, Meter& meter, Random& random);
 
     /// Binds the ports, so that a port in use prevents the start before any data changes. `answered` is called at the
-    /// end of each turn in which requests were answered, before they are counted.
+    /// end of each turn in which requests were answered, before they are added to the metrics.
     Result<void> bind(std::function<void(Instant)> answered = [](Instant) {});
     /// Establishes the node's identity, opens the engine and creates the node.
     Result<void> start(const Start& start);
@@ -40,9 +40,9 @@ public:
     /// Applies the limits of a reloaded configuration.
     void limits_changed();
 
-    /// Empty before start().
+    /// Null before start().
     const std::unique_ptr<node::Node>& node() const { return node_; }
-    /// Does not change after start(), so any thread may read it.
+    /// The node's name. It does not change after start(), so any thread may read it.
     const std::string& name() const { return self_.name; }
     const std::string& clients_at() const { return clients_at_; }
     NodeLoop& loop() { return loop_; }
@@ -76,15 +76,17 @@ private:
     repair::TreeFile trees_{*directory_.own};
     feed::LogFiles feed_files_{*directory_.own};
     node::WatermarkFiles watermarks_{*directory_.own, *directory_.engine};
-    node::EngineKeeps engine_kept_ = node::EngineKeeps::nothing;  ///< of the writes of the last run
-    /// Outlives the loop, whose worker threads must end before their work is destroyed.
+    /// How much of the previous run's writes the engine still has.
+    node::EngineKeeps engine_kept_ = node::EngineKeeps::nothing;
+    /// Declared before the loop, whose worker threads must end before the node destroys their work.
     std::unique_ptr<node::Node> node_;
-    /// Precedes everything that sends, so that the node has produced the replies and messages of a turn by then.
+    /// Declared before everything that sends, so that the node has produced a turn's replies and messages when they are
+    /// flushed.
     NodeLoop loop_{reactor_,
                    ReplyWriter(calls_),
                    {static_cast<std::uint32_t>(config_.section("threads").integer("read")),
                     static_cast<std::uint32_t>(config_.section("threads").integer("background_read"))}};
-    /// Precedes the transports, which must never listen to a revoked node.
+    /// Declared before the transports, so that revocations are in force before they accept a node.
     NodeAccess access_{reactor_, security_, ledger_, config_, log_};
     PeerTransports transports_{{reactor_, loop_, random_, meter_, log_}, setup_, security_};
     /// The handler and the budget outlive the listener, which closes its connections when it is destroyed.

@@ -31,15 +31,15 @@ NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threa
     reactor_.on_wake([this] { take_finished(); });
     reactor_.on_alarm([this] {
         wakes_at_ = not_armed;
-        // Woken polls all timers, as TurnEnded does. A node that got both would take the second for a busy turn, put
-        // its timers off and ask to be woken again soon, so it would never become idle.
+        // Woken polls all timers, as TurnEnded does, so do not follow it with a TurnEnded. The node would mistake that
+        // for a busy turn, postpone its timers and ask to be woken again soon, and so would never become idle.
         const bool had_events = stepped_;
         step(port::Woken{});
         stepped_ = had_events;
         if (const auto busy = busy_.measure(reactor_.now().steady)) step(port::BusyMeasured{*busy, clients_()});
     });
     reactor_.on_stall([this](const port::Stall& stall) {
-        // The reactor also runs while the node is starting.
+        // There may be no node yet, because the reactor also runs during startup.
         if (node_ != nullptr) node_->step(reactor_.now(), stall, *this);
     });
     reactor_.at_turn_end([this] { end_turn(); });
@@ -63,7 +63,7 @@ void NodeLoop::step(const port::Event& event) {
 void NodeLoop::end_turn() {
     if (!stepped_) return;
     stepped_ = false;
-    // A node that nothing happens to has no news to tell, and is not woken for this.
+    // Utilisation is reported only in turns that happen anyway, so that an idle node is not woken for it.
     if (const auto busy = busy_.measure(reactor_.now().steady))
         node_->step(reactor_.now(), port::BusyMeasured{*busy, clients_()}, *this);
     node_->step(reactor_.now(), port::TurnEnded{}, *this);
@@ -101,18 +101,18 @@ void NodeLoop::await_signal() {
 }
 
 void NodeLoop::ask_to_stop() {
-    // `timeout`, service managers and terminals signal the process and its group: two signals within a second are one
-    // request to stop.
+    // `timeout`, service managers and terminals signal both the process and its group, so two signals within a second
+    // count as one request to stop.
     constexpr Duration same_wish = seconds(1);
     const Instant now = reactor_.now().steady;
     if (is_stopping() && now - asked_to_stop_ < same_wish) return;
     asked_to_stop_ = now;
     if (stop_ == Stop::told) {
-        // Asked again: end at once. Acknowledged writes are on disk as promised.
+        // A second request during shutdown exits at once. Acknowledged writes are already as durable as promised.
         if (ending_) ending_();
         ::_exit(1);
     }
-    // Asked again during the delay: stop now.
+    // A second request during the delay ends the delay.
     if (stop_ == Stop::delayed || stop_delay_.us == 0) return stop();
     stop_ = Stop::delayed;
     if (delayed_) delayed_();

@@ -1,9 +1,9 @@
 // Runs the node on the event loop: turns messages, signals, timers and finished work into events, and carries out the
 // node's effects.
 //
-// All steps of a turn see the same clock reading. After a turn in which anything happened the node gets one TurnEnded,
-// before the listeners send their replies. Effects are carried out at once: replies go to their connections, work to
-// the worker threads. Loop only.
+// All steps of a turn see the same clock reading. After a turn in which anything happened, the node gets one TurnEnded
+// event, before the listeners send their replies. Effects are carried out at once: replies go to their connections, and
+// work to the worker threads. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/signal_set.hpp>
@@ -27,15 +27,15 @@ class NodeLoop final : public EventSink, public port::Effects, public MessageHan
 public:
     NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threads);
 
-    /// Sets the node, which is made after the loop.
+    /// Sets the node, which is created after the loop.
     void set_node(node::Node& node) { node_ = &node; }
-    /// Sets the transports to other nodes. They are made after the loop, so that they send after the node's turn has
-    /// ended. Without them send() returns false.
+    /// Sets the transports to other nodes. They are created after the loop, so that they flush after the node's turn
+    /// has ended. Without them, send() returns false.
     void connect(RequestTransport& link, BackgroundTransport& background) {
         link_ = &link;
         background_ = &background;
     }
-    /// The node serves on for `delay` after it was asked to stop. `delayed` is called when that begins.
+    /// Makes the node keep serving for `delay` after it is asked to stop. `delayed` is called when the delay begins.
     void delay_stop(Duration delay, std::function<void()> delayed) {
         stop_delay_ = delay;
         delayed_ = std::move(delayed);
@@ -43,9 +43,9 @@ public:
     bool is_stopping() const { return stop_ != Stop::no; }
     /// `stopping` is called once, before the node is told to stop.
     void on_stop(std::function<void()> stopping) { stopping_ = std::move(stopping); }
-    /// `ending` is called when the operator asks for a stop again, right before the process exits.
+    /// `ending` is called just before the process exits because a second signal has cut the shutdown short.
     void on_end(std::function<void()> ending) { ending_ = std::move(ending); }
-    /// `measure` says what clients felt since it was called last. It must be set before run().
+    /// `measure` returns the client latencies since its last call. Set it before run().
     void on_busy(std::function<const wire::ClientTimes*()> measure) { clients_ = std::move(measure); }
     /// `hung_up` is called on SIGHUP, which asks for a reload of the configuration.
     void on_hangup(std::function<void()> hung_up) { hung_up_ = std::move(hung_up); }
@@ -94,14 +94,14 @@ private:
     std::function<void()> hung_up_;
     std::function<const wire::ClientTimes*()> clients_ = [] { return nullptr; };
     std::vector<port::WorkDone> finished_;
-    Instant wakes_at_;  ///< the latest possible time: not armed
+    Instant wakes_at_;  ///< The time for which the alarm is set, or the maximum if it is not set.
     BusyShare busy_;
-    bool stepped_ = false;  ///< the node has had an event since the last TurnEnded
+    bool stepped_ = false;  ///< Whether the node has had an event since the last TurnEnded.
     enum class Stop : std::uint8_t { no, delayed, told };
     Stop stop_ = Stop::no;
     Duration stop_delay_{0};
     Instant asked_to_stop_{0};
-    WorkerThreads workers_;  ///< last member: its threads end before anything they use is destroyed
+    WorkerThreads workers_;  ///< Declared last, so that its threads end before anything that they use is destroyed.
 };
 
 }  // namespace ashlar::host

@@ -74,12 +74,12 @@ member::Rules PeerTransports::rules() const {
     return out;
 }
 
-PeerSelf PeerTransports::greeting_of(const wire::RosterEntry& self, std::uint32_t life) const {
-    PeerSelf said{{self.node, life}, {}};
-    said.greeting.cluster = setup_.config.section("cluster").text("name");
-    said.greeting.name = self.name;
-    said.greeting.parts = self.parts;
-    return said;
+PeerSelf PeerTransports::greeting_of(const wire::RosterEntry& self, std::uint32_t incarnation) const {
+    PeerSelf out{{self.node, incarnation}, {}};
+    out.greeting.cluster = setup_.config.section("cluster").text("name");
+    out.greeting.name = self.name;
+    out.greeting.parts = self.parts;
+    return out;
 }
 
 Result<node::RememberedIdentity> PeerTransports::check_identity(const ledger::State& state,
@@ -123,8 +123,8 @@ std::string PeerTransports::newest_refusal() const {
 std::set<std::string> PeerTransports::encrypted_nodes() const {
     std::set<std::string> out;
     if (!link_) return out;
-    link_->tell_encrypted(out);
-    background_->tell_encrypted(out);
+    link_->add_encrypted_peers(out);
+    background_->add_encrypted_peers(out);
     return out;
 }
 

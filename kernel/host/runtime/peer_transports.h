@@ -1,6 +1,7 @@
-// The two transports to other nodes, for requests and for background work, as configured. A single node has none.
+// Owns the two transports to other nodes, for requests and for background work. A standalone node has neither.
 //
-// Main thread until the loop runs. Made after the node's loop, so that the messages of a turn are sent at its end.
+// It is used on the main thread until the loop runs. Create it after the node's loop, so that the messages of a turn
+// are sent at the end of that turn.
 #pragma once
 
 #include <memory>
@@ -25,9 +26,9 @@ public:
 
     /// Binds both ports. Fails with io.
     Result<void> bind();
-    /// Goes over to the mode that the ports' security has now.
+    /// Applies the current security settings to both transports.
     void security_changed();
-    /// This node's entry in the roster. Needs the identity in the ledger.
+    /// Builds this node's entry in the roster. The ledger must already hold the node's identity.
     wire::RosterEntry self(const ledger::State& state, const std::string& clients_at) const;
     member::Rules rules() const;
     /// Asks the other members what they remember of this node, before it starts a new incarnation. Takes a moment, or
@@ -36,23 +37,23 @@ public:
                                                     const node::LastRun& last_run, WallTime now);
     /// Announces the new incarnation to the other members. From here on messages go to and from the node of `loop`.
     Result<void> serve(const wire::RosterEntry& self, NodeLoop& loop);
-    /// Where another process with this node's identity runs, as far as is known; empty: nowhere.
+    /// The address of another process that is known to run with this node's identity, or an empty string.
     const std::string& duplicate_at() const { return duplicate_at_; }
-    /// The connection that was refused last, and why; empty: none.
+    /// Describes the last refused connection and the reason, or returns an empty string.
     std::string newest_refusal() const;
-    /// Set if nothing can be sent to this listen.background.
+    /// Returns the problem if nothing can be sent to the background port at `address`.
     std::optional<BackgroundSenders::Lost> lost(View address) const {
         return background_ ? background_->lost(address) : std::nullopt;
     }
     /// The names of the nodes that are connected with TLS.
     std::set<std::string> encrypted_nodes() const;
-    /// One of the seeds is this node, perhaps under another address.
+    /// Whether one of the seeds is this node, possibly under another address.
     bool reaches_itself() const { return background_ && background_->reaches_itself(); }
-    /// For the ready line: " peers HOST:PORT background HOST:PORT", or nothing.
+    /// Returns " peers HOST:PORT background HOST:PORT" for the ready line, or an empty string for a standalone node.
     std::string told() const;
 
 private:
-    PeerSelf greeting_of(const wire::RosterEntry& self, std::uint32_t life) const;
+    PeerSelf greeting_of(const wire::RosterEntry& self, std::uint32_t incarnation) const;
 
     const Setup& setup_;
     PortSecurity& security_;
@@ -62,8 +63,8 @@ private:
     QueueBudget budget_;
     std::unique_ptr<RequestTransport> link_;
     std::unique_ptr<BackgroundTransport> background_;
-    std::string link_at_;        ///< as bound
-    std::string background_at_;  ///< as bound
+    std::string link_at_;        ///< The bound address of the request transport.
+    std::string background_at_;  ///< The bound address of the background transport.
 };
 
 }  // namespace ashlar::host

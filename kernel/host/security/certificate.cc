@@ -19,7 +19,8 @@
 namespace ashlar::host {
 namespace {
 
-/// Names come from outside and are told in messages. X.509 allows 64 characters, each of up to four bytes.
+/// Names are untrusted input and appear in messages, so their length is limited. X.509 allows 64 characters of up to
+/// four bytes each.
 constexpr std::size_t name_most = 256;
 
 std::string readable(const unsigned char* text, int size) {
@@ -44,9 +45,9 @@ std::string part_of(const X509_NAME* name, int part) {
     return at < 0 ? std::string() : text_at(name, at);
 }
 
-/// The position of the most specific common name (RFC 2818, section 3.1); -1 if there is none. That is the last one, as
-/// in DC=example, CN=Users, CN=ann. A subject that ends with a domain component or a country is in LDAP order, and
-/// begins with it.
+/// Returns the position of the most specific common name (RFC 2818, section 3.1), or -1 if there is no common name.
+/// Normally the last common name is the most specific, as in DC=example, CN=Users, CN=ann. A subject that ends with a
+/// domain component or a country is in LDAP order, where the most specific name comes first.
 int specific_name_at(const X509_NAME* name) {
     const int first = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
     if (first < 0) return -1;
@@ -66,14 +67,15 @@ bool has_equal_beside(const X509_NAME* name, int chosen) {
     return false;
 }
 
-/// A company may add units of its own.
+/// Returns "node" if any organisational unit says so, and otherwise the first unit. An external CA may add units of its
+/// own.
 std::string kind_of(const X509_NAME* name) {
     for (int at = -1; (at = X509_NAME_get_index_by_NID(name, NID_organizationalUnitName, at)) >= 0;)
         if (text_at(name, at) == "node") return "node";
     return part_of(name, NID_organizationalUnitName);
 }
 
-/// Whole and as it is, unlike what is told in messages.
+/// Returns the user name for permissions. Unlike the names for messages, it is neither truncated nor sanitised.
 std::string user_in(const X509& from) {
     const X509_NAME* subject = X509_get_subject_name(&from);
     std::string out;

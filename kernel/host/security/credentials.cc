@@ -14,7 +14,7 @@ BioHandle reader_of(std::string_view text) {
     return BioHandle(BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
 }
 
-/// A node has nobody to ask for a password.
+/// A passphrase callback that always fails, because a node cannot prompt for a passphrase.
 int no_password(char*, int, int, void*) {
     return -1;
 }
@@ -46,14 +46,14 @@ bool signs_itself(const X509& one) {
     return X509_NAME_cmp(X509_get_subject_name(&one), X509_get_issuer_name(&one)) == 0;
 }
 
-/// An authority that was renewed has the name of the old one, and perhaps another key.
+/// Checks the signature as well as the names, because a renewed CA keeps its name but may have a new key.
 bool has_issued(X509& issuer, X509& one) {
     const bool out = X509_check_issued(&issuer, &one) == X509_V_OK && X509_verify(&one, X509_get0_pubkey(&issuer)) == 1;
     ERR_clear_error();
     return out;
 }
 
-/// The issuer that holds for longest; nullptr: it is not among them.
+/// Returns the issuer of `one` among the candidates, or nullptr. Of several issuers, the one that expires last wins.
 X509* issuer_of(X509& one, const std::vector<X509*>& among) {
     X509* out = nullptr;
     for (X509* candidate : among) {
@@ -79,7 +79,7 @@ std::vector<CertificateHandle> path_of(X509& own, const std::vector<CertificateH
     std::vector<CertificateHandle> out;
     for (X509* at = issuer_of(own, among); at != nullptr; at = issuer_of(*at, among)) {
         out.push_back(shared(at));
-        // Two authorities may have issued each other's certificates.
+        // Use each candidate only once, because two CAs may have signed each other's certificates.
         std::erase_if(among, [at](const X509* one) { return X509_cmp(one, at) == 0; });
     }
     return out;
@@ -121,7 +121,7 @@ Result<void> Credentials::use_in(SSL_CTX& context) const {
     if (SSL_CTX_use_certificate(&context, own.get()) != 1 || SSL_CTX_use_PrivateKey(&context, key.get()) != 1)
         return refused();
     for (const CertificateHandle& one : path) SSL_CTX_add1_chain_cert(&context, one.get());
-    // Else OpenSSL looks for a path of its own in each handshake, and sends the authority, too.
+    // Without this mode, OpenSSL builds a chain of its own in every handshake and also sends the root CA.
     SSL_CTX_set_mode(&context, SSL_MODE_NO_AUTO_CHAIN);
     X509_STORE* store = SSL_CTX_get_cert_store(&context);
     for (const CertificateHandle& one : trusted) X509_STORE_add_cert(store, one.get());
@@ -131,7 +131,7 @@ Result<void> Credentials::use_in(SSL_CTX& context) const {
 }
 
 std::vector<Certificate> signing_cas(const STACK_OF(X509) * verified, const SSL_CTX& context) {
-    constexpr std::size_t depth_max = 16;  // two CAs may have issued each other's certificates
+    constexpr std::size_t depth_max = 16;  // Two CAs may have signed each other's certificates.
     std::vector<Certificate> out;
     const int count = sk_X509_num(verified);
     if (count <= 0) return out;

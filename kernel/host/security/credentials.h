@@ -1,8 +1,8 @@
-// What a node or client shows and whom it trusts, as read from PEM: its private key, its certificate with the path to
-// the authority, and the authorities.
+// The TLS credentials of a node or client, parsed from PEM: its private key, its certificate with the chain up to the
+// CA, and the CAs that it trusts.
 //
-// Files of a company's authority may hold more than that: older certificates, every intermediate authority of the
-// company, remarks. Only the path of the own certificate is kept for sending. Pure. Any thread.
+// Files from an external CA may also contain older certificates, unrelated intermediate CAs and comments. Only the
+// chain of the certificate that matches the key is kept and sent to peers. The code is pure and may run on any thread.
 #pragma once
 
 #include <string_view>
@@ -14,22 +14,22 @@
 
 namespace ashlar::host {
 
-/// PEM.
+/// The contents of the credential files, in PEM format.
 struct KeyTexts {
     std::string_view key;
-    std::string_view certificates;  ///< the one that belongs to the key, and those on its path, in any order
-    std::string_view authority;     ///< all certificates in it are trusted
+    std::string_view certificates;  ///< The key's certificate and its chain, in any order.
+    std::string_view authority;     ///< The trusted CA certificates.
 };
 
 struct Credentials {
     KeyHandle key;
     CertificateHandle own;
-    std::vector<CertificateHandle> path;     ///< from the issuer of `own` on, without the one that signs itself
-    std::vector<CertificateHandle> trusted;  ///< also intermediate ones: partial chains are accepted
+    std::vector<CertificateHandle> path;     ///< The chain from the issuer of `own` upwards, without the root.
+    std::vector<CertificateHandle> trusted;  ///< May include intermediate CAs, because partial chains are accepted.
 
-    /// Fails with invalid_request and what is wrong.
+    /// Parses the texts. Fails with invalid_request and a description of the problem.
     static Result<Credentials> read(const KeyTexts& texts);
-    /// Makes sessions of this context show and trust them.
+    /// Configures `context` to present this certificate and to trust these CAs.
     Result<void> use_in(SSL_CTX& context) const;
 };
 
@@ -37,7 +37,7 @@ struct Credentials {
 /// first trusted CA; the result continues through the trusted CAs above that one, because they can be revoked, too.
 std::vector<Certificate> signing_cas(const STACK_OF(X509) * verified, const SSL_CTX& context);
 
-/// The key, its certificate and the authorities of one text, in this order.
+/// Splits a bundle, which contains the private key, its certificate and the CA certificates in this order.
 KeyTexts texts_of_bundle(std::string_view text);
 
 }  // namespace ashlar::host

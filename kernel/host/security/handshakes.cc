@@ -39,7 +39,7 @@ void Handshake::end(const std::string& why) {
     ended(why.empty() ? std::move(session_) : nullptr, why);
 }
 
-/// It has a place.
+/// Starts the handshake once it has been admitted.
 void Handshake::enter() {
     side_ == TlsSession::Side::connects ? all_.run(shared_from_this()) : read();
 }
@@ -71,7 +71,7 @@ void Handshake::stepped() {
     send();
 }
 
-/// A few KB fit the buffer of a new socket, but the path of a certificate may be longer.
+/// Sends the pending output. A few KB fit into the buffer of a new socket, but a long certificate chain may not.
 void Handshake::send() {
     while (sent_ < out_.size()) {
         const ssize_t sent =
@@ -126,11 +126,11 @@ void Handshakes::admit() {
         turns_.pop_front();
         Line& line = lines_[address];
         line.has_turn = false;
-        if (line.waiting.empty()) {  // they have gone
+        if (line.waiting.empty()) {  // All queued handshakes of this address were abandoned.
             if (line.inside == 0) lines_.erase(address);
             continue;
         }
-        // The last one first: with more than can be served, those who have waited long are about to give up.
+        // Admit the newest handshake first. Under overload, the clients that have waited longest are about to time out.
         const std::shared_ptr<Handshake> one = std::move(line.waiting.back());
         line.waiting.pop_back();
         --waiting_;
@@ -143,7 +143,7 @@ void Handshakes::admit() {
     if (waiting_ != 0 && !is_looking_) look_for_silence();
 }
 
-/// Ends those who keep others waiting.
+/// Schedules a check that aborts stalled handshakes if other handshakes are queued.
 void Handshakes::look_for_silence() {
     is_looking_ = true;
     const Instant due = reactor_.now().steady + look_each;
@@ -151,7 +151,7 @@ void Handshakes::look_for_silence() {
         is_looking_ = false;
         if (waiting_ == 0) return;
         const Instant now = reactor_.now().steady;
-        // While the loop did not run, no client could be heard.
+        // Time during which the event loop itself was stalled does not count against the clients.
         const Duration stood = std::max(now, due) - due;
         const std::vector<std::shared_ptr<Handshake>> all = inside_;
         for (const auto& one : all) {
@@ -182,7 +182,7 @@ void Handshakes::run(const std::shared_ptr<Handshake>& one) {
     if (!thread_.add(one)) one->end("cannot start a thread for TLS handshakes");
 }
 
-/// Runs on the thread.
+/// Advances a handshake with the bytes received. Runs on the handshake thread.
 void Handshakes::step(const std::shared_ptr<Handshake>& one) {
     if (!one->session_) one->session_ = std::make_unique<TlsSession>(one->keys_, one->side_);
     one->result_ = one->session_->shake(one->received_, one->out_);

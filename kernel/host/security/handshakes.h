@@ -1,9 +1,11 @@
-// Does TLS handshakes beside the event loop: each costs up to a millisecond, and a thousand clients may come at once.
+// Runs TLS handshakes off the event loop, because each costs up to a millisecond of CPU time and a thousand clients may
+// connect at once.
 //
-// The loop moves the bytes and a thread of its own does the arithmetic, so a storm of handshakes delays new connections
-// and no open one. `places` handshakes are under way at once, `places_per_address` of one address; the bytes of others
-// wait in their sockets, and addresses take turns. While somebody waits, a client that has been silent in the middle of
-// its handshake loses its place. The thread starts with the first handshake. Loop only.
+// The loop does the socket I/O and a dedicated thread does the cryptography, so a burst of handshakes delays only new
+// connections. At most `places` handshakes are in progress, and at most `places_per_address` for one address. Further
+// connections are queued without being read, and addresses are admitted in round-robin order. While the queue is not
+// empty, a client that stalls in its handshake is disconnected. The thread starts with the first handshake. Use these
+// classes only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -28,13 +30,13 @@ struct HandshakeLimits {
 
 class Handshakes;
 
-/// One handshake on the socket of a connection, which does not touch the socket until the handshake has ended.
+/// A handshake on a connection's socket. The connection must not use the socket until the handshake has ended.
 class Handshake : public std::enable_shared_from_this<Handshake> {
 public:
-    /// `session` is empty if it failed, for the reason `why`.
+    /// Reports the result. After a failure, `session` is null and `why` gives the reason.
     using Ended = std::function<void(std::unique_ptr<TlsSession> session, const std::string& why)>;
 
-    /// The connection has closed: `ended` will not be called.
+    /// Cancels the handshake because the connection has closed. The `Ended` callback will not be called.
     void abandon();
 
 private:
@@ -50,20 +52,20 @@ private:
     void end(const std::string& why);
 
     Handshakes& all_;
-    boost::asio::ip::tcp::socket* socket_;  ///< nullptr: nobody waits for the end any more
+    boost::asio::ip::tcp::socket* socket_;  ///< Null once the handshake has ended or been abandoned.
     boost::asio::ip::address address_;
     std::shared_ptr<const TlsKeys> keys_;
     Ended ended_;
     const TlsSession::Side side_;
-    Instant silent_since_ = no_silence;  ///< since when it waits for the other side
+    Instant silent_since_ = no_silence;  ///< When the handshake began to wait for the peer.
     bool has_place_ = false;
     static constexpr Instant no_silence{INT64_MAX};
-    // Of the thread between run() and stepped().
+    // Between run() and stepped(), these four members belong to the handshake thread.
     std::unique_ptr<TlsSession> session_;
     Bytes received_;
     Bytes out_;
     TlsSession::Shake result_ = TlsSession::Shake::more;
-    std::size_t sent_ = 0;  ///< of out_
+    std::size_t sent_ = 0;  ///< The number of bytes of out_ that have been sent.
 };
 
 class Handshakes {
@@ -72,8 +74,8 @@ public:
     Handshakes(const Handshakes&) = delete;
     Handshakes& operator=(const Handshakes&) = delete;
 
-    /// The first byte has arrived, or this side connects; the socket does not block. `ended` is called later, unless
-    /// abandoned.
+    /// Starts or queues a handshake on a non-blocking socket. The accepting side calls this once the first byte has
+    /// arrived. `ended` is called later, unless the handshake is abandoned.
     std::shared_ptr<Handshake> begin(boost::asio::ip::tcp::socket& socket, std::shared_ptr<const TlsKeys> keys,
                                      Handshake::Ended ended, TlsSession::Side side = TlsSession::Side::accepts);
 
@@ -81,7 +83,7 @@ private:
     friend class Handshake;
     struct Line {
         std::size_t inside = 0;
-        bool has_turn = false;  ///< it is in turns_
+        bool has_turn = false;  ///< Whether the address is in turns_.
         std::vector<std::shared_ptr<Handshake>> waiting;
     };
     void run(const std::shared_ptr<Handshake>& one);
@@ -95,9 +97,9 @@ private:
     HandshakeLimits limits_;
     Timer timer_;
     std::map<boost::asio::ip::address, Line> lines_;
-    std::deque<boost::asio::ip::address> turns_;  ///< addresses with somebody who waits and may enter
+    std::deque<boost::asio::ip::address> turns_;  ///< Addresses that have a queued handshake and are below their limit.
     std::vector<std::shared_ptr<Handshake>> inside_;
-    std::size_t waiting_ = 0;  ///< for a place
+    std::size_t waiting_ = 0;  ///< The number of queued handshakes.
     bool is_looking_ = false;
     JobThread<std::shared_ptr<Handshake>> thread_;
 };

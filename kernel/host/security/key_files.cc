@@ -15,10 +15,10 @@
 namespace ashlar::host {
 namespace {
 
-/// Some hundred certificates.
+/// The size limit of a PEM file, which is enough for several hundred certificates.
 constexpr off_t file_most = 1 << 20;
 
-/// A text that leaves nothing behind in memory.
+/// A string that is wiped from memory when it is destroyed.
 class Secret {
 public:
     Secret() = default;
@@ -28,10 +28,10 @@ public:
     std::string text;
 };
 
-/// What a setting names.
+/// A credential file, identified by the setting that names it.
 struct KeyFile {
     const Config& config;
-    const char* setting;  ///< in the section `security`
+    const char* setting;  ///< The setting's name within the section `security`.
     bool has_key;
     KeyUse use = KeyUse::serve;
 
@@ -46,7 +46,7 @@ struct KeyFile {
     }
 };
 
-/// Whether systemd has put it there.
+/// Whether the path lies in a systemd credentials directory.
 bool is_below_credentials(const std::string& path) {
     const char* directory = std::getenv("CREDENTIALS_DIRECTORY");
     return path.starts_with("/run/credentials/") ||
@@ -110,7 +110,8 @@ Result<void> read_file(const KeyFile& file, std::string& into) {
     return {};
 }
 
-/// Says what proven_node() asks of every node and this certificate lacks; empty: nothing.
+/// Describes what the certificate lacks to pass proven_node() on other nodes. Returns an empty string if it lacks
+/// nothing.
 std::string shortcoming(const TlsKeys& keys, const std::string& node) {
     std::string lacks;
     const auto need = [&](bool is_there, const std::string& what) {
@@ -124,7 +125,8 @@ std::string shortcoming(const TlsKeys& keys, const std::string& node) {
                      ": have your CA issue a corrected certificate");
 }
 
-/// A node that began alone may have served clients with its certificate for long.
+/// Whether the node is configured to start a cluster by itself. Such a node may have served clients for a long time
+/// with a certificate that other nodes would reject.
 bool began_alone(const Config& config) {
     const Settings& cluster = config.section("cluster");
     return cluster.integer("initial_size") == 1 && cluster.text("join") == "no";

@@ -1,7 +1,9 @@
-// Finds and reads the files that the section `security` names: the node's key and certificate, and the authority.
+// Finds and reads the files that the configuration section `security` names: the node's private key, its certificate
+// and the CA certificates.
 //
-// A name without a slash is a credential that systemd hands over (LoadCredential=). A private key that others can read
-// is refused, by the rule of PostgreSQL. Any thread. Every refusal names the setting, the file and what helps.
+// A name without a slash refers to a systemd credential (LoadCredential=). A private key that other users can read is
+// rejected, by the same rule as in PostgreSQL. Every error names the setting, the file and the remedy. The functions
+// may run on any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +18,18 @@ namespace ashlar::host {
 
 enum class KeyUse : std::uint8_t {
     serve,
-    check,  ///< by somebody else than the node, such as root or the reload of systemd
+    check,  ///< The files are only validated, possibly by another user, such as root or systemd's reload command.
 };
 
-/// Empty in mode `off`. Fails with invalid_request; when the keys are only checked, with not_found if they are a
-/// credential that nobody but the node sees.
+/// Loads the node's credentials, or returns a null pointer in mode `off`. Fails with invalid_request. With
+/// KeyUse::check, fails with not_found if a file is a systemd credential that only the service can read.
 Result<std::shared_ptr<const TlsKeys>> read_keys(const Config& config, KeyUse use = KeyUse::serve);
 
-/// Refuses a bundle that `ashlar keys` has made for another cluster or node, and a certificate of a company's authority
-/// with which this node would not get to the others. `node`: empty if it is not known yet.
+/// Rejects a bundle that `ashlar cert` issued for another cluster or node, and a certificate from an external CA that
+/// other nodes would not accept. `node` is this node's name, or empty if the name is not known yet.
 Result<void> check_owner(const Config& config, const TlsKeys& keys, const std::string& node);
-/// What is not right with the certificate of a node that may meet others, although it can be used; empty: nothing.
+/// Returns a warning if the certificate is usable but unsuitable for connections between nodes, or else an empty
+/// string.
 std::string owner_note(const Config& config, const TlsKeys& keys);
 
 }  // namespace ashlar::host

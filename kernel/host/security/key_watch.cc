@@ -23,18 +23,18 @@ void KeyWatch::read() {
     if (!reader) return begin();
     is_outdated_ = false;
     reading_ = std::async(std::launch::async, std::move(reader));
-    timer_.after(read_within, [this] { look(); });
+    timer_.after(read_within, [this] { poll_result(); });
 }
 
-void KeyWatch::look() {
+void KeyWatch::poll_result() {
     if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
-        return timer_.after(read_within, [this] { look(); });
+        return timer_.after(read_within, [this] { poll_result(); });
     const auto found = reading_.get();
-    if (!is_outdated_) take(found);
+    if (!is_outdated_) apply_result(found);
     begin();
 }
 
-/// Empty: they can be used.
+/// Returns the reason why the credentials cannot be used, or an empty string if they can.
 std::string KeyWatch::fault_of(const Result<Keys>& found) const {
     if (!found) return found.error().detail;
     const bool is_new = *found && (*found)->mark() != handlers_.in_use()->mark();
@@ -42,23 +42,23 @@ std::string KeyWatch::fault_of(const Result<Keys>& found) const {
     return kit::text("the new certificate is not valid until ", date_text((*found)->own().begins));
 }
 
-void KeyWatch::take(const Result<Keys>& found) {
+void KeyWatch::apply_result(const Result<Keys>& found) {
     const std::string fault = fault_of(found);
     if (fault.empty()) {
-        mistake_.clear();
-        is_mistake_told_ = false;
+        last_problem_.clear();
+        is_problem_logged_ = false;
         if (*found && (*found)->mark() != handlers_.in_use()->mark()) handlers_.changed(*found);
         return;
     }
-    // The first time they may be only half written.
-    const bool lasts = fault == mistake_;
-    mistake_ = fault;
-    if (!lasts) is_mistake_told_ = false;
-    if (!lasts || is_mistake_told_) return;
-    is_mistake_told_ = true;
+    // Warn only if two polls in a row find the same problem, because the files may have been half written at the first.
+    const bool lasts = fault == last_problem_;
+    last_problem_ = fault;
+    if (!lasts) is_problem_logged_ = false;
+    if (!lasts || is_problem_logged_) return;
+    is_problem_logged_ = true;
     log_.write(LogLevel::warn, kit::text("the certificate files of this node have changed but cannot be used yet, so "
                                          "the node keeps using the old ones: ",
-                                         mistake_));
+                                         last_problem_));
 }
 
 }  // namespace ashlar::host

@@ -1,9 +1,10 @@
-// Looks at the node's files with keys every few seconds, so that renewed ones are used without a signal.
+// Polls the node's certificate and key files every few seconds, so that renewed ones take effect without a signal.
 //
-// In Kubernetes a link is turned to the new files, a program of the authority writes a certificate and then its key,
-// an operator copies a file: what does not fit, or is not valid yet, is left until it is, and the log says so if that
-// lasts. A thread of its own reads, since the files may be on a share that hangs. Loop only; lives as long as the loop
-// runs.
+// The files are not always replaced atomically: Kubernetes switches a symbolic link, but a CA's agent may write the
+// certificate before the key, and an operator may copy them. Files that do not match, or are not valid yet, are
+// therefore ignored until they are usable, and a warning is logged if the problem persists. The files are read on a
+// separate thread, because they may be on a network share that hangs. Use the class only on the event loop, and keep it
+// alive while the loop runs.
 #pragma once
 
 #include <functional>
@@ -21,20 +22,21 @@ class KeyWatch {
 public:
     using Keys = std::shared_ptr<const TlsKeys>;
     struct Handlers {
-        /// Gives what reads the files that the configuration of now names, on any thread; empty: there are none.
+        /// Returns a function that reads the currently configured files and may run on any thread. The function is
+        /// empty if no files are configured.
         std::function<std::function<Result<Keys>()>()> reader;
         std::function<Keys()> in_use;
         std::function<void(Keys)> changed;
     };
     KeyWatch(Reactor& reactor, Log& log, Handlers handlers, Duration pause = seconds(10));
     void begin();
-    /// The configuration was read again: what is being read now may be of files that it does not name any more.
+    /// Discards the result of a read in progress. Call this after a reload, which may have changed the file names.
     void forget() { is_outdated_ = reading_.valid(); }
 
 private:
     void read();
-    void look();
-    void take(const Result<Keys>& found);
+    void poll_result();
+    void apply_result(const Result<Keys>& found);
     std::string fault_of(const Result<Keys>& found) const;
 
     Reactor& reactor_;
@@ -44,8 +46,8 @@ private:
     Timer timer_;
     std::future<Result<Keys>> reading_;
     bool is_outdated_ = false;
-    std::string mistake_;  ///< found the last time
-    bool is_mistake_told_ = false;
+    std::string last_problem_;  ///< The problem that the previous poll found.
+    bool is_problem_logged_ = false;
 };
 
 }  // namespace ashlar::host

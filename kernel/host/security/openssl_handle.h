@@ -1,4 +1,4 @@
-// Owners of OpenSSL's objects, and its reason for the last failure of this thread.
+// Smart pointers for OpenSSL objects, and access to OpenSSL's error messages.
 #pragma once
 
 #include <openssl/bio.h>
@@ -24,7 +24,8 @@ using BioHandle = std::unique_ptr<BIO, OpensslFree<BIO_free>>;
 using KeyHandle = std::unique_ptr<EVP_PKEY, OpensslFree<EVP_PKEY_free>>;
 using CertificateHandle = std::unique_ptr<X509, OpensslFree<X509_free>>;
 
-/// Clears the errors of this thread, which would otherwise be taken for those of the next call.
+/// Returns the reason for the last OpenSSL failure on this thread. It also clears the thread's error queue, whose
+/// entries would otherwise be attributed to the next call.
 inline std::string openssl_reason() {
     const char* reason = ERR_reason_error_string(ERR_peek_last_error());
     std::string out = reason != nullptr ? reason : "no reason given";

@@ -11,12 +11,12 @@ namespace ashlar::host {
 namespace {
 
 constexpr char tls_handshake = 0x16;
-constexpr Duration told_each = seconds(60);
-constexpr Duration told_daily = seconds(24 * 3600);
-/// In a large cluster most nodes are connected only now and then.
+constexpr Duration warning_interval = seconds(60);
+constexpr Duration daily_warning_interval = seconds(24 * 3600);
+/// How long has_proven() remembers a node. In a large cluster, most pairs of nodes are connected only occasionally.
 constexpr Duration remembered = seconds(600);
-/// Of which it is remembered when the log named them. More are not logged.
-constexpr std::size_t told_most = 1024;
+/// The number of names that the log's rate limiter tracks. Warnings about further names are dropped.
+constexpr std::size_t warned_names_max = 1024;
 
 bool is_client(const ProvenPeer& peer) {
     return peer.is_proven() && peer.certificate.kind != "node";
@@ -44,7 +44,7 @@ bool begins_tls(View received) {
     return received.size() > 1 && received[0] == tls_handshake && received[1] == 3;
 }
 
-void say_end(TlsSession& session, int socket) {
+void send_close_notify(TlsSession& session, int socket) {
     Bytes notice;
     session.end(notice);
     (void)!::send(socket, notice.data(), notice.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -57,7 +57,7 @@ void PortSecurity::use(SecurityMode mode, std::shared_ptr<const TlsKeys> keys, R
         return std::ranges::count(keys->authorities(), one.digest, &Certificate::digest) != 0;
     };
     if (keys && keys_ && !std::ranges::all_of(keys_->authorities(), stays)) ++authorities_removed_;
-    // Handshakes may still be under way when TLS is switched off.
+    // Keep the old credentials when TLS is switched off, because handshakes may still be in progress.
     if (keys) keys_ = std::move(keys);
     accepted_.clear();
 }
@@ -89,7 +89,7 @@ bool PortSecurity::use_revocations(kit::Revocations revocations) {
 }
 
 kit::CertificateId PortSecurity::id_of(const Certificate& certificate, const std::vector<Certificate>& chain) const {
-    constexpr std::size_t counted_serial_digits = 8;  // longer serial numbers are random, and so unique
+    constexpr std::size_t counted_serial_digits = 8;  // Longer serial numbers are random, and therefore unique.
     kit::CertificateId out{certificate.user, certificate.serial, certificate.issuer_key, certificate.first_name};
     for (const Certificate& ca : chain) {
         const bool is_own = std::ranges::count(keys_->chain(), ca.digest, &Certificate::digest) != 0;
@@ -131,7 +131,8 @@ bool PortSecurity::take_node_expiry() {
 std::optional<Error> PortSecurity::lapsed(const TlsSession& session, Duration grace) {
     const ProvenPeer& peer = session.peer();
     const Certificate& it = peer.certificate;
-    // As in TlsSession::judge_peer(), the command on the node's own machine gets in after the certificate has ended.
+    // As in TlsSession::judge_peer(), a local command that uses the node's own certificate is accepted even after that
+    // certificate has expired.
     if (it.digest == keys_->own().digest) return std::nullopt;
     if (peer.expires + grace <= reactor_.now().wall)
         return without_proof(
@@ -147,16 +148,17 @@ std::optional<Error> PortSecurity::lapsed(const TlsSession& session, Duration gr
 
 void PortSecurity::tell(const boost::asio::ip::address& address, View port, View what) {
     const std::string from = address.to_string();
-    if (!is_due(told_, from, told_each)) return;
+    if (!is_due(next_address_warning_, from, warning_interval)) return;
     log_.write_fields(LogLevel::warn, kit::text("connection from ", from, " to ", port, ": ", what),
                       {{"client_address", from}});
 }
 
-bool PortSecurity::is_due(Told& told, const std::string& name, Duration pause) const {
+bool PortSecurity::is_due(NextWarnings& next_warnings, const std::string& name, Duration pause) const {
     const Instant now = reactor_.now().steady;
-    if (told.size() >= told_most) std::erase_if(told, [&](const auto& one) { return one.second <= now; });
-    if (told.size() >= told_most) return false;
-    Instant& next = told[name];
+    if (next_warnings.size() >= warned_names_max)
+        std::erase_if(next_warnings, [&](const auto& one) { return one.second <= now; });
+    if (next_warnings.size() >= warned_names_max) return false;
+    Instant& next = next_warnings[name];
     if (now < next) return false;
     next = now + pause;
     return true;
@@ -165,7 +167,7 @@ bool PortSecurity::is_due(Told& told, const std::string& name, Duration pause) c
 Result<std::string> PortSecurity::node_of(const ProvenPeer& peer) {
     if (auto why = listed(peer)) return std::move(*why);
     auto name = proven_node(peer, keys_->own(), reactor_.now().wall);
-    if (name && !peer.is_proven() && is_due(told_ending_, kit::text("node ", *name), told_each))
+    if (name && !peer.is_proven() && is_due(next_expiry_warning_, kit::text("node ", *name), warning_interval))
         log_.write(LogLevel::warn, kit::text("node ", *name, ": ", peer.why_not, ". Other nodes will reject it from ",
                                              date_text(peer.ended + accepted_late), ": ", advice_.for_node(*name)));
     if (!name) return name;
@@ -215,7 +217,7 @@ port::User PortSecurity::encrypted(const ProvenPeer& peer, const boost::asio::ip
 }
 
 void PortSecurity::remember(const Certificate& it) {
-    // Whoever left first makes room, and who is connected comes last.
+    // Evict the client that was seen least recently, preferring clients without an open connection.
     if (clients_.size() >= clients_most && !clients_.contains(it.digest))
         clients_.erase(std::ranges::min_element(
             clients_, {}, [](const auto& one) { return std::pair(one.second.open > 0, one.second.seen); }));
@@ -223,7 +225,7 @@ void PortSecurity::remember(const Certificate& it) {
     ++client.open;
     client.seen = reactor_.now().steady;
     if (it.ends > reactor_.now().wall + renewed_before(it)) return;
-    if (!is_due(told_ending_, kit::text("client ", it.name), told_daily)) return;
+    if (!is_due(next_expiry_warning_, kit::text("client ", it.name), daily_warning_interval)) return;
     log_.write(LogLevel::warn, kit::text("the certificate of client '", it.name, "' expires on ", date_text(it.ends),
                                          " and will then be rejected: ", advice_.for_client(it.name)));
 }

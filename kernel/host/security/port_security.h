@@ -1,6 +1,7 @@
-// What the ports for clients, operators and monitoring ask of those who connect: `security.mode`.
+// Enforces `security.mode` on the client, admin and monitoring ports, and tracks the certificates of connected peers.
 //
-// The first byte tells TLS from plain text on every port. In mode `off` nobody looks for it. Loop only.
+// On every port, the first byte of a connection distinguishes TLS from plaintext. In mode `off` the node does not wait
+// for that byte. Use these classes only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/address.hpp>
@@ -21,12 +22,12 @@
 namespace ashlar::host {
 
 enum class SecurityMode : std::uint8_t {
-    off,       ///< plain only
-    both,      ///< who connects chooses
-    required,  ///< TLS with a certificate of the authority
+    off,       ///< Only plaintext is accepted.
+    both,      ///< The client chooses between TLS and plaintext.
+    required,  ///< TLS with a certificate from a trusted CA is required.
 };
 
-/// Of a value of `security.mode`.
+/// Parses a value of `security.mode`.
 SecurityMode security_mode_of(View text);
 const char* name_of(SecurityMode mode);
 
@@ -34,21 +35,22 @@ enum class FirstByte : std::uint8_t {
     none,
     tls,
     plain,
-    ended,  ///< the connection did so before its first byte, as probes of a port do
+    ended,  ///< The connection closed before its first byte, as port probes do.
 };
-/// Leaves the byte in the socket.
+/// Classifies a connection by its first byte, without consuming the byte.
 FirstByte first_byte(int socket);
-/// The first bytes are those of a TLS handshake.
+/// Whether `received` looks like the start of a TLS handshake.
 bool begins_tls(View received);
-/// Says "no version of TLS is spoken here", for a client that would otherwise only see the connection end.
+/// A TLS protocol_version alert. It is sent to a client that tries TLS while TLS is off, and that would otherwise only
+/// see the connection close.
 inline constexpr View no_tls_alert{"\x15\x03\x01\x00\x02\x02\x46", 7};
 
-/// Tells the client that nothing more is sent.
-void say_end(TlsSession& session, int socket);
+/// Sends the TLS close_notify alert without blocking.
+void send_close_notify(TlsSession& session, int socket);
 
-/// Of connections on the ports for clients, operators and monitoring.
+/// The numbers of open connections on the client, admin and monitoring ports.
 struct OpenConnections {
-    std::size_t plain = 0;  ///< or not known yet
+    std::size_t plain = 0;  ///< Includes connections whose protocol is not known yet.
     std::size_t tls = 0;
 };
 
@@ -56,77 +58,81 @@ class PortSecurity {
 public:
     PortSecurity(Reactor& reactor, Log& log) : reactor_(reactor), log_(log), handshakes_(reactor) {}
 
-    /// For new connections. `keys`: may be empty in mode `off`.
+    /// Sets the mode and the credentials for new connections. `keys` may be null in mode `off`.
     void use(SecurityMode mode, std::shared_ptr<const TlsKeys> keys, RenewalAdvice advice = {});
     SecurityMode mode() const { return mode_; }
-    /// Empty only if the mode was `off` from the start.
+    /// The node's credentials. They are null only if the mode has been `off` since the node started.
     const std::shared_ptr<const TlsKeys>& keys() const { return keys_; }
     Handshakes& handshakes() { return handshakes_; }
     const OpenConnections& open() const { return open_; }
-    /// What an operator is to do about the certificate of this node.
+    /// Returns advice for the operator if this node's certificate has expired or will expire soon.
     CertificateNote certificate_note(WallTime now) const;
 
     static constexpr View no_tls = "the peer uses TLS, but security.mode is off on this node";
-    /// Why somebody without TLS is not served.
+    /// The error for a client that connects without TLS.
     static Error tls_only();
-    /// Why somebody with this certificate is not served.
+    /// The error for a client whose certificate is missing or invalid.
     Error without_proof(const ProvenPeer& peer) const;
-    /// Why somebody who had proven who it is is not served any more: a certificate of the chain was revoked or has
-    /// expired, or the node was given other authorities. Nothing: it is.
+    /// Returns the reason to reject a client that was authenticated earlier, or nothing if its certificate is still
+    /// valid. A certificate of its chain may have been revoked or have expired, or the node may no longer trust its CA.
     std::optional<Error> revoked(const TlsSession& session);
-    /// The same of another node, whose certificate may have ended a few days ago.
+    /// Like revoked(), but for another node, whose certificate is still accepted for `accepted_late` after it expires.
     std::optional<Error> revoked_node(const TlsSession& session);
-    /// Whether a connection of another node may have outlived its certificate since the last call. The caller then asks
-    /// revoked_node() about all of them.
+    /// Whether the certificate of a connected node may have run out of its grace period since the last call. If so, the
+    /// caller must check all connections of nodes with revoked_node().
     bool take_node_expiry();
-    /// Who the other side is now. Once its certificate proves nothing any more it has no name, like a new connection.
+    /// Returns the current identity of the peer. A peer whose certificate has expired or is no longer trusted is
+    /// anonymous, as it would be on a new connection.
     port::User user_of(const TlsSession& session, const boost::asio::ip::address& from);
-    /// By what a certificate with this chain can be revoked.
+    /// Returns the identifiers by which a certificate and the CAs of its chain can be revoked.
     kit::CertificateId id_of(const Certificate& certificate, const std::vector<Certificate>& chain) const;
-    /// By name, the certificate that each other node has shown last; and how often that has changed.
+    /// The certificate that each other node last presented, by node name. nodes_changed() counts the changes to this
+    /// map.
     const std::map<std::string, kit::CertificateId>& nodes() const { return nodes_; }
     std::uint32_t nodes_changed() const { return nodes_changed_; }
-    /// How often the node has stopped trusting an authority.
+    /// Counts the changes of credentials that removed a trusted CA.
     std::uint32_t authorities_removed() const { return authorities_removed_; }
-    /// False: they are the same as before.
+    /// Replaces the list of revocations. Returns false if the list has not changed.
     bool use_revocations(kit::Revocations revocations);
-    /// How often they were others.
+    /// Counts the changes to the list of revocations.
     std::uint32_t revocations_changed() const { return revocations_changed_; }
-    /// `connected` hears of each user that proves a name from now on.
+    /// Sets a callback that is called for every client that authenticates from now on.
     void on_user(std::function<void(const port::User&)> connected) { connected_ = std::move(connected); }
-    /// Logs what became of a connection, at most once a minute for each address.
+    /// Logs a warning about a connection, at most once a minute for each address.
     void tell(const boost::asio::ip::address& address, View port, View what);
-    /// The name of the node at the other end (proven_node). Logs a certificate that has ended.
+    /// Authenticates a peer as a node (see proven_node) and returns its name. Logs a warning if its certificate has
+    /// expired but is still accepted.
     Result<std::string> node_of(const ProvenPeer& peer);
-    /// It has connected with TLS in the last ten minutes.
+    /// Whether the node has authenticated with TLS in the last ten minutes.
     bool has_proven(const std::string& node) const;
 
-    // Of each connection of a client, an operator or monitoring.
+    // Counts a new connection on the client, admin or monitoring port.
     void accepted() { ++open_.plain; }
-    /// Remembers the client, and logs once a day that its certificate ends soon. Gives who it is.
+    /// Records a completed handshake and returns the client's identity. If the client's certificate expires soon, a
+    /// warning is logged once a day.
     port::User encrypted(const ProvenPeer& peer, const boost::asio::ip::address& from);
-    /// `peer`: nullptr if it was not encrypted.
+    /// Counts a closed connection. `peer` is null if the connection was not encrypted.
     void closed(const ProvenPeer* peer);
     struct Client {
         Certificate certificate;
-        std::size_t open = 0;  ///< connections
-        Instant seen{0};       ///< when the last one began or ended
+        std::size_t open = 0;  ///< The number of open connections.
+        Instant seen{0};       ///< When a connection was last opened or closed.
     };
-    /// One for each certificate by which clients have connected, at most clients_most: the last ones.
+    /// Returns one entry for each certificate that clients have used, limited to the most recent `clients_most`.
     std::vector<Client> clients() const;
     static constexpr std::size_t clients_most = 1024;
 
 private:
-    using Told = std::map<std::string, Instant>;
+    using NextWarnings = std::map<std::string, Instant>;
     void remember(const Certificate& client);
     port::User user_of(const ProvenPeer& peer, const boost::asio::ip::address& from) const;
-    /// Nothing: no certificate of the chain is in the revocations.
+    /// Returns an error if a certificate of the peer's chain has been revoked.
     std::optional<Error> listed(const ProvenPeer& peer) const;
-    /// Nothing: the chain has not been expired for longer than `grace`, and still leads to a trusted authority.
+    /// Returns an error if the peer's chain expired more than `grace` ago, or no longer leads to a trusted CA.
     std::optional<Error> lapsed(const TlsSession& session, Duration grace);
     void watch_node_expiry(const ProvenPeer& peer);
-    /// Whether the log may name it again.
-    bool is_due(Told& told, const std::string& name, Duration pause) const;
+    /// Limits the rate of log messages. Returns true at most once per `pause` for each `name`.
+    bool is_due(NextWarnings& next_warnings, const std::string& name, Duration pause) const;
 
     Reactor& reactor_;
     Log& log_;
@@ -142,11 +148,12 @@ private:
     std::uint32_t nodes_changed_ = 0;
     std::optional<WallTime> next_node_expiry_;
     std::function<void(const port::User&)> connected_;
-    Told told_;                              ///< by address: when it may be named again
-    Told told_ending_;                       ///< the same of certificates, by name
-    std::map<std::string, Instant> proven_;  ///< nodes by name: when they last did
-    std::map<std::string, Client> clients_;  ///< by the digest of its certificate
-    std::map<std::string, bool> accepted_;   ///< the same: whether keys_ has its authority, if that was asked
+    NextWarnings next_address_warning_;      ///< When the next warning may be logged, by address.
+    NextWarnings next_expiry_warning_;       ///< When the next expiry warning may be logged, by certificate name.
+    std::map<std::string, Instant> proven_;  ///< When each node last authenticated.
+    std::map<std::string, Client> clients_;  ///< Indexed by certificate digest.
+    /// Caches, by certificate digest, whether keys_ trusts the certificate's CA.
+    std::map<std::string, bool> accepted_;
 };
 
 }  // namespace ashlar::host

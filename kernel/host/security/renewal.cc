@@ -11,10 +11,10 @@ namespace {
 
 constexpr Duration day = seconds(24 * 3600);
 constexpr Duration most_before{30 * day.us};
-/// Whoever copies files by hand hears of it so long before, without an alarm.
+/// How long before the expiry an operator who renews by hand gets a reminder, which does not count as a problem.
 constexpr Duration noted_before{20 * day.us};
 
-/// As a shell takes it for one word.
+/// Quotes `text`, if necessary, so that a shell reads it as one word.
 std::string word(const std::string& text) {
     constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._@%+=:,/-";
     if (!text.empty() && text.front() != '-' && text.find_first_not_of(plain) == std::string::npos) return text;
@@ -27,7 +27,7 @@ bool is_among(const Certificate& one, const std::vector<Certificate>& all) {
     return std::ranges::find(all, one.digest, &Certificate::digest) != all.end();
 }
 
-/// Of those in `all` that are not among `others`.
+/// Describes the certificates in `all` that are not in `others`.
 std::vector<std::string> names_of_new(const std::vector<Certificate>& all, const std::vector<Certificate>& others) {
     std::vector<std::string> out;
     for (const Certificate& one : all)

@@ -1,5 +1,5 @@
-// When a certificate is to be renewed, how, and what a renewal has changed: what the log, status and `ashlar doctor`
-// say of it. Pure.
+// Advice on when and how to renew a certificate, and descriptions of what a renewal changed. The log, the status and
+// `ashlar doctor` show these texts. The functions are pure.
 #pragma once
 
 #include <string>
@@ -10,13 +10,15 @@
 
 namespace ashlar::host {
 
-/// Nodes accept each other for so long after a certificate has ended: a date must not stop a cluster.
+/// The grace period during which nodes still accept each other's expired certificates, so that an expiry does not stop
+/// the cluster at once.
 inline constexpr Duration accepted_late = seconds(14 * 24 * 3600);
 
-/// A third of its life before it ends, and at most 30 days: an authority may issue for a year or for a day.
+/// Returns how long before its expiry a certificate should be renewed: a third of its validity period, but at most 30
+/// days. The margin is relative because a CA may issue certificates for a year or for a day.
 Duration renewed_before(const Certificate& one);
 
-/// Whole commands, as an operator types them, for the authority and the files that this node has.
+/// Builds renewal instructions, with complete commands, that suit this node's kind of CA and its file names.
 class RenewalAdvice {
 public:
     RenewalAdvice() = default;
@@ -29,36 +31,37 @@ public:
         is_credential_ = (is_company_ ? security.text("key") : bundle).find('/') == std::string::npos;
     }
 
-    /// What to do about the certificate of this node, of another, or of a client.
+    /// These return the renewal instructions for the certificate of this node, of another node and of a client.
     std::string for_own(const std::string& name) const;
     std::string for_node(const std::string& name) const;
     std::string for_client(const std::string& name) const;
-    /// To a client that has no certificate of the authority yet.
+    /// Returns instructions for a client that has no certificate from a trusted CA yet.
     std::string for_stranger() const;
-    /// What to do when the certificate of an authority ends.
+    /// Returns instructions for replacing a CA certificate that expires.
     std::string for_authority() const;
-    /// Somebody makes and copies the files by hand, rather than a program of a company's authority.
+    /// Whether an operator issues and copies the files by hand. An external CA is assumed to renew them automatically.
     bool is_by_hand() const { return !is_company_; }
 
 private:
-    std::string files_ = "its security.bundle file";  ///< where its new certificate belongs
+    std::string files_ = "its security.bundle file";  ///< Where the new certificate must be installed.
     bool is_company_ = false;
-    bool is_credential_ = false;  ///< systemd hands it over when the node starts
+    bool is_credential_ = false;  ///< Whether systemd supplies the files when the node starts.
 };
 
 struct CertificateNote {
-    std::string text;         ///< empty: nothing is to be done yet
-    std::string remedy;       ///< what to do, which is also said in `text`
-    bool is_problem = false;  ///< else it is only said in good time
+    std::string text;         ///< Empty if no action is needed yet.
+    std::string remedy;       ///< The instructions alone. `text` also contains them.
+    bool is_problem = false;  ///< False if the note is only an early reminder.
 };
-/// `first_to_end`: TlsKeys::first_to_end(), which may be `own`.
+/// Returns a note if the node's certificate or one of its CAs has expired or will expire soon. `first_to_end` is
+/// TlsKeys::first_to_end(), which may be the same certificate as `own`.
 CertificateNote note_of(const Certificate& own, const Certificate& first_to_end, const RenewalAdvice& advice,
                         WallTime now);
 
-/// What differs between the keys of a node before and after its files were read again.
+/// Describes how the node's credentials differ after their files have been reloaded.
 struct KeyChange {
-    std::string told;  ///< empty: nothing
-    std::string lost;  ///< a warning: who is refused from now on, or refuses this node
+    std::string told;  ///< A description for the log. It is empty if nothing changed.
+    std::string lost;  ///< A warning if the new certificate no longer covers some address.
 };
 KeyChange change_of(const TlsKeys& before, const TlsKeys& now, const RenewalAdvice& advice);
 

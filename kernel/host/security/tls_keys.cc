@@ -11,8 +11,8 @@ namespace {
 
 constexpr int security_level = 2;
 
-/// Of those on the way from the node's certificate to the authority, the one that ends first; of several the last one,
-/// since `ashlar keys` lets no certificate outlive its authority.
+/// Returns the certificate of the verified chain that expires first. If several expire within an hour, the one nearest
+/// to the root wins, because `ashlar cert` cannot renew a certificate beyond the expiry of its CA.
 Certificate first_to_end_of(X509_STORE_CTX& checked) {
     constexpr Duration at_once = seconds(3600);
     Certificate out;
@@ -29,7 +29,7 @@ struct OwnChain {
     std::vector<Certificate> cas;
 };
 
-/// Checks that the authority has issued the certificate, whatever the date.
+/// Checks that a trusted CA issued the certificate, ignoring validity periods.
 Result<OwnChain> check_issuer(SSL_CTX& context, X509& own, const Certificate& facts) {
     const std::unique_ptr<X509_STORE_CTX, OpensslFree<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
     STACK_OF(X509)* chain = nullptr;
@@ -57,7 +57,7 @@ SSL_CTX* new_context() {
     SSL_CTX_set_min_proto_version(out, TLS1_2_VERSION);
     SSL_CTX_set_options(out, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
     SSL_CTX_set_cipher_list(out, "ECDHE+AESGCM:ECDHE+CHACHA20");
-    // OpenSSL's own list, without SHA-224 and less.
+    // This is OpenSSL's default list without SHA-224 and weaker hashes.
     SSL_CTX_set1_sigalgs_list(out,
                               "ecdsa_secp256r1_sha256:ecdsa_secp384r1_sha384:ecdsa_secp521r1_sha512:ed25519:ed448:"
                               "rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:"
@@ -69,7 +69,7 @@ SSL_CTX* new_context() {
     // Resumed sessions would skip the checks of certificates.
     SSL_CTX_set_session_cache_mode(out, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(out, 0);
-    // Half a microsecond for each request keeps 34 KB less for each connection.
+    // Releasing idle buffers costs half a microsecond per request and saves 34 KB per connection.
     SSL_CTX_set_mode(out, SSL_MODE_RELEASE_BUFFERS);
     ERR_clear_error();
     return out;

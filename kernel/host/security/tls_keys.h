@@ -1,6 +1,7 @@
-// The private key, certificate and authority of this node, checked and ready for TLS.
+// This node's private key, certificate and trusted CAs, validated and ready for TLS.
 //
-// Immutable: sessions keep the keys they began with, and a reload makes new ones. Any thread.
+// The object is immutable and may be used on any thread. A reload creates a new object, and existing sessions keep the
+// one that they started with.
 #pragma once
 
 #include <cstdint>
@@ -17,25 +18,26 @@ namespace ashlar::host {
 
 class TlsKeys {
 public:
-    /// Fails with invalid_request and what is wrong. A certificate that has ended is taken: a date must not keep a node
-    /// from starting.
+    /// Fails with invalid_request and a description of the problem. An expired certificate is accepted, because an
+    /// expiry must not prevent a node from starting.
     static Result<std::shared_ptr<const TlsKeys>> make(const KeyTexts& texts);
-    /// The same from one text with the key, the node's certificate and the authority, in this order.
+    /// Like make(), for a bundle that contains the key, the node's certificate and the CA certificates in this order.
     static Result<std::shared_ptr<const TlsKeys>> from_bundle(std::string_view text);
 
     const Certificate& own() const { return own_; }
-    /// The node's certificate, or that of an authority on its path: clients refuse the node once one of them has ended.
+    /// The certificate of the node's chain that expires first, either its own or a CA's. Clients reject the node from
+    /// then on.
     const Certificate& first_to_end() const { return first_to_end_; }
     /// The CAs above the node's certificate (signing_cas).
     const std::vector<Certificate>& chain() const { return chain_; }
-    /// Host names and IP addresses that the node's certificate is for.
+    /// The host names and IP addresses that the node's certificate covers.
     const std::vector<std::string>& addresses() const { return addresses_; }
     const std::vector<Certificate>& authorities() const { return authorities_; }
-    /// The same files have the same.
+    /// A hash of the files' contents, which shows whether they have changed.
     std::uint64_t mark() const { return mark_; }
-    /// Others take the certificate from this node also when it connects to them (extended key usage clientAuth).
+    /// Whether the certificate is also valid for outgoing connections (extended key usage clientAuth).
     bool can_connect() const { return can_connect_; }
-    /// For SSL_new, which does not change what others see of it.
+    /// The context to pass to SSL_new, which does not visibly modify it.
     SSL_CTX* context() const { return context_.get(); }
 
 private:

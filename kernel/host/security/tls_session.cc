@@ -12,17 +12,17 @@
 namespace ashlar::host {
 namespace {
 
-/// A handshake, or records without data such as updates of keys, may have this many bytes.
+/// The limit on the size of a handshake, and on a run of records without application data, such as key updates.
 constexpr std::size_t unproductive_most = 64 * 1024;
 
 }  // namespace
 
-/// The two ends of the session's BIO.
+/// Connects OpenSSL's BIO interface to the input and output buffers of the current call.
 struct TlsSession::Pipe {
     View in;
     Bytes* out = nullptr;
-    int refused_for = X509_V_OK;       ///< the first fault of the other side's certificate, but for its end
-    std::optional<Certificate> ended;  ///< it, or of those that lead to the authority the one that ended first
+    int refused_for = X509_V_OK;       ///< The first fault of the peer's certificate other than expiry.
+    std::optional<Certificate> ended;  ///< The certificate of the peer's chain that expired first, if any.
 
     static int read(BIO* bio, char* into, int size) {
         View& in = of(bio).in;
@@ -59,7 +59,7 @@ struct TlsSession::Pipe {
         }();
         return one;
     }
-    /// Notes what is wrong with a certificate and goes on.
+    /// The verification callback. It records a certificate's fault and lets the handshake continue.
     static int verify(int good, X509_STORE_CTX* check) {
         if (good == 1) return 1;
         const auto* session =
@@ -76,7 +76,7 @@ struct TlsSession::Pipe {
     }
 };
 
-/// The other side's certificates, apart from the session, which another thread may be using.
+/// The peer's certificates. They are referenced separately from the session, which another thread may be using.
 struct TlsSession::Shown {
     explicit Shown(SSL* session) : certificate(SSL_get1_peer_certificate(session)) {
         if (auto* more = SSL_get_peer_cert_chain(session)) chain = X509_chain_up_ref(more);
@@ -93,7 +93,7 @@ TlsSession::TlsSession(std::shared_ptr<const TlsKeys> keys, Side side)
     : keys_(std::move(keys)), session_(SSL_new(keys_->context())), pipe_(std::make_unique<Pipe>()) {
     SSL* session = session_.get();
     BIO* bio = BIO_new(Pipe::method());
-    if (session == nullptr || bio == nullptr) std::abort();  // no memory
+    if (session == nullptr || bio == nullptr) std::abort();  // Out of memory.
     BIO_set_data(bio, pipe_.get());
     SSL_set_bio(session, bio, bio);
     SSL_set_verify(session, SSL_VERIFY_PEER, Pipe::verify);
@@ -146,8 +146,8 @@ void TlsSession::judge_peer() {
         if (const Certificate& ca = peer_.chain[static_cast<std::size_t>(i - 1)]; ca.ends < first->ends) first = &ca;
     peer_.expires = first->ends;
     peer_.first_to_expire = first->name;
-    // The command and the health check on the machine of this node have its key: they are let in also when its
-    // certificate has ended or was made for servers alone.
+    // The `ashlar` command and the health check on this node's machine use the node's own certificate. They are
+    // accepted even if it has expired or is valid only for servers.
     const bool is_own = SSL_is_server(session_.get()) == 1 && it.digest == keys_->own().digest;
     if (is_own) return;
     const std::string named = kit::text("the certificate '", it.name, "' ");
@@ -198,7 +198,8 @@ TlsSession::Plain TlsSession::next(std::span<char> into) {
         std::size_t got = 0;
         const int result = SSL_read_ex(session_.get(), into.data() + out.bytes, into.size() - out.bytes, &got);
         out.bytes += got;
-        // A record is read as a whole. Looking for another one where there are no bytes costs as much as half a record.
+        // Stop when no input is left. Records are read whole, and a futile attempt to read another costs half as much
+        // as reading one.
         if (result == 1 && pipe_->in.empty() && SSL_has_pending(session_.get()) == 0) break;
         if (result == 1) continue;
         const int why = SSL_get_error(session_.get(), result);

@@ -1,9 +1,9 @@
-// TLS on one connection: received bytes in, plain bytes out, and the reverse.
+// The TLS state of one connection. It decrypts received bytes and encrypts bytes to be sent.
 //
-// It has no socket, clock or thread. shake() may take a millisecond, so it runs on the thread for handshakes
-// (handshakes.h); until it has ended nobody else may touch the session. Memory is bounded: a client can make it keep a
-// handshake of 64 KiB, later one record. A certificate that the other side shows is judged, never refused: whoever
-// serves the connection can then say why, which an alert of TLS cannot.
+// A session has no socket, clock or thread. shake() may take a millisecond, so it runs on the handshake thread (see
+// handshakes.h), and no other thread may use the session meanwhile. Memory is bounded: a client can make the session
+// buffer a handshake of 64 KiB, and later one record. An invalid peer certificate does not fail the handshake. The
+// fault is recorded instead, so that the server can send an explanation, which a TLS alert cannot carry.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +17,14 @@
 
 namespace ashlar::host {
 
-/// What the other side of a connection has proven.
+/// The result of verifying the peer's certificate.
 struct ProvenPeer {
     Certificate certificate;
-    std::string why_not;               ///< why its certificate proves nothing; empty: it does
-    WallTime ended{0};                 ///< when it ended, if that is its only fault
-    std::vector<Certificate> chain{};  ///< the CAs above it (signing_cas)
-    WallTime expires{0};               ///< when the first certificate of the verified chain does
-    std::string first_to_expire{};     ///< the name of that certificate
+    std::string why_not;               ///< Why the certificate was not accepted. Empty if it is valid.
+    WallTime ended{0};                 ///< The expiry time, if expiry is the certificate's only fault.
+    std::vector<Certificate> chain{};  ///< The CAs above the certificate (see signing_cas).
+    WallTime expires{0};               ///< The earliest expiry time in the verified chain.
+    std::string first_to_expire{};     ///< The name of the certificate that expires then.
     bool is_proven() const { return why_not.empty(); }
 };
 
@@ -33,8 +33,8 @@ public:
     enum class Shake : std::uint8_t { more, done, failed };
     struct Plain {
         std::size_t bytes = 0;
-        bool ended = false;   ///< the other side sends no more
-        bool failed = false;  ///< the connection cannot go on: why()
+        bool ended = false;   ///< The peer has closed its side of the session.
+        bool failed = false;  ///< The session has failed, and why() gives the reason.
     };
 
     enum class Side : std::uint8_t { accepts, connects };
@@ -44,23 +44,24 @@ public:
     TlsSession(const TlsSession&) = delete;
     TlsSession& operator=(const TlsSession&) = delete;
 
-    /// Goes on with the handshake and appends what is to be sent, also after a failure.
+    /// Continues the handshake and appends the bytes to be sent to `out`. Send them even if the handshake failed.
     Shake shake(View received, Bytes& out);
-    /// What read() can give beyond the bytes it takes: the rest of a record, and what came with the end of the
-    /// handshake.
+    /// How many more bytes read() may return than it is given. They come from a partly received record, or arrived
+    /// together with the end of the handshake.
     static constexpr std::size_t more_room = 64 * 1024;
-    /// Decrypts. `into` is larger than `received` by `more_room`. Call it once after the handshake, also without bytes.
+    /// Decrypts `received` into `into`, which must be larger by `more_room`. Call it once after the handshake even if
+    /// no new bytes have arrived.
     Plain read(View received, std::span<char> into);
-    /// Appends records with all of `plain`. False: why().
+    /// Encrypts all of `plain` and appends the records to `out`. If it returns false, why() gives the reason.
     bool write(View plain, Bytes& out);
-    /// Appends the notice that nothing more is sent.
+    /// Appends the close_notify alert to `out`.
     void end(Bytes& out);
 
     const std::string& why() const { return why_; }
-    /// After the handshake.
+    /// Valid once the handshake has completed.
     const ProvenPeer& peer() const { return peer_; }
-    /// Whether the authorities of these keys, which may be newer than the session's, have issued the other side's
-    /// certificate. Takes a tenth of a millisecond. Like peer() it may be called while another thread reads and writes.
+    /// Whether a CA trusted by `keys`, which may be newer than the session's, issued the peer's certificate. The check
+    /// takes about 0.1 ms. Like peer(), it may be called while another thread reads and writes.
     bool is_issued_by(const TlsKeys& keys) const;
 
 private:
@@ -73,9 +74,9 @@ private:
     std::shared_ptr<const TlsKeys> keys_;
     std::unique_ptr<SSL, OpensslFree<SSL_free>> session_;
     std::unique_ptr<Pipe> pipe_;
-    std::unique_ptr<Shown> shown_;  ///< nullptr: no certificate was shown
-    Bytes held_;                    ///< came with the end of the handshake
-    std::size_t unproductive_ = 0;  ///< bytes received since there was plain text
+    std::unique_ptr<Shown> shown_;  ///< Null if the peer presented no certificate.
+    Bytes held_;                    ///< Bytes that arrived together with the end of the handshake.
+    std::size_t unproductive_ = 0;  ///< Bytes received since the last application data.
     std::string why_;
     ProvenPeer peer_;
 };

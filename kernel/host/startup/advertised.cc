@@ -11,7 +11,7 @@
 namespace ashlar::host {
 namespace {
 
-/// A machine that is asked for its health meanwhile answers, and is not given up before.
+/// Retry for 20 seconds. Health checks are answered meanwhile, so the node is not considered failed.
 constexpr int tries = 40;
 constexpr std::chrono::milliseconds between_tries{500};
 

@@ -1,4 +1,5 @@
-// How others reach this node: as the settings say, and else by the address that leads to the seeds.
+// Determines the addresses that this node advertises: those in the settings, or else the local address that has a route
+// to the seeds.
 #pragma once
 
 #include <string>
@@ -8,11 +9,13 @@
 
 namespace ashlar::host {
 
-/// Sets Setup::reached_at where a port listens on every address of the machine and no setting names one. Waits while
-/// the machine has several, and no name of a seed has an address yet, as in containers that start at once.
+/// Sets Setup::reached_at if a port listens on a wildcard address and has no advertise setting. If the machine has
+/// several addresses and no seed resolves yet, as when containers start together, the function waits for up to 20
+/// seconds.
 void find_own_address(Setup& setup, Log& log);
 
-/// What others are told of a port: the setting, such as "advertise_peers", or where it is bound.
+/// Returns the address to advertise for a port: the value of `setting`, such as "advertise_peers", or else the bound
+/// address with any wildcard replaced.
 std::string advertised(const Setup& setup, const char* setting, const std::string& bound);
 
 /// Returns the address `bound`, with a wildcard replaced by the host of another advertised address.

@@ -46,11 +46,12 @@ ConfigReload::ConfigReload(Reactor& reactor, const Flags& flags, Setup& running,
       timer_(reactor) {}
 
 void ConfigReload::begin() {
-    // One reload at a time. What is being read may be older than the file of now.
+    // Only one reload runs at a time. If one is running, repeat it afterwards, because it may have read the files
+    // before they changed.
     is_asked_again_ = reading_.valid();
     if (is_asked_again_) return;
     reading_ = std::async(std::launch::async, [this, registry = running_.registry] { return read(registry); });
-    look();
+    poll_result();
 }
 
 Result<ConfigReload::Read> ConfigReload::read(const PluginRegistry& registry) const {
@@ -61,9 +62,9 @@ Result<ConfigReload::Read> ConfigReload::read(const PluginRegistry& registry) co
     return Read{std::move(*setup), std::move(*keys)};
 }
 
-void ConfigReload::look() {
+void ConfigReload::poll_result() {
     timer_.after(look_every, [this] {
-        if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return look();
+        if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return poll_result();
         end();
     });
 }

@@ -1,8 +1,8 @@
-// Reloads the configuration while the node runs, on SIGHUP.
+// Reloads the configuration on SIGHUP while the node runs.
 //
-// A thread of its own reads and checks the files as a start would, those with keys among them. If there is a mistake,
-// nothing changes. Settings that can change while the node runs take effect; the log names those that need a restart.
-// Loop only; lives as long as the loop runs.
+// A separate thread reads and validates the files, including the TLS credentials, as a start would. If there is any
+// error, nothing changes. Otherwise the settings that can change at run time take effect, and the log names those that
+// need a restart. Use the class only on the event loop, and keep it alive while the loop runs.
 #pragma once
 
 #include <functional>
@@ -22,19 +22,21 @@ class ConfigReload {
 public:
     using Keys = std::shared_ptr<const TlsKeys>;
     struct Handlers {
-        std::function<Result<Keys>(const Config&)> read_keys;  ///< on a thread of its own
-        /// Settings in `running` and keys have been read again. Gives what is new about the keys, for the log.
+        std::function<Result<Keys>(const Config&)> read_keys;  ///< Called on the reading thread.
+        /// Called once the new settings are in `running`, with the reloaded credentials. Returns a description of how
+        /// the credentials changed, for the log.
         std::function<std::string(Keys)> changed;
-        /// Of each reload, with its mistake, for which a start would be refused too; empty: there was none.
+        /// Called at the end of each reload. `mistake` is empty on success, and otherwise is an error that would also
+        /// prevent a start.
         std::function<void(const std::string& mistake)> ended;
     };
-    /// `descriptors`: how many the process may open.
+    /// `descriptors` is the process's limit on open files.
     ConfigReload(Reactor& reactor, const Flags& flags, Setup& running, std::size_t descriptors, Log& log,
                  Handlers handlers);
     void begin();
 
 private:
-    void look();
+    void poll_result();
     void end();
     struct Read {
         Setup setup;
@@ -50,7 +52,7 @@ private:
     Handlers handlers_;
     Timer timer_;
     std::future<Result<Read>> reading_;
-    bool is_asked_again_ = false;  ///< while it was reading
+    bool is_asked_again_ = false;  ///< Another reload was requested while the files were being read.
 };
 
 }  // namespace ashlar::host

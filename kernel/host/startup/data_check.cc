@@ -16,10 +16,10 @@
 namespace ashlar::host {
 namespace {
 
-/// The name in the configuration; else the one the node had before; else the host name of the machine.
+/// Returns the configured name, or else the node's stored name, or else the machine's host name.
 Result<std::string> name_of(const Config& config, const ledger::Ledger& ledger) {
-    const std::string& said = config.section("node").text("name");
-    if (!said.empty()) return said;
+    const std::string& configured = config.section("node").text("name");
+    if (!configured.empty()) return configured;
     if (ledger.has_state()) return ledger.state().name;
     char machine[256] = {};
     ::gethostname(machine, sizeof machine - 1);
@@ -31,7 +31,7 @@ Result<std::string> name_of(const Config& config, const ledger::Ledger& ledger) 
     return std::string(machine);
 }
 
-/// The setting that most likely determines the number of partitions.
+/// Returns a message prefix that names the setting that most likely determines the number of partitions.
 std::string blamed(const Config& config, const std::string& section, std::size_t parts) {
     for (const Config::Entry& entry : config.entries())
         if (entry.name.starts_with(section + ".") && entry.text == kit::text(parts))
@@ -39,7 +39,8 @@ std::string blamed(const Config& config, const std::string& section, std::size_t
     return section + ": ";
 }
 
-/// Ignores lost+found, which a newly formatted disk has, and the watermark, which is not a file of the engine.
+/// Whether the engine's directory is empty, apart from lost+found, which a newly formatted disk has, and the watermark,
+/// which is not a file of the engine.
 bool is_empty(const std::vector<std::string>& names) {
     return std::ranges::all_of(names, [](const std::string& name) {
         return name == "lost+found" || name.starts_with(node::WatermarkFiles::name);
@@ -92,14 +93,14 @@ std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger
 }
 
 std::string unused_replicator(const Setup& setup, const ledger::Ledger& ledger) {
-    const std::string& said = setup.config.section("replicator").text("use");
-    const std::string used = ledger.has_state() ? node::replicator_of(ledger.state(), said) : said;
-    if (used == said) return {};
+    const std::string& configured = setup.config.section("replicator").text("use");
+    const std::string used = ledger.has_state() ? node::replicator_of(ledger.state(), configured) : configured;
+    if (used == configured) return {};
     return setup.config.complaint("replicator.use",
                                   kit::text("the cluster uses the replicator ", used,
                                             ", so this node uses it too. Set that value here, or switch the cluster "
                                             "with `ashlar cluster plan --replicator ",
-                                            said, "`"));
+                                            configured, "`"));
 }
 
 Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
@@ -114,7 +115,7 @@ Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKe
 }
 
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
-    // A node leases counters only with its engine open, so this one has stored data.
+    // A node leases counters only while its engine is open, so a lease shows that it has stored data.
     if (keeps != node::EngineKeeps::all || !ledger.has_state() || ledger.state().counter_lease == 0) return {};
     const auto files = engine.list("");
     if (!files || !is_empty(*files)) return {};

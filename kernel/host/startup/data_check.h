@@ -1,6 +1,6 @@
-// Checks whether the configuration fits the node's data: at every start and for --check-config.
+// Checks that the configuration matches the node's data, at every start and for --check-config.
 //
-// Main thread. The errors name the setting and what the data was made with.
+// The errors name the setting and the value with which the data was created. Call the functions on the main thread.
 #pragma once
 
 #include <optional>
@@ -15,29 +15,30 @@
 
 namespace ashlar::host {
 
-/// `clients_at`: where clients reach the node, unless listen.advertise says otherwise.
+/// Builds the node's identity from the configuration. `clients_at` is the bound client address, which listen.advertise
+/// may override.
 Result<node::Identity> identity(const Setup& setup, const ledger::Ledger& ledger, const std::string& clients_at);
 
-/// A warning if these settings would make a ring of another number of partitions than there is; empty: none. The stored
-/// ring counts, so this is no reason to refuse a start.
+/// Returns a warning if the settings would give a different number of partitions than the ring has, or else an empty
+/// string. The stored ring takes precedence, so this does not prevent a start.
 std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger, const Partitioner& partitioner);
 
-/// A warning if the cluster places its keys with another replicator than this configuration says; empty: none. This
-/// node does, too.
+/// Returns a warning if the cluster uses a different replicator than the configuration names, or else an empty string.
+/// The node then uses the cluster's replicator.
 std::string unused_replicator(const Setup& setup, const ledger::Ledger& ledger);
 
-/// Fails if the engine has data but the node metadata (`ledger`) is missing. The node would start as a new one and give
-/// the others back entries that they deleted long ago. Call it before node::prepare(), which creates a ledger.
+/// Fails if the engine has data but the node metadata (`ledger`) is missing. The node would start as a new one and
+/// resurrect entries that the others deleted long ago. Call it before node::prepare(), which creates a ledger.
 Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine);
 
 /// Fails if the engine's directory is empty although the node has stored data there: its disk may not be mounted.
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine);
 
-/// What the ledger in the data directory says, if there is one that can be read. A node may be running there.
+/// Reads the ledger in the data directory, if there is a readable one. This is safe while a node is running there.
 std::optional<ledger::State> stored_node(const Config& config);
 
-/// Checks the data directory, if there is one, and changes nothing in it; a node may be running there. Problems of this
-/// machine only become `warnings`: the configuration may be meant for another one.
+/// Checks the data directory, if it exists, without changing it, so a node may be running there. Problems that are
+/// specific to this machine only become `warnings`, because the configuration may be meant for another machine.
 Result<void> check_data(const Setup& setup, PluginSet& plugins, std::vector<std::string>& warnings);
 
 }  // namespace ashlar::host

@@ -7,15 +7,15 @@
 namespace ashlar::host {
 namespace {
 
-/// Standard streams, locks, directories, listening sockets, the event loop, ZeroMQ, connections for monitoring, and
-/// files that worker threads open briefly.
+/// The node's own descriptors: standard streams, locks, directories, listening sockets, the event loop, ZeroMQ,
+/// monitoring connections, and files that worker threads open briefly.
 constexpr std::size_t own = 80;
 constexpr std::size_t files_wanted = 4096;
-/// For each of limits.peer_connections: one on the peer link. On the background port one that has not said yet who it
-/// is, and one that has, with both ends of its Unix socket to ZeroMQ.
+/// Descriptors for each of limits.peer_connections: one on the request transport, and on the background port one
+/// connection in its handshake, one established connection and both ends of that connection's Unix socket to ZeroMQ.
 constexpr std::size_t for_accepted = 5;
-/// For each node that this one sends to: one on the peer link, and on the background transport the TCP connection,
-/// ZeroMQ's mailbox, and the gateway's Unix socket with both ends of the connection to it.
+/// Descriptors for each node that this node sends to: one on the request transport, and on the background transport the
+/// TCP connection, ZeroMQ's mailbox, the gateway's listening Unix socket and both ends of the connection to it.
 constexpr std::size_t for_dialled = 6;
 
 std::size_t number(const Config& config, const char* setting) {
@@ -37,7 +37,8 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
     const std::size_t fixed = own + 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
     const std::size_t left = limit > fixed ? limit - fixed : 0;
 
-    // Half for clients, three eighths for other nodes, and the rest for files. A large cluster takes from the clients.
+    // Half goes to clients, three eighths to other nodes, and the rest to files. A large cluster reduces the clients'
+    // share.
     auto lower = [&](const char* setting, std::size_t most) {
         const std::size_t least = std::max<std::size_t>(most, 2);
         if (number(config, setting) > least)

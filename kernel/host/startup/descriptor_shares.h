@@ -1,7 +1,8 @@
-// Divides the descriptors of the process, so that clients cannot use up those that storage and other nodes need.
+// Divides the process's file descriptors among their uses, so that clients cannot exhaust those that storage and other
+// nodes need.
 //
-// Lowers the connection limits in the configuration if the process may open too few descriptors; otherwise pure. Main
-// thread or loop.
+// If the limit on open files is too low, the connection limits in the configuration are lowered. The functions have no
+// other effects, and run on the main thread or the event loop.
 #pragma once
 
 #include <cstddef>
@@ -12,14 +13,14 @@
 namespace ashlar::host {
 
 struct DescriptorShares {
-    std::size_t files = 0;  ///< table files that may be open at once
-    std::string note;       ///< warning for the log; empty: there are enough descriptors
+    std::size_t files = 0;  ///< How many SSTables may be open at once.
+    std::string note;       ///< A warning for the log. Empty if there are enough descriptors.
 };
 
-/// What the limits of connections add up to, with what the node itself and its storage need. Pure.
+/// Returns the descriptors needed for the connection limits, the storage engine and the node itself.
 std::size_t descriptors_needed(const Config& config, bool clustered);
 
-/// `limit`: descriptors the process may open. `clustered`: there may be other nodes.
+/// `limit` is the process's limit on open files, and `clustered` says whether there may be other nodes.
 DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clustered);
 
 }  // namespace ashlar::host

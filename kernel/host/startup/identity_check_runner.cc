@@ -9,8 +9,9 @@ constexpr Duration between_looks = milliseconds(20);
 
 void IdentityCheckRunner::ask(node::IdentityCheck& inquiry, BackgroundTransport& channel) {
     inquiry_ = &inquiry;
-    road_ = &channel;
-    // Start in a turn of the loop, which reads the clock anew: opening the engine may have taken long.
+    transport_ = &channel;
+    // Start from within a turn of the loop, which reads the clock again, because opening the engine may have taken
+    // long.
     reactor_.post([this] { look(); });
     reactor_.run();
     inquiry_ = nullptr;
@@ -19,20 +20,20 @@ void IdentityCheckRunner::ask(node::IdentityCheck& inquiry, BackgroundTransport&
 void IdentityCheckRunner::heard(const wire::Sender& from, View proven_name, port::Channel channel,
                                 const wire::Message& message) {
     if (inquiry_ == nullptr) return node_.heard(from, proven_name, channel, message);
-    say(inquiry_->hear(from, proven_name, message, reactor_.now().steady));
+    send_letters(inquiry_->hear(from, proven_name, message, reactor_.now().steady));
 }
 
 void IdentityCheckRunner::lost(NodeId peer) {
     if (inquiry_ == nullptr) node_.lost(peer);
 }
 
-void IdentityCheckRunner::say(const std::vector<node::IdentityCheck::Letter>& letters) {
-    for (const node::IdentityCheck::Letter& letter : letters) road_->send({NodeId{}, letter.to}, letter.message);
+void IdentityCheckRunner::send_letters(const std::vector<node::IdentityCheck::Letter>& letters) {
+    for (const node::IdentityCheck::Letter& letter : letters) transport_->send({NodeId{}, letter.to}, letter.message);
 }
 
 void IdentityCheckRunner::look() {
     const Instant now = reactor_.now().steady;
-    say(inquiry_->pump(now));
+    send_letters(inquiry_->pump(now));
     if (inquiry_->over(now)) return reactor_.stop();
     timer_.after(between_looks, [this] { look(); });
 }

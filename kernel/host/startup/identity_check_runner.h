@@ -1,7 +1,7 @@
 // Sends and receives the messages of the identity check (node/identity_check.h), which runs before the node exists.
 //
-// It is the message handler of both transports. During a check it handles messages itself; after that it passes them to
-// the node. Main thread, before the final run of the event loop.
+// This is the message handler of both transports. During a check it handles messages itself, and afterwards it passes
+// them to the node. It is used on the main thread, before the final run of the event loop.
 #pragma once
 
 #include "host/event_loop/timer.h"
@@ -23,14 +23,14 @@ public:
     void lost(NodeId peer) override;
 
 private:
-    void say(const std::vector<node::IdentityCheck::Letter>& letters);
+    void send_letters(const std::vector<node::IdentityCheck::Letter>& letters);
     void look();
 
     Reactor& reactor_;
     MessageHandler& node_;
     Timer timer_;
     node::IdentityCheck* inquiry_ = nullptr;
-    BackgroundTransport* road_ = nullptr;
+    BackgroundTransport* transport_ = nullptr;
 };
 
 }  // namespace ashlar::host

@@ -13,17 +13,17 @@ namespace ashlar::host {
 namespace {
 
 constexpr std::uint64_t mebibyte = 1 << 20;
-/// Programs, stacks, the ring, and the buffers of operators.
+/// The node's base memory: code, stacks, the ring and the buffers of admin connections.
 constexpr std::uint64_t own_bytes = 96 * mebibyte;
 
-/// Of OpenSSL for a connection whose client has shown a certificate, and for all handshakes that are under way at once.
+/// OpenSSL's memory for each connection with a client certificate, and for all concurrent handshakes together.
 constexpr std::uint64_t tls_connection_bytes = 22 * 1024;
 constexpr std::uint64_t handshakes_bytes = 32 * mebibyte;
 
-/// What one of threads.io has received for the loop, in the three batches that they exchange (host/api/io_thread.h).
+/// The memory of one I/O thread, for the three batches that it exchanges with the loop (see host/api/io_thread.h).
 constexpr std::uint64_t io_thread_bytes = 8 * mebibyte;
 
-/// The number in the first line of a file; 0: there is none, as for a cgroup without a limit.
+/// Returns the number at the start of a file, or 0 if there is none, as for a cgroup without a limit.
 std::uint64_t number_in(const std::string& path) {
     std::uint64_t out = 0;
     std::ifstream(path) >> out;
@@ -68,7 +68,7 @@ MemoryLimit memory_share(const Config& config) {
 
 void fit_memory(Config& config, const MemoryLimit& limit) {
     if (limit.bytes >= 1024 * mebibyte) return;
-    // Without programs and stacks. The queues to other nodes fit into what the other shares leave.
+    // Compute the memory that is left after code and stacks. The peer queues get what the other shares leave.
     constexpr std::uint64_t least = 32 * mebibyte;
     const std::uint64_t usable = limit.bytes / 10 * 9;
     const std::uint64_t room = std::max(least, usable - std::min(usable, 128 * mebibyte));

@@ -1,5 +1,5 @@
-// How much memory the settings allow a node to take, and how much it may have: a node that is ended for want of memory
-// ends under load, when it is needed most.
+// Compares the memory that the settings allow a node to use with the memory that is available. A node that has too
+// little is killed under load, when it is needed most.
 #pragma once
 
 #include <cstdint>
@@ -9,28 +9,29 @@
 
 namespace ashlar::host {
 
-/// What the settings add up to; data needs more, about 1.3 bytes for each key. Pure.
+/// Returns the memory that the settings add up to. The data needs about 1.3 more bytes per key.
 std::uint64_t memory_needed(const Config& config, bool clustered);
 
 struct MemoryLimit {
     std::uint64_t bytes = 0;
-    bool is_of_cgroup = false;  ///< otherwise the machine has no more
-    bool is_share = false;      ///< node.memory_bytes allows no more
+    bool is_of_cgroup = false;  ///< Whether the limit comes from a cgroup.
+    bool is_share = false;      ///< Whether it comes from node.memory_bytes. If neither, it is the machine's RAM.
 };
 
-/// Of this process. `root` is where the system's files are; tests have their own.
+/// Returns the memory limit of this process. `root` is prepended to the system paths, so that tests can supply their
+/// own files.
 MemoryLimit memory_limit(const std::string& root = "");
 
-/// The same, or node.memory_bytes if that is less.
+/// Returns memory_limit(), or node.memory_bytes if that is lower.
 MemoryLimit memory_share(const Config& config);
 
-/// With less than 1 GiB, lowers caches and buffers that nobody has set, so that the kernel does not end the node.
+/// With less than 1 GiB of memory, shrinks the caches and buffers that are at their defaults, to avoid the OOM killer.
 void fit_memory(Config& config, const MemoryLimit& limit);
 
 /// Names the settings to lower when the node has too little memory.
 std::string memory_remedy(const Config& config);
 
-/// A warning for the log; empty: there is enough.
+/// Returns a warning for the log, or an empty string if there is enough memory.
 std::string memory_note(std::uint64_t needed, const MemoryLimit& limit, const Config& config);
 
 }  // namespace ashlar::host

@@ -6,7 +6,7 @@
 namespace ashlar::host {
 namespace {
 
-/// Adds where the setting was written. The plugin knows only its name and value.
+/// Prefixes a plugin's error about a setting with the place where the setting was set, which the plugin does not know.
 Error with_place(const Config& config, const std::string& section, Error error) {
     if (error.code != Code::invalid_request) return error;
     for (const Config::Entry& entry : config.entries()) {
@@ -70,7 +70,7 @@ Result<void> PluginSet::make_engine(Disk& disk, const ledger::Agreed& agreed) {
     for (const auto& [name, resolver] : resolvers_) resolvers[name] = resolver.get();
     joiner_ = std::make_unique<node::EntryJoiner>(resolvers, node::DroppedTables::of(agreed));
 
-    // Facts that mean the same whichever engine reports them, and that the alerts use.
+    // Describe the statistics that mean the same for every engine, and on which the alerts rely.
     meter_.describe("disk_free_bytes", "ashlar_disk_free_bytes", "Free space on the data disk.", {});
     meter_.describe("disk_reserve_bytes", "ashlar_disk_reserve_bytes",
                     "Writes are rejected when the free space on the data disk falls below this value.", {});

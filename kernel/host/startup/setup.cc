@@ -15,11 +15,12 @@
 namespace ashlar::host {
 namespace {
 
-/// The settings as written, in rising precedence. all() adds those of the environment, whose names need the schema.
+/// The settings from each source. all() merges them in order of increasing precedence and adds those of the
+/// environment, whose names depend on the schema.
 struct Written {
     ConfigSources sources;
     std::vector<WrittenSetting> files;
-    std::vector<std::string> passed_over;  ///< warnings about ignored files
+    std::vector<std::string> passed_over;  ///< Warnings about ignored files.
     std::vector<WrittenSetting> flags;
 
     std::vector<WrittenSetting> all(const ConfigSchema& schema) const {
@@ -53,8 +54,9 @@ Result<Written> read_written(const Flags& flags) {
     return out;
 }
 
-/// The directory with the plugins of this ashlard: in its build directory if it runs there (BUILD/server/main), else
-/// where it lies from here in an installation, which may have been moved, else where it was to be installed.
+/// Returns the default plugin directory. For an ashlard in a build tree (BUILD/server/main), that is the tree's plugin
+/// directory. Otherwise it is found relative to the executable, so that an installation can be moved, with the
+/// configured installation path as the fallback.
 std::string own_plugins() {
     const std::filesystem::path installed = ASHLAR_PLUGIN_DIRECTORY;
     std::error_code unknown;
@@ -71,7 +73,8 @@ std::string plugin_directory(const Written& written) {
     return named.empty() ? own_plugins() : named;
 }
 
-/// Without the plugins, only the kernel's own settings can be checked.
+/// Returns the errors in the kernel's own settings, which are all that can be checked when the plugins cannot be
+/// loaded.
 std::string mistakes_of_kernel_sections(const Written& written) {
     ConfigSchema schema = kernel_schema();
     std::vector<WrittenSetting> own = written.all(schema);
@@ -110,12 +113,12 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
     return fail(Code::invalid_request, mistakes);
 }
 
-/// The text is sent in a field of bounded size. A longer one is cut and ends with the hash of the whole.
+/// Shortens a text to fit a wire field of bounded size. A truncated text ends with the hash of the whole text.
 std::string bounded(std::string text) {
     constexpr std::size_t longest = 1000;
-    constexpr std::size_t told = 900;
+    constexpr std::size_t kept = 900;
     if (text.size() <= longest) return text;
-    return kit::text(text.substr(0, told), "... ", kit::hex16(kit::hash64(text)));
+    return kit::text(text.substr(0, kept), "... ", kit::hex16(kit::hash64(text)));
 }
 
 }  // namespace

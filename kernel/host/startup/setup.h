@@ -1,7 +1,8 @@
-// Reads the configuration from files, environment and command line, checks it, and finds the plugins it may use.
+// Reads the configuration from the files, the environment and the command line, validates it, and finds the available
+// plugins.
 //
-// Main thread, before anything else. Finds all mistakes that can be found without the data directory or a socket, so
-// --check-config and a start report the same. Fails with one line per mistake.
+// This runs on the main thread before anything else. It finds every error that can be found without the data directory
+// or a socket, so --check-config and a start report the same errors, one per line.
 #pragma once
 
 #include <optional>
@@ -23,17 +24,17 @@ struct Setup {
     ListenAddress admin{};
     ListenAddress peers{};
     ListenAddress background{};
-    std::optional<ListenAddress> http{};    ///< nothing: metrics and health checks are off
-    std::vector<std::string> http_names{};  ///< listen.http_names
-    std::vector<std::string> seeds{};       ///< cluster.seeds
-    bool clustered = false;                 ///< there may be other nodes: the ports `peers` and `background` are opened
-    std::string reached_at{};               ///< own address for others, where a port listens on all; found at the start
-    std::vector<std::string> resolvers{};   ///< conflict resolvers to load
-    std::vector<std::string> warnings{};    ///< for the log
+    std::optional<ListenAddress> http{};    ///< Unset if listen.http is empty, which disables HTTP.
+    std::vector<std::string> http_names{};  ///< The parsed listen.http_names.
+    std::vector<std::string> seeds{};       ///< The parsed cluster.seeds.
+    bool clustered = false;    ///< Whether there may be other nodes, so that `peers` and `background` are opened.
+    std::string reached_at{};  ///< The address to advertise for wildcard ports; see find_own_address().
+    std::vector<std::string> resolvers{};  ///< The conflict resolvers to load.
+    std::vector<std::string> warnings{};   ///< Warnings for the log.
 
-    /// The port for metrics is used only if it is free: nobody asked for it.
+    /// Whether listen.http has its default value. If so, the node starts without HTTP when the port is in use.
     bool http_is_default() const { return config.entry("listen.http").origin == "default"; }
-    /// Other machines can reach at least one port that neither encrypts nor asks who they are.
+    /// Whether other machines can reach at least one port without encryption and authentication.
     bool is_open_to_others() const {
         if (config.section("security").text("mode") == "required") return false;
         return !clients.loopback || !admin.loopback || (http && !http->loopback) ||
@@ -42,16 +43,17 @@ struct Setup {
 };
 
 Result<Setup> read_setup(const Flags& flags);
-/// Reads the configuration of a running node again, with the plugins it has loaded. Any thread.
+/// Reads the configuration of a running node again, with the plugins that it has loaded. May be called on any thread.
 Result<Setup> read_setup_again(const Flags& flags, const PluginRegistry& registry);
-/// The settings of the kernel and of every plugin that was found. `missing` says what is left out and why.
+/// Returns the schema of the kernel and of every plugin that was found. `missing` is set to what was omitted, and why.
 ConfigSchema whole_schema(const Flags& flags, std::string& missing);
-/// The plugins in use that must be the same on all nodes of a cluster, with their versions, as one text to compare.
-/// `replicator`: the one that the cluster places its keys with.
+/// Returns one text, for comparison between nodes, that lists the plugins that must be the same throughout a cluster
+/// with their versions. `replicator` is the replicator that the cluster uses.
 std::string cluster_parts(const Setup& setup, const std::string& replicator);
-/// The settings of such a plugin that must be the same, too: not those that a ring keeps by itself.
+/// Returns the settings of such a plugin that must also be the same on all nodes. It is empty for a partitioner whose
+/// settings the ring itself records.
 std::string cluster_settings(const Setup& setup, PluginKind kind, const std::string& name);
-/// The same of the partitioner and the replicator.
+/// Returns those settings for both the partitioner and the replicator.
 std::string cluster_settings(const Setup& setup, const std::string& replicator);
 
 }  // namespace ashlar::host

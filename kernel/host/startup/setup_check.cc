@@ -20,7 +20,7 @@ std::vector<std::string> split_list(const std::string& text) {
     return out;
 }
 
-/// Collects complaints about values, one line each.
+/// Collects errors about settings, one per line.
 class SetupCheck {
 public:
     explicit SetupCheck(const Config& config) : config_(config) {}
@@ -43,7 +43,7 @@ void judge_address(const Config& config, const std::string& which, ListenAddress
     const Settings& listen = config.section("listen");
     auto parsed = parse_address(listen.text(which));
     if (!parsed) return judge.against("listen." + which, parsed.error().detail);
-    out = as_kernel_can(*parsed);
+    out = supported_listen_address(*parsed);
     judge.need(
         out.loopback || is_secured || listen.text("insecure_without_tls") == "yes-i-know", "listen." + which,
         kit::text("'", listen.text(which),
@@ -51,7 +51,7 @@ void judge_address(const Config& config, const std::string& which, ListenAddress
                   "security.mode: required, listen on 127.0.0.1, or set listen.insecure_without_tls: yes-i-know"));
 }
 
-/// Names are sent between nodes in fields of bounded size.
+/// Checks a name's length, because names are sent between nodes in fields of bounded size.
 void judge_name(const Config& config, const char* section, const char* setting, SetupCheck& judge) {
     constexpr std::size_t name_max = 255;
     std::size_t size = config.section(section).text(setting).size();
@@ -67,7 +67,7 @@ void judge_host_port(const std::string& text, std::string_view setting, SetupChe
                setting, kit::text("'", text, "' is not host:port"));
 }
 
-/// The list of seeds may contain this node's own address.
+/// Whether the seeds include another node. The list may also contain this node's own address.
 bool names_others(const std::vector<std::string>& seeds, const Settings& listen) {
     return std::ranges::any_of(seeds, [&](const std::string& seed) {
         return seed != listen.text("background") && seed != listen.text("advertise_background");
@@ -96,7 +96,7 @@ void judge_cluster(Setup& setup, SetupCheck& judge) {
                "set this to manual and add the node with `ashlar cluster plan --join`");
     const Settings& listen = config.section("listen");
     if (const std::string& peers = listen.text("advertise_peers"); !peers.empty()) {
-        // An IP address, since names are not resolved on the loop.
+        // This must be an IP address, because the request transport does not resolve host names.
         auto parsed = parse_address(peers);
         if (!parsed) judge.against("listen.advertise_peers", parsed.error().detail);
     }
@@ -104,10 +104,10 @@ void judge_cluster(Setup& setup, SetupCheck& judge) {
         judge_host_port(background, "listen.advertise_background", judge);
 }
 
-/// Only one can listen there: the system refuses the second.
+/// Whether two listen addresses overlap, so that the second could not be bound.
 bool collide(const ListenAddress& one, const ListenAddress& other) {
     const auto is_six = [](const ListenAddress& at) { return at.host.find(':') != std::string::npos; };
-    // [::] has those of IPv4, too.
+    // The wildcard [::] also covers all IPv4 addresses.
     const bool meet = is_six(one) == is_six(other) || (one.any && is_six(one)) || (other.any && is_six(other));
     return one.port != 0 && one.port == other.port && meet && (one.any || other.any || one.host == other.host);
 }
@@ -149,7 +149,7 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);
 }
 
-/// Checks that need no plugin.
+/// Runs the checks that need no plugin.
 void judge_values(Setup& setup, SetupCheck& judge) {
     const Config& config = setup.config;
     judge_address(config, "clients", setup.clients, judge);

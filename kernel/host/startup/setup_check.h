@@ -1,6 +1,8 @@
-// Checks whether valid settings make sense together, and fills in the fields of Setup derived from them.
+// Checks that individually valid settings are consistent with each other, and fills in the fields of Setup that are
+// derived from them.
 //
-// Pure. Returns one line per mistake, "origin: setting: reason"; empty: no mistake.
+// The functions do no I/O. They return one line of the form "origin: setting: reason" for each error, or an empty
+// string.
 #pragma once
 
 #include <string>
@@ -9,7 +11,7 @@
 
 namespace ashlar::host {
 
-/// Only the checks that need no plugin.
+/// Runs only the checks that need no plugin.
 std::string check_kernel(Setup& setup);
 std::string check_all(Setup& setup);
 

@@ -1,7 +1,7 @@
 // Encodes and decodes every call of the client API, in both protocols, with Thrift's generated code.
 //
-// Pure. Only this codec uses the generated client structs. A decoded request borrows from ParsedRequest::holder.
-// Replies and errors are appended as whole frames.
+// The functions are pure, and no other code uses the generated client structs. A decoded request borrows from
+// ParsedRequest::holder. Replies and errors are appended as whole frames.
 #pragma once
 
 #include <memory>
@@ -35,7 +35,7 @@ enum class ClientMethod : std::uint8_t {
 };
 
 ClientMethod client_method(View name);
-/// The name to use in replies; it is never freed.
+/// Returns the method's name for replies. The view points to static storage.
 View method_name(ClientMethod method);
 
 struct ParsedRequest {
@@ -43,17 +43,17 @@ struct ParsedRequest {
     RequestOptions options;
     std::vector<port::Item> items;
     port::Following following;
-    Result<void> verdict;                ///< why a field was refused, before the node sees the request
-    std::shared_ptr<const void> holder;  ///< owns what the views point to
+    Result<void> verdict;                ///< An error if a field is invalid; the node then never sees the request.
+    std::shared_ptr<const void> holder;  ///< Owns the memory that the views point to.
 };
 
-/// All methods except hello and ring.
+/// Decodes a call of any method except hello and ring.
 ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, ParsedRequest& out);
 
-/// Who asks, and what they were granted.
+/// The caller's user name and permissions, as hello reports them.
 struct UserFacts {
     std::string name;
-    std::vector<std::pair<std::string, std::string>> rights;  ///< by table, which is empty for the cluster
+    std::vector<std::pair<std::string, std::string>> rights;  ///< By table; "" is the whole cluster.
     bool named_only = false;
     bool tables_named_only = false;
 };
@@ -61,7 +61,7 @@ struct UserFacts {
 struct HelloFacts {
     std::string server_version;
     std::string cluster;
-    std::uint64_t origin = 0;  ///< ledger::Agreed::origin; 0: there is no ring yet
+    std::uint64_t origin = 0;  ///< ledger::Agreed::origin, or 0 if there is no ring yet.
     std::string node;
     Epoch epoch;
     std::uint32_t entry_bytes_max = 0;
@@ -78,7 +78,7 @@ struct ParsedHello {
 };
 
 ReadOutcome parse_hello(WireFormat format, View payload, ParsedHello& out);
-/// What the client sent of the ring it has: the epoch, and the hash of the members' addresses.
+/// Identifies the ring that the client has cached, by its epoch and the hash of the members' addresses.
 struct KnownRing {
     std::optional<std::int64_t> epoch;
     std::optional<std::int64_t> addresses;
@@ -88,10 +88,11 @@ ReadOutcome parse_ring(WireFormat format, View payload, KnownRing& known);
 void encode_reply(const ReplyTo& to, const port::Reply& reply, Bytes& out);
 void encode_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& out);
 void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out);
-/// `addresses`: of the ring's members, in their order. Leaves out members and claims if the client knows them all.
+/// `addresses` are those of the ring's members, in their order. Members and claims are omitted if the client's cached
+/// ring is current.
 void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, View partitioner,
                  std::span<const port::Table* const> tables, const KnownRing& known, Bytes& out);
-/// A TApplicationException UNKNOWN_METHOD with the method's name.
+/// Encodes a TApplicationException of type UNKNOWN_METHOD that names the method.
 void encode_unknown_method(WireFormat format, std::int32_t number, View method, Bytes& out);
 
 }  // namespace ashlar::host

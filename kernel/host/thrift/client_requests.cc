@@ -9,7 +9,7 @@ constexpr View client_names[] = {"",          "hello", "get",    "put",    "remo
                                  "multi_put", "scan",  "put_if", "settle", "increment", "wait_for_write", "changes",
                                  "ring"};
 
-void take_options(const thrift::RequestOptions& given, RequestOptions& options) {
+void copy_options(const thrift::RequestOptions& given, RequestOptions& options) {
     if (given.__isset.consistency) {
         options.level = given.consistency.level;
         if (given.consistency.__isset.replicas) options.replicas = given.consistency.replicas;
@@ -25,9 +25,9 @@ void take_options(const thrift::RequestOptions& given, RequestOptions& options) 
                          given.__isset.mirror_term, given.follower, given.mirror_protects};
 }
 
-/// The fields that put and the items of multi_put have in common.
+/// Copies the fields that put and the items of multi_put have in common.
 template <class From>
-void take_put(const From& from, port::Item& item) {
+void copy_put_fields(const From& from, port::Item& item) {
     item.key = from.key;
     item.value = from.value;
     item.lacks_value = !from.__isset.value;
@@ -39,7 +39,7 @@ void take_put(const From& from, port::Item& item) {
 }
 
 template <class From>
-void take_ttl(const From& from, RequestOptions& options) {
+void copy_ttl(const From& from, RequestOptions& options) {
     if (from.__isset.ttl_s) options.ttl_s = from.ttl_s;
     if (from.__isset.ttl_ms) options.ttl_ms = from.ttl_ms;
 }
@@ -55,9 +55,9 @@ void fill(const thrift::ExistsRequest& from, ParsedRequest& out) {
 }
 
 void fill(const thrift::PutRequest& from, ParsedRequest& out) {
-    take_put(from, out.node_request.item);
+    copy_put_fields(from, out.node_request.item);
     out.node_request.item.operation = from.__isset.operation && from.operation;
-    take_ttl(from, out.options);
+    copy_ttl(from, out.options);
 }
 
 void fill(const thrift::RemoveRequest& from, ParsedRequest& out) {
@@ -73,7 +73,7 @@ void fill(const thrift::PutIfRequest& from, ParsedRequest& out) {
     out.node_request.item.context = from.expected;
     out.node_request.item.has_context = true;
     out.node_request.only_serial = from.__isset.only_serial && from.only_serial;
-    take_ttl(from, out.options);
+    copy_ttl(from, out.options);
     if (from.__isset.expires_us) out.node_request.item.expires = WallTime{from.expires_us};
 }
 
@@ -91,7 +91,7 @@ void fill(const thrift::IncrementRequest& from, ParsedRequest& out) {
     if (from.__isset.min) increment.min = from.min;
     if (from.__isset.max) increment.max = from.max;
     increment.only_existing = from.__isset.only_existing && from.only_existing;
-    take_ttl(from, out.options);
+    copy_ttl(from, out.options);
     if (!from.__isset.amount) out.verdict = fail(Code::invalid_request, "the field `amount` is not set");
 }
 
@@ -107,7 +107,7 @@ void fill(const thrift::MultiGetRequest& from, ParsedRequest& out) {
 void fill(const thrift::MultiPutRequest& from, ParsedRequest& out) {
     for (const thrift::PutItem& one : from.items) {
         port::Item item;
-        take_put(one, item);
+        copy_put_fields(one, item);
         // An invalid TTL fails this item only, not the whole batch.
         if (one.__isset.ttl_ms ? !apply_ttl_ms(one.ttl_ms, item) : one.__isset.ttl_s && !apply_ttl(one.ttl_s, item)) {
             item.has_ttl = true;
@@ -134,21 +134,21 @@ void fill(const thrift::ScanRequest& from, ParsedRequest& out) {
 }
 
 template <class WaitingRequest>
-port::Following& take_following(const WaitingRequest& from, ParsedRequest& out) {
+port::Following& copy_wait_time(const WaitingRequest& from, ParsedRequest& out) {
     out.following.wait = milliseconds(from.wait_ms);
     out.node_request.following = &out.following;
     return out.following;
 }
 
 void fill(const thrift::WaitRequest& from, ParsedRequest& out) {
-    port::Following& following = take_following(from, out);
+    port::Following& following = copy_wait_time(from, out);
     out.node_request.item.key = from.key;
     following.is_group = from.__isset.group && from.group;
     if (from.__isset.mark) following.position = from.mark;
 }
 
 void fill(const thrift::ChangesRequest& from, ParsedRequest& out) {
-    port::Following& following = take_following(from, out);
+    port::Following& following = copy_wait_time(from, out);
     if (from.__isset.position) following.position = from.position;
     if (from.__isset.share || from.__isset.shares) {
         following.share = from.share;
@@ -167,7 +167,7 @@ ReadOutcome parse(port::Call call, WireFormat format, View payload, ParsedReques
     if (outcome != ReadOutcome::fine) return outcome;
     out.node_request.table = args->request.table;
     if constexpr (requires { args->request.options; })
-        if (args->request.__isset.options) take_options(args->request.options, out.options);
+        if (args->request.__isset.options) copy_options(args->request.options, out.options);
     fill(args->request, out);
     out.holder = std::move(args);
     return outcome;

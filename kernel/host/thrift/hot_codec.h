@@ -2,8 +2,9 @@
 // code, but it makes no copies: requests become views into the frame, and replies are written into the connection's
 // buffer.
 //
-// Pure. Rejects what the generated code rejects: short, negative or oversized lengths, containers with more than 1,024
-// items, nesting deeper than 16, unknown types. Unknown fields are skipped. encode_hot_refusal() works for all methods.
+// The functions are pure. They reject what the generated code rejects: short, negative or oversized lengths, containers
+// with more than 1,024 items, nesting deeper than 16, and unknown types. Unknown fields are skipped.
+// encode_hot_refusal() works for all methods.
 #pragma once
 
 #include "host/thrift/reply_to.h"
@@ -17,7 +18,7 @@ inline constexpr int nesting_max = 16;
 
 bool is_hot(port::Call call);
 
-/// Fills in call, table, item and options. False: the bytes are not a valid request.
+/// Fills in the call, table, item and options. Returns false if the bytes are not a valid request.
 bool decode_hot(port::Call call, View body, port::Request& node_request, RequestOptions& options);
 
 /// Appends a whole frame.

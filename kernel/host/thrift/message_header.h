@@ -1,7 +1,7 @@
-// Reads the header of a Thrift message (protocol, method, sequence id) and cuts frames from a stream.
+// Reads the header of a Thrift message (protocol, method and sequence ID), and splits a stream into frames.
 //
-// Pure. Reads only the given bytes. Rejects everything but framed messages of the binary (strict) or compact protocol,
-// such as HTTP, TLS, or an unframed or non-strict client.
+// The functions are pure and never read beyond the given bytes. They accept only framed messages in the strict binary
+// or the compact protocol, and so reject HTTP, TLS, and unframed or non-strict clients.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +15,15 @@ enum class WireFormat : std::uint8_t { binary, compact };
 
 struct MessageHeader {
     WireFormat format = WireFormat::binary;
-    std::uint8_t type = 0;    ///< 1 call, 2 reply, 3 exception, 4 oneway
-    std::int32_t number = 0;  ///< the client's sequence id, returned with the reply
+    std::uint8_t type = 0;    ///< 1 is a call, 2 a reply, 3 an exception and 4 a oneway call.
+    std::int32_t number = 0;  ///< The client's sequence ID, which the reply repeats.
     View method;
-    View body;  ///< what follows the header
+    View body;  ///< The bytes after the header.
 };
 
 inline constexpr std::uint8_t message_call = 1;
 inline constexpr std::size_t method_name_max = 64;
-/// No header is longer.
+/// The maximum size of a header.
 inline constexpr std::size_t header_bytes_max = 12 + method_name_max;
 
 std::optional<MessageHeader> read_head(View payload);
@@ -32,12 +32,12 @@ std::optional<MessageHeader> read_head(View payload);
 struct FrameCut {
     enum class State : std::uint8_t { whole, partial, too_long, refused };
     State state = State::partial;
-    View payload;                 ///< if whole
-    std::size_t frame_bytes = 0;  ///< length with the frame header; 0: not known yet
+    View payload;                 ///< Set if the frame is whole.
+    std::size_t frame_bytes = 0;  ///< The length including the frame header, or 0 if it is not known yet.
 };
 
-/// Cuts the first frame. Refuses a length that no client can mean. One above `payload_max` may be an honest request, or
-/// a stream without frames: its first bytes tell.
+/// Finds the first frame. A length that no client could send gives `refused`. A length above `payload_max` gives
+/// `too_long`, and the caller must check the following bytes to distinguish a large request from an unframed stream.
 FrameCut cut_frame(View received, std::size_t payload_max);
 
 }  // namespace ashlar::host

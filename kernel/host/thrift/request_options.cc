@@ -11,7 +11,7 @@ namespace ashlar::host {
 namespace {
 
 constexpr std::int32_t level_last = static_cast<std::int32_t>(Level::any);
-constexpr std::int64_t ttl_max_s = 3'200'000'000;  // 100 years: far from an overflow in microseconds
+constexpr std::int64_t ttl_max_s = 3'200'000'000;  // 100 years, far from overflowing in microseconds.
 
 Error bad(std::string_view field, std::int64_t given, std::string_view allowed) {
     return fail(Code::invalid_request, kit::text(field, " is ", given, "; ", allowed));

@@ -1,7 +1,7 @@
-// Converts the options of a client request from the numbers of the API to a port::Request.
+// Converts the options of a client request from the API's numeric values to a port::Request.
 //
-// Used by the hand-written and the generated decoder, so that both accept the same. Pure. Fails with invalid_request;
-// the message names the field, its value and what is allowed.
+// The hand-written and the generated decoder both use these pure functions, so that they accept the same requests.
+// Errors are invalid_request, with a message that names the field, its value and the allowed values.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ struct RequestOptions {
     bool repeated = false;
     std::optional<std::int64_t> ttl_s, ttl_ms;
     std::int64_t touch_s = 0, touch_ms = 0;
-    bool strict = false;  ///< the earlier name of the next one, which could only say yes
+    bool strict = false;  ///< The former name of owners_only, which could only turn it on.
     std::optional<bool> owners_only;
     View traceparent;
     port::Mirroring mirroring;
@@ -34,7 +34,7 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
 
 Result<Consistency> consistency_of(std::int32_t level, std::int32_t replicas);
 
-/// For a put, and for each item of a multi_put.
+/// These set the TTL of a put, or of one item of a multi_put.
 Result<void> apply_ttl(std::int64_t ttl_s, port::Item& item);
 Result<void> apply_ttl_ms(std::int64_t ttl_ms, port::Item& item);
 
