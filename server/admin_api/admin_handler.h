@@ -1,5 +1,5 @@
-// Handles the calls of the admin API: finds the method (admin_method.h), which answers at once or has a call for the
-// node. Loop only.
+// Handles the calls of the admin API. It looks up the method (see admin_method.h), which either answers at once or
+// produces a call for the node. Use the class only on the event loop.
 #pragma once
 
 #include "host/api/connection.h"

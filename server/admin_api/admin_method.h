@@ -1,4 +1,5 @@
-// A method of the admin API, as the server sees it. Each is one object in a file of this folder (method_kinds.h).
+// The interface of a method of the admin API. Each method is one object, of a kind from method_kinds.h, defined in a
+// file of this directory.
 #pragma once
 
 #include <array>
@@ -16,20 +17,20 @@ struct Asking {
     const port::User& user;
 };
 
-/// What became of a call: it is refused, or has its reply, or is for the node.
+/// The result of decoding a call: an error, a finished reply, or a call for the node.
 struct Taken {
     ReadOutcome read = ReadOutcome::fine;
     Result<void> verdict{};
-    Bytes reply{};  ///< a whole frame
+    Bytes reply{};  ///< A complete reply frame.
     std::optional<port::AdminCall> for_node{};
-    Duration time{0};  ///< that the node has for it
+    Duration time{0};  ///< The timeout of the call for the node.
 };
 
 class AdminMethod : public AnswerEncoder {
 public:
     explicit constexpr AdminMethod(View called) : name(called) {}
     const View name;
-    /// `payload` is the whole message.
+    /// Decodes and handles a call. `payload` is the whole message.
     virtual Taken take(const ReplyTo& to, View payload, const Asking& asking) const = 0;
     void tell(const ReplyTo&, const port::AdminAnswer&, Bytes&) const override {}
 
@@ -37,7 +38,7 @@ protected:
     ~AdminMethod() = default;
 };
 
-/// Those of one subject.
+/// The methods for one subject, such as tables.
 using AdminMethods = std::span<const AdminMethod* const>;
 extern const AdminMethods status_methods, table_methods, ring_methods, job_methods, explain_methods, checkpoint_methods,
     rights_methods, slow_methods;
@@ -47,7 +48,7 @@ inline auto admin_methods() {
                       explain_methods, checkpoint_methods, rights_methods, slow_methods};
 }
 
-/// nullptr: there is none.
+/// Looks up a method by its name. Returns nullptr if there is no such method.
 inline const AdminMethod* admin_method(View name) {
     for (const AdminMethods& some : admin_methods())
         for (const AdminMethod* method : some)

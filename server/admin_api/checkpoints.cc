@@ -1,4 +1,4 @@
-// The methods by which a backup reads this node: checkpoint, read_checkpoint.
+// The admin methods with which a backup reads this node: checkpoint and read_checkpoint.
 #include "kit/hash.h"
 #include "server/admin_api/method_kinds.h"
 
@@ -12,28 +12,28 @@ Result<port::AdminCall> checkpoint_call(const thrift::CheckpointRequest& asked) 
                                                asked.remove, asked.remove && asked.complete, asked.count});
 }
 
-void tell_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointResponse& told) {
-    told.checkpoint = static_cast<std::int64_t>(checkpoint.number);
-    told.ready = checkpoint.ready;
-    told.form = checkpoint.form;
+void fill_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointResponse& response) {
+    response.checkpoint = static_cast<std::int64_t>(checkpoint.number);
+    response.ready = checkpoint.ready;
+    response.form = checkpoint.form;
     for (const port::CheckpointFile& from : checkpoint.files) {
-        thrift::CheckpointFile& file = told.files.emplace_back();
+        thrift::CheckpointFile& file = response.files.emplace_back();
         file.name = from.name;
         file.bytes = static_cast<std::int64_t>(from.bytes);
         file.mark = kit::hex16(from.mark);
     }
-    told.more = checkpoint.more;
-    told.__set_engine(std::string(checkpoint.engine));
+    response.more = checkpoint.more;
+    response.__set_engine(std::string(checkpoint.engine));
     if (checkpoint.count == nullptr) return;
-    told.__isset.count = true;
-    told.count.done = checkpoint.count->done;
+    response.__isset.count = true;
+    response.count.done = checkpoint.count->done;
     for (const auto& [id, entries] : checkpoint.count->entries) {
-        thrift::CheckpointTable& table = told.count.tables.emplace_back();
+        thrift::CheckpointTable& table = response.count.tables.emplace_back();
         table.id = static_cast<std::int32_t>(id.value);
         table.entries = static_cast<std::int64_t>(entries);
     }
-    told.count.damaged_blocks = static_cast<std::int64_t>(checkpoint.count->damaged_blocks);
-    told.count.damage = checkpoint.count->damage;
+    response.count.damaged_blocks = static_cast<std::int64_t>(checkpoint.count->damaged_blocks);
+    response.count.damage = checkpoint.count->damage;
 }
 
 Result<port::AdminCall> piece_call(const thrift::ReadCheckpointRequest& asked) {
@@ -46,13 +46,13 @@ Result<port::AdminCall> piece_call(const thrift::ReadCheckpointRequest& asked) {
                                                 static_cast<std::uint32_t>(asked.bytes)});
 }
 
-void tell_piece(const port::CheckpointPiece& piece, thrift::ReadCheckpointResponse& told) {
-    told.content = piece.bytes;
-    told.checksum = kit::hex16(kit::hash64(piece.bytes));
+void fill_piece(const port::CheckpointPiece& piece, thrift::ReadCheckpointResponse& response) {
+    response.content = piece.bytes;
+    response.checksum = kit::hex16(kit::hash64(piece.bytes));
 }
 
-constexpr AskedOfNode checkpoint_method{"checkpoint", &Api::checkpoint, &checkpoint_call, &tell_checkpoint};
-constexpr AskedOfNode piece_method{"read_checkpoint", &Api::read_checkpoint, &piece_call, &tell_piece};
+constexpr AskedOfNode checkpoint_method{"checkpoint", &Api::checkpoint, &checkpoint_call, &fill_checkpoint};
+constexpr AskedOfNode piece_method{"read_checkpoint", &Api::read_checkpoint, &piece_call, &fill_piece};
 constexpr const AdminMethod* checkpoint_list[] = {&checkpoint_method, &piece_method};
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What the methods that change tables and rights answer with alike.
+// Fills in the confirmation that the responses to table and permission changes have in common.
 #pragma once
 
 #include "ashlar_admin_types.h"
@@ -7,7 +7,7 @@
 namespace ashlar::host {
 
 template <class Response>
-void tell_confirmation(const port::Confirmation& from, Response& answer) {
+void fill_confirmation(const port::Confirmation& from, Response& answer) {
     answer.__isset.confirmation = from.members != 0 || !from.notes.empty();
     answer.confirmation.members = static_cast<std::int32_t>(from.members);
     answer.confirmation.unconfirmed = from.unconfirmed;

@@ -1,10 +1,10 @@
-// The two kinds of admin methods. Their requests and responses are Thrift's generated structs, and follow from the
-// method of its interface:
+// The two kinds of admin methods. Their requests and responses are Thrift's generated structs, whose types are
+// deduced from the method of the generated interface:
 //
-//   constexpr AnsweredHere config{"config", &Api::config, kit::right::status, "see the configuration", &tell_config};
+//   constexpr AnsweredHere config{"config", &Api::config, kit::right::status, "see the configuration", &fill_config};
 //   constexpr AskedOfNode repair{"repair", &Api::repair, &repair_call, &tell_job};
 //
-// A call for the node names its right itself (port/admin_calls.h).
+// A call for the node declares the permission that it needs in port/admin_calls.h.
 #pragma once
 
 #include <type_traits>
@@ -23,7 +23,7 @@ inline Error out_of_range(View what, std::int64_t given, View allowed) {
     return fail(Code::invalid_request, kit::text(what, " is ", given, "; ", allowed));
 }
 
-/// `(1: Request request)`, as every method has it.
+/// Decodes the argument list `(1: Request request)`, which all admin methods have.
 template <class Request>
 struct Arguments {
     Request request;
@@ -42,7 +42,7 @@ struct Arguments {
     }
 };
 
-/// The result of a method that has succeeded.
+/// Encodes the result struct of a successful call.
 template <class Response>
 struct Success {
     Response response;
@@ -57,12 +57,12 @@ struct Success {
     }
 };
 
-/// Only looks at this node.
+/// A method that only reads this node's state, and is answered at once.
 template <class Request, class Response>
 class AnsweredHere final : public AdminMethod {
 public:
     using Act = Result<void> (*)(const Asking&, const Request&, Response&);
-    /// `what`: as in port::Need.
+    /// `right` is the permission that the method requires, and `what` describes the action in errors (see port::Need).
     constexpr AnsweredHere(View called, void (Api::*)(Response&, const Request&), kit::Rights right, View what,
                            std::type_identity_t<Act> act)
         : AdminMethod(called), right_(right), what_(what), act_(act) {}
@@ -71,10 +71,10 @@ public:
         Arguments<Request> asked;
         Taken out{read_args(to.format, payload, asked)};
         if (out.read != ReadOutcome::fine) return out;
-        Success<Response> told;
+        Success<Response> success;
         out.verdict = asking.node.admit(asking.user, {right_, std::string(what_)});
-        if (out.verdict) out.verdict = act_(asking, asked.request, told.response);
-        if (out.verdict) write_message(to, message_reply, told, out.reply);
+        if (out.verdict) out.verdict = act_(asking, asked.request, success.response);
+        if (out.verdict) write_message(to, message_reply, success, out.reply);
         return out;
     }
 
@@ -84,12 +84,12 @@ private:
     Act act_;
 };
 
-/// Through a step of the node, which answers then or later.
+/// A method that is passed to the node as an event. The node may answer at once or later.
 template <class Request, class Response, class Answer>
 class AskedOfNode final : public AdminMethod {
 public:
-    /// `usual`: the time for a request without timeout_ms. A change waits for a few syncs and votes; long work only
-    /// begins within it.
+    /// `usual` is the timeout of a request without timeout_ms. The default leaves a change enough time for its syncs
+    /// and votes, while long jobs only have to start within it.
     constexpr AskedOfNode(View called, void (Api::*)(Response&, const Request&),
                           Result<port::AdminCall> (*call)(const Request&), void (*fill)(const Answer&, Response&),
                           Duration usual = seconds(10))
@@ -111,9 +111,9 @@ public:
         return out;
     }
     void tell(const ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const override {
-        Success<Response> told;
-        fill_(std::get<Answer>(answer), told.response);
-        write_message(to, message_reply, told, out);
+        Success<Response> success;
+        fill_(std::get<Answer>(answer), success.response);
+        write_message(to, message_reply, success, out);
     }
 
 private:

@@ -1,4 +1,4 @@
-// The methods about the cluster's settings and its users: set_cluster, describe_cluster, history, unnamed_uses.
+// The admin methods for cluster settings and users: set_cluster, describe_cluster, history and unnamed_uses.
 #include "kit/quoted_name.h"
 #include "kit/setting_text.h"
 #include "server/admin_api/confirmation.h"
@@ -14,18 +14,18 @@ Result<port::AdminCall> set_cluster_call(const thrift::SetClusterRequest& asked)
     return port::AdminCall(std::move(out));
 }
 
-void tell_cluster_changed(const port::ClusterChanged& changed, thrift::ClusterResponse& answer) {
+void fill_cluster_changed(const port::ClusterChanged& changed, thrift::ClusterResponse& answer) {
     answer.settings = facts_of(kit::texts_of(kit::cluster_settings, changed.settings));
-    tell_confirmation(changed.confirmation, answer);
+    fill_confirmation(changed.confirmation, answer);
 }
 
-Result<void> tell_cluster(const Asking& asking, const thrift::DescribeClusterRequest&,
-                          thrift::ClusterResponse& answer) {
+Result<void> fill_cluster_settings(const Asking& asking, const thrift::DescribeClusterRequest&,
+                                   thrift::ClusterResponse& answer) {
     answer.settings = facts_of(kit::texts_of(kit::cluster_settings, asking.node.state().agreed.settings));
     return {};
 }
 
-Result<void> tell_history(const Asking& asking, const thrift::HistoryRequest&, thrift::HistoryResponse& answer) {
+Result<void> fill_history(const Asking& asking, const thrift::HistoryRequest&, thrift::HistoryResponse& answer) {
     for (const ledger::NotedChange& from : asking.node.state().agreed.history) {
         thrift::NotedChange& change = answer.changes.emplace_back();
         change.at_us = from.at.us;
@@ -41,7 +41,7 @@ Result<port::AdminCall> unnamed_call(const thrift::UnnamedUsesRequest&) {
     return port::AdminCall(port::AskUnnamed{});
 }
 
-void tell_unnamed(const port::UnnamedUses& found, thrift::UnnamedUsesResponse& answer) {
+void fill_unnamed(const port::UnnamedUses& found, thrift::UnnamedUsesResponse& answer) {
     for (const port::UnnamedUse& from : found.uses) {
         thrift::UnnamedUse& use = answer.uses.emplace_back();
         use.user = from.user;
@@ -55,12 +55,12 @@ void tell_unnamed(const port::UnnamedUses& found, thrift::UnnamedUsesResponse& a
     answer.counted = found.are_counted;
 }
 
-constexpr AskedOfNode set_cluster_method{"set_cluster", &Api::set_cluster, &set_cluster_call, &tell_cluster_changed};
+constexpr AskedOfNode set_cluster_method{"set_cluster", &Api::set_cluster, &set_cluster_call, &fill_cluster_changed};
 constexpr AnsweredHere cluster_method{"describe_cluster", &Api::describe_cluster, kit::right::status,
-                                      "view the permissions of other users", &tell_cluster};
+                                      "view the permissions of other users", &fill_cluster_settings};
 constexpr AnsweredHere history_method{"history", &Api::history, kit::right::status, "view the change history",
-                                      &tell_history};
-constexpr AskedOfNode unnamed_method{"unnamed_uses", &Api::unnamed_uses, &unnamed_call, &tell_unnamed, seconds(4)};
+                                      &fill_history};
+constexpr AskedOfNode unnamed_method{"unnamed_uses", &Api::unnamed_uses, &unnamed_call, &fill_unnamed, seconds(4)};
 constexpr const AdminMethod* rights_list[] = {&set_cluster_method, &cluster_method, &history_method, &unnamed_method};
 
 }  // namespace

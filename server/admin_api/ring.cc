@@ -1,4 +1,4 @@
-// The method change_ring: plans, how far a move is, and how many nodes are needed.
+// The admin method change_ring, which covers plans, the progress of a rebalancing and capacity advice.
 #include <algorithm>
 #include <charconv>
 
@@ -64,8 +64,8 @@ thrift::Survival described(const port::Survival& from) {
     return out;
 }
 
-/// Numbers that make sense, so that nobody is advised by a typing error.
-Result<void> take_rules(const thrift::CapacityRules& from, port::CapacityRules& into) {
+/// Validates and converts the capacity rules, so that a typing error does not produce absurd advice.
+Result<void> read_capacity_rules(const thrift::CapacityRules& from, port::CapacityRules& into) {
     constexpr std::int32_t day_s = 24 * 3600;
     const auto within = [](std::int32_t value, std::int32_t least, std::int32_t most) {
         return least <= value && value <= most;
@@ -88,7 +88,7 @@ Result<void> take_rules(const thrift::CapacityRules& from, port::CapacityRules& 
     return {};
 }
 
-Result<void> take_ring(const thrift::ChangeRingRequest& from, port::RingRequest& into) {
+Result<void> read_ring_request(const thrift::ChangeRingRequest& from, port::RingRequest& into) {
     using Action = port::RingRequest::Action;
     constexpr std::pair<View, Action> actions[] = {
         {"status", Action::status}, {"plan", Action::plan},     {"commit", Action::commit}, {"pause", Action::pause},
@@ -102,7 +102,7 @@ Result<void> take_ring(const thrift::ChangeRingRequest& from, port::RingRequest&
     into.note = {from.autoscale.sentences, seconds(from.autoscale.lasts_s), from.autoscale.memory,
                  from.autoscale.written_s};
     if (from.__isset.rules)
-        if (auto taken = take_rules(from.rules, into.rules); !taken) return taken;
+        if (auto taken = read_capacity_rules(from.rules, into.rules); !taken) return taken;
     into.join = from.join;
     into.leave = from.leave;
     into.dead = from.dead;
@@ -153,11 +153,11 @@ Result<void> take_ring(const thrift::ChangeRingRequest& from, port::RingRequest&
 
 Result<port::AdminCall> ring_call(const thrift::ChangeRingRequest& asked) {
     port::ChangeRing out;
-    if (auto taken = take_ring(asked, out.ring); !taken) return taken.error();
+    if (auto taken = read_ring_request(asked, out.ring); !taken) return taken.error();
     return port::AdminCall(std::move(out));
 }
 
-void tell_ring(const port::RingReport& report, thrift::ChangeRingResponse& answer) {
+void fill_ring(const port::RingReport& report, thrift::ChangeRingResponse& answer) {
     answer.epoch = static_cast<std::int64_t>(report.epoch.value);
     if (report.plan != 0) answer.plan = kit::hex16(report.plan);
     for (const port::PlannedNode& node : report.nodes) answer.nodes.push_back(described(node));
@@ -194,7 +194,7 @@ void tell_ring(const port::RingReport& report, thrift::ChangeRingResponse& answe
     answer.__isset.autoscale = report.note.written_s != 0;
 }
 
-constexpr AskedOfNode ring_method{"change_ring", &Api::change_ring, &ring_call, &tell_ring};
+constexpr AskedOfNode ring_method{"change_ring", &Api::change_ring, &ring_call, &fill_ring};
 constexpr const AdminMethod* ring_list[] = {&ring_method};
 
 }  // namespace

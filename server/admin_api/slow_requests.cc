@@ -42,7 +42,7 @@ thrift::SlowRow slow_row_of(const port::SlowRow& from) {
     return row;
 }
 
-void tell_slow_requests(const port::SlowReport& report, thrift::SlowRequestsResponse& answer) {
+void fill_slow_requests(const port::SlowReport& report, thrift::SlowRequestsResponse& answer) {
     answer.summary = report.summary;
     answer.since_s = static_cast<std::int32_t>(report.since.us / 1'000'000);
     answer.requests = static_cast<std::int64_t>(report.requests);
@@ -56,7 +56,7 @@ void tell_slow_requests(const port::SlowReport& report, thrift::SlowRequestsResp
 }
 
 constexpr AskedOfNode slow_requests_method{"slow_requests", &Api::slow_requests, &slow_requests_call,
-                                           &tell_slow_requests};
+                                           &fill_slow_requests};
 constexpr const AdminMethod* slow_list[] = {&slow_requests_method};
 
 }  // namespace

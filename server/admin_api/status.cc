@@ -1,4 +1,4 @@
-// The methods that say how this node is: status, config, plugins, open_console, check_stop.
+// The admin methods that report this node's state: status, config, plugins, open_console and check_stop.
 #include <algorithm>
 
 #include "ashlar/version.h"
@@ -83,7 +83,7 @@ thrift::TableConvergence described(const ConvergenceFacts& from) {
     return out;
 }
 
-Result<void> tell_status(const Asking& asking, const thrift::StatusRequest& asked, thrift::StatusResponse& status) {
+Result<void> fill_status(const Asking& asking, const thrift::StatusRequest& asked, thrift::StatusResponse& status) {
     StatusFacts facts = asking.node.status(asked.counters);
     if (asked.clients) facts.clients = asking.node.clients();
     status.version = ASHLAR_VERSION;
@@ -139,7 +139,7 @@ Result<void> tell_status(const Asking& asking, const thrift::StatusRequest& aske
     return {};
 }
 
-Result<void> tell_config(const Asking& asking, const thrift::ConfigRequest&, thrift::ConfigResponse& answer) {
+Result<void> fill_config(const Asking& asking, const thrift::ConfigRequest&, thrift::ConfigResponse& answer) {
     for (const Config::Entry& from : asking.node.config()) {
         thrift::ConfigEntry& entry = answer.entries.emplace_back();
         entry.name = from.name;
@@ -149,7 +149,7 @@ Result<void> tell_config(const Asking& asking, const thrift::ConfigRequest&, thr
     return {};
 }
 
-Result<void> tell_plugins(const Asking& asking, const thrift::PluginsRequest&, thrift::PluginsResponse& answer) {
+Result<void> fill_plugins(const Asking& asking, const thrift::PluginsRequest&, thrift::PluginsResponse& answer) {
     for (const PluginStatus& from : asking.node.plugins()) {
         thrift::PluginCard& card = answer.plugins.emplace_back();
         card.kind = kind_name(from.item->kind);
@@ -168,7 +168,8 @@ Result<void> tell_plugins(const Asking& asking, const thrift::PluginsRequest&, t
     return {};
 }
 
-Result<void> tell_link(const Asking& asking, const thrift::OpenConsoleRequest&, thrift::OpenConsoleResponse& answer) {
+Result<void> fill_console_link(const Asking& asking, const thrift::OpenConsoleRequest&,
+                               thrift::OpenConsoleResponse& answer) {
     const auto link = asking.node.open_console(asking.user);
     if (!link) return link.error();
     answer.address = link->address;
@@ -185,7 +186,7 @@ Result<port::AdminCall> check_stop_call(const thrift::CheckStopRequest& asked) {
     return port::AdminCall(port::CheckStop{asked.nodes, asked.ignored_tables});
 }
 
-void tell_stop_report(const port::StopReport& report, thrift::CheckStopResponse& answer) {
+void fill_stop_report(const port::StopReport& report, thrift::CheckStopResponse& answer) {
     answer.reasons = report.reasons;
     answer.lasting = report.lasting;
     answer.__set_passing_reasons(report.passing_reasons);
@@ -203,13 +204,13 @@ void tell_stop_report(const port::StopReport& report, thrift::CheckStopResponse&
     }
 }
 
-constexpr AskedOfNode check_stop_method{"check_stop", &Api::check_stop, &check_stop_call, &tell_stop_report};
-constexpr AnsweredHere status_method{"status", &Api::status, kit::right::status, "view the status", &tell_status};
+constexpr AskedOfNode check_stop_method{"check_stop", &Api::check_stop, &check_stop_call, &fill_stop_report};
+constexpr AnsweredHere status_method{"status", &Api::status, kit::right::status, "view the status", &fill_status};
 constexpr AnsweredHere config_method{"config", &Api::config, kit::right::status, "view the configuration",
-                                     &tell_config};
-constexpr AnsweredHere plugins_method{"plugins", &Api::plugins, kit::right::status, "view the plugins", &tell_plugins};
+                                     &fill_config};
+constexpr AnsweredHere plugins_method{"plugins", &Api::plugins, kit::right::status, "view the plugins", &fill_plugins};
 constexpr AnsweredHere console_method{"open_console", &Api::open_console, kit::right::status, "open the console",
-                                      &tell_link};
+                                      &fill_console_link};
 constexpr const AdminMethod* status_list[] = {&status_method, &config_method, &plugins_method, &console_method,
                                               &check_stop_method};
 

@@ -1,4 +1,5 @@
-// The methods about tables: create_table, alter_table, set_table, rename_table, drop_table, describe_tables, ownership.
+// The admin methods for tables: create_table, alter_table, set_table, rename_table, drop_table, describe_tables and
+// ownership.
 #include <algorithm>
 
 #include "access/rights.h"
@@ -35,17 +36,17 @@ thrift::TableDescription described(const port::Table& table, const std::string& 
     return out;
 }
 
-Result<void> take_consistency(const thrift::Consistency& from, Consistency& into) {
+Result<void> read_table_consistency(const thrift::Consistency& from, Consistency& into) {
     auto taken = consistency_of(from.level, from.__isset.replicas ? from.replicas : 0);
     if (!taken) return taken.error();
     into = *taken;
     return {};
 }
 
-Result<void> take_replication(const thrift::CreateTableRequest& from, Replication& into) {
+Result<void> read_table_replication(const thrift::CreateTableRequest& from, Replication& into) {
     constexpr std::string_view allowed = "it must be 0 (the default) to 1000";
     if (from.replicas < 0 || from.replicas > 1000) return out_of_range("replicas", from.replicas, allowed);
-    // 0: the node fills in its default.
+    // With 0, the node fills in its default.
     into.replicas = static_cast<std::uint32_t>(from.replicas);
     if (!from.__isset.per_datacentre) return {};
     for (const thrift::ReplicationEntry& entry : from.per_datacentre) {
@@ -57,7 +58,7 @@ Result<void> take_replication(const thrift::CreateTableRequest& from, Replicatio
     return {};
 }
 
-Result<void> take_table(const thrift::CreateTableRequest& from, port::Table& into) {
+Result<void> read_table_request(const thrift::CreateTableRequest& from, port::Table& into) {
     into.name = from.name;
     if (from.__isset.owners_only) into.owners_only = from.owners_only;
     if (from.__isset.blind_puts) into.blind_puts = from.blind_puts;
@@ -68,33 +69,34 @@ Result<void> take_table(const thrift::CreateTableRequest& from, port::Table& int
             return out_of_range("ttl_s", from.ttl_s, "it must be 0 (never) to 3200000000");
         into.ttl = seconds(from.ttl_s);
     }
-    if (auto taken = take_replication(from, into.replication); !taken) return taken;
+    if (auto taken = read_table_replication(from, into.replication); !taken) return taken;
     into.read = into.write = Consistency{};
     if (from.__isset.read_consistency)
-        if (auto taken = take_consistency(from.read_consistency, into.read); !taken) return taken;
+        if (auto taken = read_table_consistency(from.read_consistency, into.read); !taken) return taken;
     if (from.__isset.write_consistency)
-        if (auto taken = take_consistency(from.write_consistency, into.write); !taken) return taken;
+        if (auto taken = read_table_consistency(from.write_consistency, into.write); !taken) return taken;
     return {};
 }
 
 Result<port::AdminCall> create_call(const thrift::CreateTableRequest& asked) {
     port::CreateTable out;
-    if (auto taken = take_table(asked, out.table); !taken) return taken.error();
+    if (auto taken = read_table_request(asked, out.table); !taken) return taken.error();
     return port::AdminCall(std::move(out));
 }
 
 Result<port::AdminCall> alter_call(const thrift::CreateTableRequest& asked) {
     port::Table given;
-    if (auto taken = take_table(asked, given); !taken) return taken.error();
-    const std::pair<const char*, bool> said[] = {{"replicas", asked.replicas != 0 || !asked.per_datacentre.empty()},
-                                                 {"ttl", asked.__isset.ttl_s},
-                                                 {"read", asked.__isset.read_consistency},
-                                                 {"write", asked.__isset.write_consistency},
-                                                 {"owners-only", asked.__isset.owners_only},
-                                                 {"blind-puts", asked.__isset.blind_puts}};
+    if (auto taken = read_table_request(asked, given); !taken) return taken.error();
+    const std::pair<const char*, bool> given_settings[] = {
+        {"replicas", asked.replicas != 0 || !asked.per_datacentre.empty()},
+        {"ttl", asked.__isset.ttl_s},
+        {"read", asked.__isset.read_consistency},
+        {"write", asked.__isset.write_consistency},
+        {"owners-only", asked.__isset.owners_only},
+        {"blind-puts", asked.__isset.blind_puts}};
     port::AlterTable out{asked.name, {}};
-    for (const auto& [name, is_said] : said)
-        if (is_said) out.settings[name] = kit::text_of(*kit::setting_named(kit::table_settings, name), given);
+    for (const auto& [name, is_given] : given_settings)
+        if (is_given) out.settings[name] = kit::text_of(*kit::setting_named(kit::table_settings, name), given);
     return port::AdminCall(std::move(out));
 }
 
@@ -114,16 +116,16 @@ Result<port::AdminCall> drop_call(const thrift::DropTableRequest& asked) {
     return port::AdminCall(port::DropTable{asked.name});
 }
 
-void tell_table(const port::TableChanged& changed, thrift::CreateTableResponse& answer) {
+void fill_table(const port::TableChanged& changed, thrift::CreateTableResponse& answer) {
     answer.table = described(changed.table, changed.table.engine);
-    tell_confirmation(changed.confirmation, answer);
+    fill_confirmation(changed.confirmation, answer);
 }
 
-void tell_dropped(const port::TableChanged& changed, thrift::DropTableResponse& answer) {
+void fill_dropped(const port::TableChanged& changed, thrift::DropTableResponse& answer) {
     answer.id = static_cast<std::int32_t>(changed.table.id.value);
 }
 
-Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesRequest& asked,
+Result<void> fill_tables(const Asking& asking, const thrift::DescribeTablesRequest& asked,
                          thrift::DescribeTablesResponse& answer) {
     const ledger::Agreed& state = asking.node.state().agreed;
     if (state.epoch().value == 0)
@@ -150,7 +152,7 @@ Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesReque
     return {};
 }
 
-Result<void> tell_ownership(const Asking& asking, const thrift::OwnershipRequest& asked,
+Result<void> fill_ownership(const Asking& asking, const thrift::OwnershipRequest& asked,
                             thrift::OwnershipResponse& answer) {
     const auto found = asking.node.ownership(asked.table);
     if (!found) return found.error();
@@ -175,15 +177,15 @@ Result<void> tell_ownership(const Asking& asking, const thrift::OwnershipRequest
     return {};
 }
 
-constexpr AskedOfNode create_method{"create_table", &Api::create_table, &create_call, &tell_table};
-constexpr AskedOfNode alter_method{"alter_table", &Api::alter_table, &alter_call, &tell_table};
-constexpr AskedOfNode set_table_method{"set_table", &Api::set_table, &set_table_call, &tell_table};
-constexpr AskedOfNode rename_method{"rename_table", &Api::rename_table, &rename_call, &tell_table};
-constexpr AskedOfNode drop_method{"drop_table", &Api::drop_table, &drop_call, &tell_dropped};
+constexpr AskedOfNode create_method{"create_table", &Api::create_table, &create_call, &fill_table};
+constexpr AskedOfNode alter_method{"alter_table", &Api::alter_table, &alter_call, &fill_table};
+constexpr AskedOfNode set_table_method{"set_table", &Api::set_table, &set_table_call, &fill_table};
+constexpr AskedOfNode rename_method{"rename_table", &Api::rename_table, &rename_call, &fill_table};
+constexpr AskedOfNode drop_method{"drop_table", &Api::drop_table, &drop_call, &fill_dropped};
 constexpr AnsweredHere describe_method{"describe_tables", &Api::describe_tables, kit::right::none, "list tables",
-                                       &tell_tables};
+                                       &fill_tables};
 constexpr AnsweredHere ownership_method{"ownership", &Api::ownership, kit::right::status, "view the ring",
-                                        &tell_ownership};
+                                        &fill_ownership};
 constexpr const AdminMethod* table_list[] = {&create_method,   &alter_method,     &set_table_method, &drop_method,
                                              &describe_method, &ownership_method, &rename_method};
 

@@ -39,7 +39,7 @@ bool Checkpoints::administer(const port::Turn& turn, const port::AdminRequest& r
 void Checkpoints::handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call) {
     if (call.number == 0) return begin(turn, request.ticket, call.count);
     if (find(turn, request.ticket, call.number) == nullptr) return;
-    tell(turn, request.ticket, call.number, call.files_after);
+    send_status(turn, request.ticket, call.number, call.files_after);
     if (call.remove) remove(turn, call.number);
     if (call.complete) note_backup(turn);
 }
@@ -89,7 +89,7 @@ void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket, bool counts
         failure.retry_after = left;
         return turn.effects.refuse(ticket, failure);
     }
-    // Numbers begin with the time in seconds, so that no later start uses one again.
+    // Numbers start from the Unix time in seconds, so that they are not reused after a restart.
     last_ = std::max(last_ + 1, static_cast<std::uint64_t>(std::max<std::int64_t>(turn.now.wall.us, 0) / 1'000'000));
     const std::uint64_t number = last_;
     One& one = all_[number];
@@ -103,7 +103,7 @@ void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket, bool counts
     works_.start(
         turn, port::WorkQueue::maintain, engine_.checkpoint(one.directory),
         [this, number](const port::Turn& later, const Result<void>& outcome) { made(later, number, outcome); });
-    tell(turn, ticket, number, {});
+    send_status(turn, ticket, number, {});
 }
 
 void Checkpoints::made(const port::Turn& turn, std::uint64_t number, const Result<void>& outcome) {
@@ -155,7 +155,7 @@ void Checkpoints::end(std::uint64_t number, const Result<void>& outcome) {
     found->second.failure.detail = "cannot create the backup checkpoint: " + outcome.error().detail;
 }
 
-void Checkpoints::tell(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const {
+void Checkpoints::send_status(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const {
     const One& one = all_.at(number);
     port::Checkpoint out;
     out.number = number;
@@ -167,8 +167,8 @@ void Checkpoints::tell(const port::Turn& turn, port::Ticket ticket, std::uint64_
         auto next = std::upper_bound(one.files->begin(), one.files->end(), after,
                                      [](View name, const port::CheckpointFile& file) { return name < file.name; });
         std::span<const port::CheckpointFile> left(next, one.files->end());
-        out.more = left.size() > files_told;
-        out.files = left.first(std::min(left.size(), files_told));
+        out.more = left.size() > files_per_reply;
+        out.files = left.first(std::min(left.size(), files_per_reply));
     }
     turn.effects.answer(ticket, out);
 }
@@ -203,7 +203,7 @@ void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request
                  });
 }
 
-/// Behind whatever is still being made in it: the storage threads take these one after the other.
+/// The removal runs after any work that is still creating the checkpoint, because the maintenance queue runs in order.
 void Checkpoints::remove(const port::Turn& turn, std::uint64_t number) {
     const std::string directory = all_.at(number).directory;
     all_.erase(number);

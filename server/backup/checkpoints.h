@@ -1,10 +1,11 @@
-// The checkpoints of this node's data that backups read: made, listed, read in pieces, and removed.
+// Manages the checkpoints of this node's data that backups read: it creates, lists, reads and removes them.
 //
-// A checkpoint is a directory of the engine's disk, mostly hard links. It is removed when the backup says so, when
-// nobody has asked for it for ten minutes, when the disk is nearly full, and at the next start. One that nobody asks
-// for also makes room for another. Names come from the list of its files, never from the request, so nothing else can
-// be read. On request, its entries are counted in a snapshot of the same moment, so that a reader of the backup can
-// tell whether it has found them all. When the last backup had all of one is kept for monitoring. Loop only.
+// A checkpoint is a directory on the engine's disk that consists mostly of hard links. It is removed when the backup
+// asks for that, after ten minutes without a request, when the disk is nearly full, and at the next start. An idle
+// checkpoint is also evicted to make room for a new one. File names are taken from the checkpoint's own list, never
+// from the request, so no other file can be read. On request, the entries are counted in a snapshot of the same moment,
+// so that a reader of the backup can check that it has found them all. The time of the last complete backup is kept for
+// monitoring. Use the class only on the event loop.
 #pragma once
 
 #include <atomic>
@@ -27,9 +28,10 @@ class Checkpoints final : public node::Module {
 public:
     static constexpr std::size_t most = 4;
     static constexpr Duration kept_for = seconds(600);
-    /// Backups ask every few seconds; those of 0.2.0 every minute.
+    /// A checkpoint that has been idle for this long may be evicted. Backups poll every few seconds, although those of
+    /// version 0.2.0 poll only once a minute.
     static constexpr Duration abandoned_after = seconds(10);
-    static constexpr std::size_t files_told = 1000;
+    static constexpr std::size_t files_per_reply = 1000;
     static constexpr std::uint32_t piece_most = 1024 * 1024;
     static constexpr std::size_t reads_most = 16;
 
@@ -50,26 +52,27 @@ public:
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
     void pump(const port::Turn& turn) override;
     Instant due() const override;
-    /// Starts nothing more. What is left is removed at the next start.
+    /// Stops starting new work. Remaining checkpoints are removed at the next start.
     void close(const port::Turn&) override { *stopping_ = true; }
 
 private:
     struct One {
         std::string directory;
-        bool entries = false;  ///< the engine has no files: the node wrote the entries
+        bool entries = false;  ///< The engine has no files, so the node wrote the entries out.
         bool ready = false;
         std::shared_ptr<FileList> files = std::make_shared<FileList>();
-        Error failure;  ///< if it could not be made
+        Error failure;  ///< Set if `failed` is true.
         bool failed = false;
         Instant until;
-        std::shared_ptr<Counting> counting;          ///< while the count is under way; shared with a worker thread
-        std::optional<port::CheckpointCount> count;  ///< as the backup is told
+        std::shared_ptr<Counting> counting;          ///< Set during the count, and shared with a worker thread.
+        std::optional<port::CheckpointCount> count;  ///< The count as reported to the backup.
     };
-    /// Makes one, tells of one, or removes it, as the request says.
+    /// Creates, describes or removes a checkpoint, depending on the request.
     void handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call);
     void read(const port::Turn& turn, const port::AdminRequest& request, const port::ReadCheckpoint& call);
     void begin(const port::Turn& turn, port::Ticket ticket, bool counts);
-    /// False, with how long that may take: all are in use.
+    /// Evicts an abandoned checkpoint if the limit has been reached. If all are in use, it returns false and sets
+    /// `left` to the time until one could be evicted.
     bool make_room(const port::Turn& turn, Duration& left);
     void note_backup(const port::Turn& turn);
     void made(const port::Turn& turn, std::uint64_t number, const Result<void>& outcome);
@@ -77,12 +80,12 @@ private:
     void count(const port::Turn& turn, std::uint64_t number);
     void end(std::uint64_t number, const Result<void>& outcome);
     void remove(const port::Turn& turn, std::uint64_t number);
-    void tell(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const;
+    void send_status(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const;
     One* find(const port::Turn& turn, port::Ticket ticket, std::uint64_t number);
 
     StorageEngine& engine_;
     std::string engine_name_;
-    Disk* disk_;  ///< nullptr: there are no checkpoints
+    Disk* disk_;  ///< Null if the node has no data files, and so no checkpoints.
     port::Works& works_;
     access::Guard& guard_;
     const wire::RosterEntry& self_;
@@ -92,7 +95,7 @@ private:
     std::map<std::uint64_t, One> all_;
     std::uint64_t last_ = 0;
     std::size_t reads_ = 0;
-    bool cleaned_ = false;  ///< what an earlier process left is gone
+    bool cleaned_ = false;  ///< Whether the removal of an earlier process's checkpoints has been started.
     bool full_ = false;
     std::shared_ptr<std::atomic<bool>> stopping_ = std::make_shared<std::atomic<bool>>(false);
 };

@@ -10,12 +10,12 @@
 namespace ashlar::backup {
 namespace {
 
-constexpr std::uint64_t magic = 0x31544e454c485341;  // the bytes ASHLENT1
+constexpr std::uint64_t magic = 0x31544e454c485341;  // "ASHLENT1" in little-endian order.
 constexpr std::uint32_t format = 1;
 constexpr std::size_t header_bytes = 12;
 constexpr std::size_t piece_head_bytes = 12;
 constexpr std::size_t piece_bytes = 256 * 1024;
-/// A piece ends behind the entry that fills it, and entries have a bound of their own.
+/// The largest valid piece. A piece may exceed piece_bytes by one entry, whose size is limited too.
 constexpr std::size_t piece_bytes_max = 64 * 1024 * 1024;
 constexpr int slice_bits = 4;
 
@@ -28,7 +28,8 @@ TokenRange tokens_of(std::uint64_t slice) {
     return {first, first + (~Token{0} >> slice_bits)};
 }
 
-/// Adds a piece: length, checksum seeded with the piece's number, body. The last piece of a file is empty.
+/// Appends a piece, which consists of the length, a checksum seeded with the piece's number, and the body. The last
+/// piece of a file is empty.
 void add_piece(Bytes& out, std::uint64_t number, View body) {
     kit::Writer writer(out);
     writer.u32(static_cast<std::uint32_t>(body.size()));
@@ -111,7 +112,8 @@ private:
         return {};
     }
 
-    /// After damage the length of the piece may be wrong: then nothing of the file can be found any more.
+    /// Reads the next piece. If its length is damaged, later pieces cannot be located, and the rest of the file is
+    /// skipped.
     Result<void> read_piece() {
         Bytes head;
         if (auto read = file_->read(offset_, piece_head_bytes, head); !read) return give_up(read.error());
@@ -142,7 +144,7 @@ private:
     Disk& disk_;
     std::string directory_;
     std::vector<std::string> names_;
-    std::size_t at_ = 0;  ///< the file after the present one
+    std::size_t at_ = 0;  ///< The index in names_ of the next file to open.
     std::unique_ptr<ReadFile> file_;
     std::uint64_t offset_ = 0;
     std::uint64_t number_ = 0;

@@ -1,8 +1,8 @@
-// The files of a checkpoint whose engine has none of its own: all entries, in the engine's order
-// (docs/internals/disk.md, Backups).
+// The checkpoint format for an engine that has no files of its own: all entries, in the engine's order (see "Backups"
+// in docs/internals/disk.md).
 //
-// Each file holds one sixteenth of the tokens, so that a file whose entries have not changed has the same bytes in the
-// next backup. Blocking: worker threads only.
+// Each file holds one sixteenth of the token range, so that a file whose entries have not changed has the same bytes in
+// the next backup. The functions block, so call them only on worker threads.
 #pragma once
 
 #include <atomic>
@@ -14,11 +14,12 @@
 
 namespace ashlar::backup {
 
-/// Writes what `snapshot` holds into files of the new directory. Fails with closed once `cancelled` is set.
+/// Writes the entries of `snapshot` to files in a new directory. Fails with closed once `cancelled` is set.
 Result<void> write_entry_files(Disk& disk, const std::string& directory, const Snapshot& snapshot,
                                const std::atomic<bool>& cancelled);
 
-/// All entries of such a directory. Ends with corrupt at a damaged piece; the next call goes on behind it.
+/// Returns a cursor over all entries in such a directory. At a damaged piece, next() fails with corrupt, and the
+/// following call continues after that piece.
 Result<std::unique_ptr<Cursor>> read_entry_files(Disk& disk, const std::string& directory);
 
 }  // namespace ashlar::backup

@@ -6,7 +6,7 @@
 namespace ashlar::backup {
 namespace {
 
-/// Errors in a row, without an entry between them: the engine does not get past the damage.
+/// After this many consecutive errors, the engine is assumed not to get past the damage.
 constexpr int errors_in_a_row_max = 100'000;
 
 }  // namespace

@@ -1,7 +1,8 @@
-// Merges what several nodes hold of all tables: each key once, in the engine's order, with its entries joined.
+// A cursor that merges the data of several nodes. It yields each key once, in the engine's order, with the replicas'
+// entries joined.
 //
-// A damaged block does not end it: the other replicas may have what it held. damage() says which nodes had any, and
-// how often. Worker thread, or a program of its own.
+// A damaged block does not end the scan, because other replicas may have its keys. damage() reports which nodes had
+// damaged blocks, and how many. Use the class on a worker thread or in an offline program.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +20,8 @@ class MergedReplicas final : public Cursor {
 public:
     struct Damage {
         std::uint64_t blocks = 0;
-        std::string detail;  ///< of the first
-        bool ended = false;  ///< too much: the rest of this node was left out
+        std::string detail;  ///< The error of the first damaged block.
+        bool ended = false;  ///< The damage was so extensive that the rest of this node was skipped.
     };
 
     MergedReplicas(std::vector<std::unique_ptr<Cursor>> nodes, const Joiner& joiner);
@@ -30,7 +31,7 @@ public:
     EntryKey key() const noexcept override { return EntryKey{token_, table_, key_}; }
     View entry() const noexcept override { return entry_; }
 
-    /// In the order of the nodes.
+    /// The damage found on each node, in the order of the cursors.
     const std::vector<Damage>& damage() const { return damage_; }
     /// How many entries of each table have been read so far, in the order of the nodes.
     const std::vector<std::map<TableId, std::uint64_t>>& entries() const { return entries_; }
@@ -43,7 +44,7 @@ private:
     const Joiner& joiner_;
     std::vector<Damage> damage_;
     std::vector<std::map<TableId, std::uint64_t>> entries_;
-    std::vector<std::size_t> heap_;  ///< nodes with an entry, the one with the first key on top
+    std::vector<std::size_t> heap_;  ///< A heap of the nodes that have a current entry, with the lowest key on top.
     Token token_ = 0;
     TableId table_;
     Bytes key_;

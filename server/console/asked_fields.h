@@ -1,4 +1,5 @@
-// Fields of what the page asks. One that is missing, or of another type, is empty or false.
+// Reads fields from the JSON body of a console request. A field that is missing or has another type reads as empty or
+// false.
 #pragma once
 
 #include <boost/json.hpp>
@@ -19,7 +20,7 @@ inline bool asked_flag(const boost::json::object& asked, const char* name) {
     return found != nullptr && found->is_bool() && found->get_bool();
 }
 
-/// Two digits for each byte, or nothing.
+/// Decodes a string of two hex digits per byte. Returns nothing if the text is invalid.
 inline std::optional<std::string> from_hex(View text) {
     std::string out;
     if (text.size() % 2 != 0) return std::nullopt;

@@ -1,4 +1,4 @@
-// Changes of the ring for the console: what an operator asks for, and what a plan would do. Pure.
+// Converts the console's requests for ring changes from JSON, and plans to JSON. The functions are pure.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -9,13 +9,13 @@
 
 namespace ashlar::host {
 
-/// {"action": "plan", "join": ["n4"]}, with leave, dead or balance instead; or {"action": "commit", "plan": "0123..."};
-/// or pause, resume, cancel.
+/// Accepts {"action": "plan", "join": ["n4"]}, with leave, dead or balance as alternatives to join, and {"action":
+/// "commit", "plan": "0123..."}. The actions pause, resume and cancel take no arguments.
 Result<port::RingRequest> parse_change(const boost::json::object& asked);
 
 boost::json::object survival_json(const port::Survival& may);
 boost::json::object plan_json(const port::RingReport& plan);
-/// How far a change is, what waits to join, and whether the nodes are enough.
+/// Returns the nodes that are waiting to join, the capacity advice and the members.
 boost::json::object change_json(const ConsoleFacts& facts);
 
 }  // namespace ashlar::host

@@ -7,7 +7,7 @@
 namespace ashlar::host {
 namespace {
 
-constexpr double steps = 8;  ///< for a doubling
+constexpr double steps = 8;  ///< Encoding steps per doubling of the count.
 constexpr Duration normal = seconds(10);
 
 }  // namespace

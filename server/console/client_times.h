@@ -1,5 +1,6 @@
-// How long requests took, small enough for gossip: one byte for each latency bucket, round(8 log2(1 + n)) of the
-// requests in ten seconds. That is within 5 %, and buckets of several nodes can be added, as percentiles cannot. Pure.
+// A latency histogram that is small enough for gossip. Each bucket is one byte, round(8 log2(1 + n)), where n is the
+// number of requests in ten seconds. That is accurate to 5%, and unlike percentiles, the buckets of several nodes can
+// be added. The functions are pure.
 #pragma once
 
 #include <array>
@@ -13,13 +14,13 @@ namespace ashlar::host {
 
 using LatencyCounts = std::array<std::uint64_t, latency_buckets>;
 
-/// `counts`: within `time`. Empty: there were none.
+/// Encodes `counts`, which were collected over `time`. The result is empty if there were no requests.
 std::string pack_times(const LatencyCounts& counts, Duration time);
-/// In ten seconds. What is odd or too long counts as none.
+/// Decodes the counts per ten seconds. A text that is too long decodes as all zeros.
 LatencyCounts unpack_times(View packed);
 
 std::uint64_t count_of(const LatencyCounts& counts);
-/// 99 of 100 took at most so long. Within a bucket times count as evenly spread.
+/// Returns the 99th percentile, interpolating linearly within its bucket.
 std::int64_t slowest_hundredth_us(const LatencyCounts& counts);
 
 }  // namespace ashlar::host

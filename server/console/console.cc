@@ -88,7 +88,7 @@ std::string Console::new_ticket(const port::User& user) {
     std::erase_if(tickets_, [&](const auto& ticket) { return ticket.second.until <= now; });
     if (tickets_.size() >= tickets_max)
         tickets_.erase(std::ranges::min_element(tickets_, {}, [](auto& t) { return t.second.until; }));
-    std::random_device random;  // the system's, not to be guessed
+    std::random_device random;  // The OS's random source, so that tickets cannot be guessed.
     const auto half = [&] { return kit::hex16(std::uint64_t{random()} << 32 | random()); };
     const std::string out = half() + half();
     tickets_[out] = {user, now + ticket_time, node_.security.authorities_removed()};
@@ -107,7 +107,7 @@ std::optional<port::User> Console::ticket_of(const HttpRequest& request) const {
     return out;
 }
 
-/// What the page offers: "read" to look up keys, "admin" to change the ring.
+/// Tells the page which actions to offer: "read" allows key lookups, and "admin" allows ring changes.
 json::object Console::login_json(const port::User& user, bool has_ticket) const {
     json::array rights{"status"};
     if (has_ticket) rights.emplace_back("read");
@@ -163,7 +163,8 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
         }
         const Result<port::RingReport> change =
             route == "rights" ? Result<port::RingReport>(port::RingReport{}) : ring_status(user);
-        // The other routes are still useful without it, but an empty report would say that no change is waiting.
+        // The other routes are still useful without the ring status, but here an empty report would wrongly say that no
+        // change is waiting.
         if (!change && route == "change" && change.error().code == Code::unavailable)
             return answer(error_response(503, change.error().detail));
         auto body = made(route, parse_query(request.query), request.host, user, change ? *change : port::RingReport{});
@@ -196,7 +197,7 @@ void Console::ask_members(port::AdminCall call, const port::User& user, const st
 
 Result<port::RingReport> Console::ring_status(const port::User& user) {
     Result<port::RingReport> out = port::RingReport{};
-    // Answered before this returns.
+    // The node answers a status request before ask() returns, so capturing `out` by reference is safe.
     node_calls_.ask(port::AdminRequest{port::ChangeRing{}, node_.clock.now().steady + call_time, {}, user},
                     [&out](const NodeCalls::Told& told) {
                         if (const auto* report = NodeCalls::answer_in<port::RingReport>(told)) out = *report;
@@ -247,7 +248,7 @@ void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& 
     change_ring(*user, *asked, answer);
 }
 
-/// Asks for the value and for who holds it at the same time, and answers when both are there.
+/// Requests the key's value and the explanation of its replicas in parallel, and responds when both have arrived.
 void Console::look_up_key(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
     const std::string shown = asked_text(asked, "key"), table = asked_text(asked, "table");
     const auto key = asked_flag(asked, "hex") ? from_hex(shown) : shown;
@@ -268,7 +269,7 @@ void Console::look_up_key(const port::User& user, const json::object& asked, con
                     {kit::hash64(version.value), std::string(version.value.substr(0, value_shown_max))});
         if (const auto* explanation = NodeCalls::answer_in<port::Explanation>(told)) found->explanation = *explanation;
         if (--found->awaited != 0) return;
-        // What cannot be read may still be explained.
+        // Show the explanation even if the read failed.
         if (found->explanation)
             answer(json_response(200, key_json(*found->explanation, shown, found->values)));
         else

@@ -1,10 +1,12 @@
-// The console: a page for people, and what it asks for under /api/v1/. Loop only.
+// The web console: its static files and its JSON API under /api/v1/. Use the class only on the event loop.
 //
-// Every figure comes from what this node knows by gossip; only for the uses of rights others are asked. An answer is
-// made once a second and then served as it was: no number of pages slows down clients, and unasked nothing is made.
+// The figures come from what this node knows through gossip; only the routes `unnamed` and `slow` query other nodes. A
+// response is computed on demand and cached for a second, so open browser pages do not slow down clients, and an unused
+// console costs nothing.
 //
-// The figures need the right `status`. Keys, values, plans and changes also need a ticket, which the admin port gives
-// (`ashlar console`): at each use it has the rights that the user who asked for it has then.
+// Viewing the figures requires the permission `status`. Keys, values, plans and changes also require a ticket, which
+// `ashlar console` obtains from the admin port. Each use of a ticket has the current permissions of the user who
+// requested it.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -22,15 +24,15 @@ namespace ashlar::host {
 
 class Console {
 public:
-    /// What `node` refers to must outlive it.
+    /// The objects that `node` refers to must outlive the console.
     Console(const NodeInfo& node, PendingCalls& calls);
 
-    /// False: it is none of the console's pages.
+    /// Handles a request. Returns false if the path does not belong to the console.
     bool serve(const HttpRequest& request, const HttpServer::Answer& answer);
-    /// Call in each turn in which requests are answered, before they are counted.
+    /// Call this in each turn in which requests were answered, before they are added to the metrics.
     void note_traffic(Instant now) { traffic_.note(now, calls_.requests()); }
     const wire::ClientTimes& client_times(Instant now) { return traffic_.since_last(now, calls_.requests()); }
-    /// Lets in whoever sends it as `Authorization: Bearer`, for 12 hours.
+    /// Creates a ticket that authenticates as `user` for 12 hours when sent as `Authorization: Bearer`.
     std::string new_ticket(const port::User& user);
 
 private:
@@ -41,16 +43,18 @@ private:
     struct Ticket {
         port::User user;
         Instant until;
-        std::uint32_t authorities_removed = 0;  ///< as PortSecurity said then: the next removal ends the ticket
+        /// PortSecurity's count at creation. Removing a trusted CA invalidates the ticket.
+        std::uint32_t authorities_removed = 0;
     };
-    /// Whose ticket the request has, from where it comes now.
+    /// Returns the user of the request's ticket, with the request's current address, or nothing if there is no valid
+    /// ticket.
     std::optional<port::User> ticket_of(const HttpRequest& request) const;
     boost::json::object login_json(const port::User& user, bool has_ticket) const;
     void answer_get(const HttpRequest& request, const HttpServer::Answer& answer);
     void ask_members(port::AdminCall call, const port::User& user, const std::string& wanted,
                      const HttpServer::Answer& answer);
     void answer_post(const HttpRequest& request, const HttpServer::Answer& answer);
-    /// Nothing: there is no such route.
+    /// Builds the response for a GET route. Returns nothing if there is no such route.
     std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user,
                                             const port::RingReport& change);
     void look_up_key(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
@@ -62,9 +66,9 @@ private:
     PendingCalls& calls_;
     NodeCalls node_calls_;
     TrafficHistory traffic_;
-    std::vector<std::string> names_;                 ///< by which the node may be called
-    std::map<std::string, Made, std::less<>> made_;  ///< by route, query, host and user
-    std::int64_t second_ = 0;                        ///< the present one, and how many answers were made in it
+    std::vector<std::string> names_;                 ///< The host names under which the console is served.
+    std::map<std::string, Made, std::less<>> made_;  ///< Cached responses, by route, query, host and user.
+    std::int64_t second_ = 0;  ///< The current second. made_now_ counts the responses computed in it.
     std::size_t made_now_ = 0;
     std::map<std::string, Ticket> tickets_;
 };

@@ -1,4 +1,4 @@
-// The files of the console's page, which are part of the program: pages/, made into a source by embed.py.
+// The console's static files, which embed.py compiles into the program from pages/.
 #pragma once
 
 #include "ashlar/types.h"
@@ -6,12 +6,12 @@
 namespace ashlar::host {
 
 struct ConsoleFile {
-    View path;  ///< as it is asked for: "/js/app.js"; "/" is index.html
+    View path;  ///< The URL path, such as "/js/app.js". "/" is index.html.
     View type;
     View bytes;
 };
 
-/// nullptr: there is none.
+/// Returns the file at `path`, or nullptr if there is none.
 const ConsoleFile* console_file(View path);
 
 }  // namespace ashlar::host

@@ -27,7 +27,8 @@ const char* name_of(Health health) {
     return health == Health::good ? "good" : health == Health::warning ? "warning" : "refusing";
 }
 
-/// Of a node, in one word: one that is alive may be doubted by others, or be sent its data.
+/// Returns a node's state in one word. A live node is "doubted" if others suspect it, and "joining" while it receives
+/// its data.
 std::string standing_of(const NodeStatus& node) {
     if (node.state != PeerState::alive) return member::name_of(node.state);
     if (!node.accusers.empty()) return "doubted";
@@ -39,19 +40,19 @@ std::uint32_t held_by(const ConsoleFacts& facts, NodeId node) {
     return found == facts.ring.held.end() ? 0 : found->second;
 }
 
-bool wants_a_look(const NodeStatus& node) {
+bool needs_attention(const NodeStatus& node) {
     const std::string standing = standing_of(node);
     return (standing != "alive" && standing != "joining") || node.entry.busy_milli > busy_high_milli ||
            node.entry.has(wire::Alarm::disk_hangs) || node.entry.disk == wire::DiskRoom::little ||
            node.entry.disk == wire::DiskRoom::none;
 }
 
-/// Nothing instead of a number that is not known.
+/// Returns `number`, or JSON null if it equals the marker `unknown`.
 json::value known(std::int64_t number, std::int64_t unknown) {
     return number == unknown ? json::value() : json::value(number);
 }
 
-/// A column of a list: its name, and its value of an item.
+/// A column of a list: its name, and a function that gives its value for an item.
 template <class Item>
 struct Column {
     const char* name;
@@ -71,8 +72,8 @@ void add_rows(json::object& out, const std::vector<Column<Item>>& columns, const
     out["rows"] = std::move(rows);
 }
 
-/// Of all members together; a node that is down has no clients.
-struct Felt {
+/// The latencies and failures that clients observed, summed over several nodes.
+struct ClientTraffic {
     LatencyCounts reads{}, writes{};
     std::uint64_t failed = 0;
     void add(const wire::ClientTimes& times) {
@@ -89,7 +90,7 @@ std::uint64_t a_second(const LatencyCounts& counts) {
     return (count_of(counts) + 5) / 10;
 }
 
-/// Writes that all nodes keep for this one.
+/// Returns the number of hints that all nodes hold for `node`.
 std::uint64_t kept_for(const ConsoleFacts& facts, const NodeStatus& node) {
     std::uint64_t out = 0;
     for (const NodeStatus& other : facts.status.nodes)
@@ -150,7 +151,7 @@ std::size_t limit_of(const Query& query) {
     return std::min(out, rows_max);
 }
 
-/// By the number or text that a column has; what is equal stays in the order of names.
+/// Sorts by the value of the named column. The sort is stable, so equal items stay in name order.
 template <class Item>
 void sort_by(std::vector<const Item*>& items, const std::vector<Column<Item>>& columns, const std::string& name,
              bool down) {
@@ -228,9 +229,9 @@ json::array warnings_json(const StatusFacts& status) {
     return out;
 }
 
-/// Whether the browser gets to the console of another node. To one on a loopback only if both nodes are on the machine
-/// of the browser: it came by the port of this one, not through a tunnel.
-bool leads_there(const wire::RosterEntry& other, const wire::RosterEntry& self, View asked_at) {
+/// Whether the browser can reach the console of another node. A console on a loopback address is reachable only if both
+/// nodes run on the browser's machine, which is assumed if the browser used this node's real port rather than a tunnel.
+bool is_console_reachable(const wire::RosterEntry& other, const wire::RosterEntry& self, View asked_at) {
     const auto there = parse_address(other.http_at);
     if (!there || !there->loopback) return true;
     const auto asked = parse_address(asked_at);
@@ -240,7 +241,7 @@ bool leads_there(const wire::RosterEntry& other, const wire::RosterEntry& self, 
            machine(other.background_at) == machine(self.background_at);
 }
 
-/// The consoles of two other nodes, for when this one is silent.
+/// Lists the consoles of up to two other nodes, which the page offers if this node stops responding.
 json::array others_json(const ConsoleFacts& facts) {
     constexpr std::size_t others_max = 2;
     const auto self = std::ranges::find(facts.status.nodes, facts.status.node,
@@ -251,7 +252,7 @@ json::array others_json(const ConsoleFacts& facts) {
         if (out.size() == others_max) break;
         const std::string& at = node->entry.http_at;
         if (node->state == PeerState::down || node->entry.node == facts.status.node || at.empty()) continue;
-        if (!leads_there(node->entry, self->entry, facts.asked_at)) continue;
+        if (!is_console_reachable(node->entry, self->entry, facts.asked_at)) continue;
         out.push_back({{"name", node->entry.name}, {"url", kit::text(facts.tls ? "https://" : "http://", at, "/")}});
     }
     return out;
@@ -291,15 +292,15 @@ json::object overview_json(const ConsoleFacts& facts) {
         hints += node->entry.hints;
         if (node->state != PeerState::down) oldest_ms = std::max(oldest_ms, node->entry.convergence_age.us / 1000);
     }
-    // Of what this node owns: the others say only how long ago it was.
+    // These totals cover only this node's partitions, because other nodes report only their convergence age.
     std::uint64_t partitions = 0, never_proven = 0;
     for (const ConvergenceFacts& table : status.convergence) {
         partitions += table.figures.partitions;
         never_proven += table.figures.never_proven;
     }
-    Felt felt;
+    ClientTraffic observed;
     for (const NodeStatus* node : members_of(facts))
-        if (node->state != PeerState::down) felt.add(node->entry.clients);
+        if (node->state != PeerState::down) observed.add(node->entry.clients);
     return {{"cluster", status.cluster},
             {"node", status.name},
             {"version", ASHLAR_VERSION},
@@ -316,11 +317,11 @@ json::object overview_json(const ConsoleFacts& facts) {
             {"data_bytes", data},
             {"hints_pending", hints},
             {"clients",
-             {{"reads_s", a_second(felt.reads)},
-              {"writes_s", a_second(felt.writes)},
-              {"failed", felt.failed},
-              {"read_p99_us", slowest_hundredth_us(felt.reads)},
-              {"write_p99_us", slowest_hundredth_us(felt.writes)}}},
+             {{"reads_s", a_second(observed.reads)},
+              {"writes_s", a_second(observed.writes)},
+              {"failed", observed.failed},
+              {"read_p99_us", slowest_hundredth_us(observed.reads)},
+              {"write_p99_us", slowest_hundredth_us(observed.writes)}}},
             {"others", others_json(facts)},
             {"traffic", traffic_json(facts.traffic)}};
 }
@@ -344,10 +345,11 @@ json::object nodes_json(const ConsoleFacts& facts, const Query& query) {
     columns.push_back({"address", [](const NodeStatus& node) { return json::value(node.entry.clients_at); }});
     columns.push_back({"requests_s", [](const NodeStatus& node) { return json::value(node.entry.requests); }});
     columns.push_back({"p99_us", [](const NodeStatus& node) {
-                           Felt felt;
-                           felt.add(node.entry.clients);
-                           for (std::size_t i = 0; i < felt.reads.size(); ++i) felt.reads[i] += felt.writes[i];
-                           return known(slowest_hundredth_us(felt.reads), 0);
+                           ClientTraffic observed;
+                           observed.add(node.entry.clients);
+                           for (std::size_t i = 0; i < observed.reads.size(); ++i)
+                               observed.reads[i] += observed.writes[i];
+                           return known(slowest_hundredth_us(observed.reads), 0);
                        }});
     columns.push_back({"convergence_age_ms",
                        [](const NodeStatus& node) { return json::value(node.entry.convergence_age.us / 1000); }});
@@ -359,11 +361,11 @@ json::object nodes_json(const ConsoleFacts& facts, const Query& query) {
         const wire::RosterEntry& entry = node->entry;
         const std::string standing = standing_of(*node);
         ++all;
-        trouble += wants_a_look(*node) ? 1 : 0;
+        trouble += needs_attention(*node) ? 1 : 0;
         joining += standing == "joining" ? 1 : 0;
         down_now += node->state == PeerState::down ? 1 : 0;
         if (!only.empty() && entry.name != only) continue;
-        if (!state.empty() && (state == "trouble" ? !wants_a_look(*node) : standing != state)) continue;
+        if (!state.empty() && (state == "trouble" ? !needs_attention(*node) : standing != state)) continue;
         const std::string text = lowered(
             kit::text(entry.name, " ", entry.datacentre, " ", entry.rack, " ", entry.clients_at, " ", entry.machine));
         if (text.find(find) != std::string::npos) fits.push_back(node);
@@ -372,7 +374,7 @@ json::object nodes_json(const ConsoleFacts& facts, const Query& query) {
     const bool down = !find_text(query, "down").empty();
     if (sort.empty() || sort == "state") {
         const auto rank = [](const NodeStatus* node) {
-            return node->state != PeerState::alive ? -static_cast<int>(node->state) : wants_a_look(*node) ? 1 : 2;
+            return node->state != PeerState::alive ? -static_cast<int>(node->state) : needs_attention(*node) ? 1 : 2;
         };
         std::ranges::stable_sort(fits, [&](auto* a, auto* b) { return down ? rank(b) < rank(a) : rank(a) < rank(b); });
     } else if (sort == "disk") {
@@ -394,7 +396,7 @@ json::object nodes_json(const ConsoleFacts& facts, const Query& query) {
 json::object tables_json(const ConsoleFacts& facts, const Query& query) {
     const StatusFacts& status = facts.status;
     const std::uint32_t seen = held_by(facts, status.node);
-    // This node knows its part of the data; the whole is as much larger.
+    // Extrapolate the size of the whole table from this node's share of it.
     const auto whole = [&](const port::Table& table, std::uint64_t TableSize::*figure) {
         const auto size = facts.sizes ? facts.sizes->find(table.id) : TableSizes::const_iterator();
         if (!facts.sizes || size == facts.sizes->end() || seen == 0) return json::value(0);
@@ -418,7 +420,7 @@ json::object tables_json(const ConsoleFacts& facts, const Query& query) {
         {"never_proven", [&](const Table& table) { return json::value(proof(table).never_proven); }},
         {"convergence_age_ms", [&](const Table& table) { return json::value(proof(table).oldest.us / 1000); }},
         {"tombstones_waiting", [&](const Table& table) { return json::value(proof(table).waiting_tombstones); }},
-        // Those without a column of their own.
+        // The settings that have no column of their own.
         {"settings",
          [](const Table& table) {
              auto texts = kit::texts_of(kit::table_settings, table, 100);

@@ -1,7 +1,8 @@
-// What the console's page asks for, as JSON. Pure: facts in, JSON out.
+// The JSON responses of the console's API. The functions are pure.
 //
-// Lists come as `columns` and `rows`, a third of the bytes. A list has 100 rows unless the query says `limit`, and at
-// most 500. Names and sentences are those of `ashlar status --json`.
+// Lists are encoded as `columns` and `rows`, which takes a third of the bytes of an array of objects. A list has 100
+// rows unless the query gives a `limit`, which can be at most 500. Names and messages are those of `ashlar status
+// --json`.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -21,13 +22,13 @@ struct ConsoleFacts {
     const std::vector<port::Table>& tables;
     const std::optional<TableSizes>& sizes;
     const balance::RingView& ring;
-    const port::RingReport& change;  ///< how far a move is
+    const port::RingReport& change;  ///< The progress of the current rebalancing.
     const std::vector<TrafficPoint>& traffic;
-    View asked_at = {};  ///< host:port, as the browser calls this node
-    bool tls = false;    ///< the port of the console demands it
+    View asked_at = {};  ///< The host:port by which the browser addressed this node.
+    bool tls = false;    ///< Whether the console's port requires TLS.
 };
 
-/// The parts of a query, decoded: "find=a%20b&limit=5".
+/// The decoded parameters of a query string such as "find=a%20b&limit=5".
 using Query = std::map<std::string, std::string, std::less<>>;
 Query parse_query(View query);
 

@@ -63,7 +63,7 @@ json::object key_json(const port::Explanation& explanation, const std::string& k
     for (const port::ExplainedVersion& version : explanation.joined.versions)
         versions.push_back(version_json(version, explanation, values));
     for (const Replica& replica : explanation.replicas)
-        // A stand-in that has nothing tells nothing.
+        // Omit fallback nodes that hold nothing for this key.
         if (replica.owner || replica.said == Replica::Said::entry || !replica.owes.empty())
             replicas.push_back(replica_json(replica, explanation));
     return {{"table", explanation.table_name},

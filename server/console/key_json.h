@@ -1,4 +1,4 @@
-// One key for the console: its versions with their values, and which nodes hold them. Pure.
+// Describes one key for the console: its versions with their values, and the nodes that hold them. The code is pure.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -9,12 +9,12 @@
 
 namespace ashlar::host {
 
-/// The beginning of a value that a read found, by which it is known again in an explanation.
+/// The beginning of a value that a read returned, with the hash that matches it to a version in the explanation.
 struct FoundValue {
-    std::uint64_t hash = 0;  ///< kit::hash64 of the whole value
+    std::uint64_t hash = 0;  ///< kit::hash64 of the whole value.
     std::string begin;
 };
-/// More of a value is not shown.
+/// The maximum number of bytes of a value that are shown.
 inline constexpr std::size_t value_shown_max = 4096;
 
 boost::json::object key_json(const port::Explanation& explanation, const std::string& key,

@@ -1,4 +1,5 @@
-// Lists of keys for the console: a page of a prefix or a range, and the removal of a key that was listed. Loop only.
+// Lists keys for the console, one page of a prefix or range at a time, and removes listed keys. Call the functions only
+// on the event loop.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -9,13 +10,15 @@
 
 namespace ashlar::host {
 
-/// Gets what the page is told, or why not.
+/// Receives the JSON response or the error.
 using Listed = std::function<void(const Result<boost::json::object>&)>;
 
-/// `asked`: {table, prefix, from, to, hex, reverse, page, count}. With `count` only the number of the page's keys is
-/// told, and it has as many as the node allows. The answer names the next page, if there is one.
+/// `asked` has the fields table, prefix, from, to, hex, reverse, page and count. With `count`, the response gives only
+/// the number of keys in the page, which is then as large as the node allows. The response includes the token of the
+/// next page, if there is one.
 void list_keys(NodeCalls& calls, const port::User& user, const boost::json::object& asked, Instant until, Listed then);
-/// `asked`: {table, hex, context} of a list, so that what others have written since stays.
+/// `asked` has the fields table, hex and context from a listing. The causal context ensures that later writes by others
+/// survive the removal.
 void remove_listed(NodeCalls& calls, const port::User& user, const boost::json::object& asked, Instant until,
                    Listed then);
 

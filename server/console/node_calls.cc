@@ -20,7 +20,7 @@ void NodeCalls::pass(port::Ticket ticket, const Told& told) {
     const auto found = waiting_.find(ticket);
     if (found == waiting_.end()) return;
     const Then then = std::move(found->second);
-    waiting_.erase(found);  // `then` may ask again
+    waiting_.erase(found);  // Erase it first, because `then` may make another call.
     then(told);
 }
 

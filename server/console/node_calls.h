@@ -1,4 +1,4 @@
-// The console's calls to the node, each with what to do with its answer. Loop only.
+// Sends the console's calls to the node, and passes each answer to its callback. Use the class only on the event loop.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@ namespace ashlar::host {
 
 class NodeCalls final : public Asker {
 public:
-    /// What the node said; valid during the call.
+    /// The node's answer. The pointers are valid only during the callback.
     using Told = std::variant<const port::Failure*, const port::Reply*, const port::AdminAnswer*>;
     using Then = std::function<void(const Told&)>;
 
@@ -26,7 +26,7 @@ public:
     void told(port::Ticket ticket, const port::Reply& reply) override { pass(ticket, &reply); }
     void told(port::Ticket ticket, const port::Failure& failure) override { pass(ticket, &failure); }
     void told(port::Ticket ticket, const port::AdminAnswer& answer) override { pass(ticket, &answer); }
-    /// nullptr: the node said something else.
+    /// Returns the answer if it has the type `Answer`, and otherwise nullptr.
     template <class Answer>
     static const Answer* answer_in(const Told& told) {
         const auto* answer = std::get_if<const port::AdminAnswer*>(&told);

@@ -10,7 +10,7 @@
 namespace ashlar::host {
 namespace {
 
-/// Without port and brackets.
+/// Returns the host name of a Host header, without the port and IPv6 brackets.
 std::string name_in(View host) {
     if (host.starts_with('[')) return std::string(host.substr(1, host.find(']') - 1));
     return std::string(host.substr(0, host.find(':')));

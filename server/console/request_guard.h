@@ -1,8 +1,9 @@
-// Keeps pages of other sites from the console: a page that an operator visits can send requests to this machine. Pure.
+// Protects the console from other websites, since any page that an operator visits can send requests to this machine.
+// The functions are pure.
 //
-// DNS rebinding gives such a page the origin of this node under a name of its own, so only known names are answered. A
-// form of another site cannot send JSON, and its scripts may not without the permission of CORS headers, which nobody
-// sends here. Requests without a browser's headers, as curl sends them, pass.
+// DNS rebinding would give such a page access under its own host name, so only known host names are served. A
+// cross-site form cannot send JSON, and cross-site scripts would need CORS headers, which the console never sends.
+// Requests without a browser's headers, such as those from curl, are allowed.
 #pragma once
 
 #include <optional>
@@ -13,13 +14,14 @@
 
 namespace ashlar::host {
 
-/// `names`: by which the node may be called, beside IP addresses and localhost. Nothing: the request may go on.
+/// Returns the response that rejects the request, or nothing if the request is allowed. `names` are the accepted host
+/// names, in addition to IP addresses and localhost.
 std::optional<HttpResponse> refusal_of(const HttpRequest& request, const std::vector<std::string>& names);
 
-/// With the headers that keep a browser from loading anything else beside it.
+/// Adds the security headers, including a content security policy that allows only the console's own resources.
 void harden(HttpResponse& response);
 
-/// ASCII letters alone, as host names are compared.
+/// Converts ASCII letters to lower case, for comparing host names.
 std::string lowered(View text);
 
 }  // namespace ashlar::host

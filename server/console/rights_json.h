@@ -1,4 +1,4 @@
-// Who may do what, who uses what without a grant, and who changed what, for the console. Pure.
+// Describes permissions, ungranted uses and the change history for the console. The functions are pure.
 #pragma once
 
 #include <boost/json/object.hpp>

@@ -57,13 +57,13 @@ std::vector<TrafficPoint> TrafficHistory::points_until(Instant now, const Reques
 
 const wire::ClientTimes& TrafficHistory::since_last(Instant now, const RequestMetrics& requests) {
     const Sums sums = sums_of(0, requests);
-    const Duration passed = now - told_at_;
-    told_.reads = pack_times(difference(sums.reads, told_sums_.reads), passed);
-    told_.writes = pack_times(difference(sums.writes, told_sums_.writes), passed);
-    told_.failed = static_cast<std::uint32_t>(sums.failed - told_sums_.failed);
-    told_sums_ = sums;
-    told_at_ = now;
-    return told_;
+    const Duration passed = now - reported_at_;
+    reported_.reads = pack_times(difference(sums.reads, reported_sums_.reads), passed);
+    reported_.writes = pack_times(difference(sums.writes, reported_sums_.writes), passed);
+    reported_.failed = static_cast<std::uint32_t>(sums.failed - reported_sums_.failed);
+    reported_sums_ = sums;
+    reported_at_ = now;
+    return reported_;
 }
 
 }  // namespace ashlar::host

@@ -1,8 +1,7 @@
-// What clients felt of this node in the last five minutes: requests, failures, and how long the slowest took. Loop
-// only.
+// The request rate, failures and p99 latency that this node's clients saw in the last five minutes.
 //
-// Keeps the sums of all requests as they were every two seconds, and only while there are requests: an idle node does
-// nothing for it.
+// The class stores a snapshot of the cumulative request metrics every two seconds, but only while there are requests,
+// so an idle node does no work for it. Use it only on the event loop.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +15,11 @@
 
 namespace ashlar::host {
 
-/// Of one step; figures a second.
+/// The traffic of one step. Counts are per second.
 struct TrafficPoint {
     std::uint32_t reads = 0;
     std::uint32_t writes = 0;
-    std::uint32_t failed = 0;  ///< for which the store is to blame, and not the request
+    std::uint32_t failed = 0;  ///< Only failures that are the store's fault, not the request's.
     std::int64_t read_p99_us = 0;
     std::int64_t write_p99_us = 0;
 };
@@ -30,30 +29,30 @@ public:
     static constexpr Duration step = seconds(2);
     static constexpr std::size_t points = 150;
 
-    /// Call in each turn in which requests are answered, before they are counted.
+    /// Call this in each turn in which requests were answered, before they are added to the metrics.
     void note(Instant now, const RequestMetrics& requests) {
         if (now.us / step.us != latest_) keep(now.us / step.us, requests);
     }
-    /// The oldest first. The last step is not over: it is left out.
+    /// Returns the points, oldest first. The current step is omitted because it is incomplete.
     std::vector<TrafficPoint> points_until(Instant now, const RequestMetrics& requests) const;
 
-    /// For gossip: what clients felt since the last call.
+    /// Returns the latencies and failures since the last call, for gossip.
     const wire::ClientTimes& since_last(Instant now, const RequestMetrics& requests);
 
 private:
     struct Sums {
-        std::int64_t at = 0;  ///< the step that began with them
+        std::int64_t at = 0;  ///< The number of the step at whose start the snapshot was taken.
         LatencyCounts reads{}, writes{};
         std::uint64_t failed = 0;
     };
     static Sums sums_of(std::int64_t at, const RequestMetrics& requests);
     void keep(std::int64_t at, const RequestMetrics& requests);
 
-    std::deque<Sums> sums_;  ///< the oldest first; none for steps without requests
+    std::deque<Sums> sums_;  ///< Oldest first. Steps without requests have no entry.
     std::int64_t latest_ = -1;
-    wire::ClientTimes told_;
-    Sums told_sums_;
-    Instant told_at_;
+    wire::ClientTimes reported_;
+    Sums reported_sums_;
+    Instant reported_at_;
 };
 
 }  // namespace ashlar::host

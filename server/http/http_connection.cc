@@ -71,31 +71,31 @@ void HttpConnection::find_protocol() {
             self->handshake_.reset();
             if (!session) self->tell(why);
             if (!session) return self->close();
-            self->shaken(std::move(session));
+            self->handshake_ended(std::move(session));
         });
 }
 
-void HttpConnection::shaken(std::unique_ptr<TlsSession> session) {
+void HttpConnection::handshake_ended(std::unique_ptr<TlsSession> session) {
     tls_ = std::move(session);
     user_ = server_.security()->encrypted(tls_->peer(), from_);
-    take_records({});
+    decrypt_input({});
 }
 
 void HttpConnection::tell(View what) {
     if (server_.security() != nullptr) server_.security()->tell(from_, "http", what);
 }
 
-void HttpConnection::take_records(View received) {
+void HttpConnection::decrypt_input(View received) {
     Bytes& plain = server_.plain_scratch();
     const TlsSession::Plain got = tls_->read(received, plain);
     in_.append(plain, 0, got.bytes);
     if (got.failed) return close();
     sends_no_more_ = got.ended;
     if (got.bytes == 0) return read();
-    take_input();
+    parse_input();
 }
 
-/// `then` gets the bytes, unless the connection has ended.
+/// Reads from the socket and passes the bytes to `then`, unless the connection ends first.
 template <class Then>
 void HttpConnection::receive(Then then) {
     received_.resize(read_bytes);
@@ -110,15 +110,15 @@ void HttpConnection::receive(Then then) {
 void HttpConnection::read() {
     if (sends_no_more_) return end();
     receive([this](View bytes) {
-        if (tls_) return take_records(bytes);
+        if (tls_) return decrypt_input(bytes);
         in_.append(bytes);
-        take_input();
+        parse_input();
     });
 }
 
-/// Answers the next request if it is complete, else reads on.
-void HttpConnection::take_input() {
-    // Some clients end a body with a line more than they have announced.
+/// Answers the next request if it is complete, and otherwise reads more.
+void HttpConnection::parse_input() {
+    // Skip empty lines, because some clients send an extra line break after a body.
     if (!parser_) in_.erase(0, std::min(in_.find_first_not_of("\r\n"), in_.size()));
     if (in_.empty() && !parser_) {
         enter(Stage::idle);
@@ -147,10 +147,10 @@ void HttpConnection::take_input() {
     if (!parser_->is_header_done()) return read();
     if (const auto why = fault()) return refuse(*why);
     if (parser_->is_done()) return answer();
-    is_continued_ ? read() : say_continue();
+    is_continued_ ? read() : send_continue();
 }
 
-/// What is wrong with the request by its header alone.
+/// Returns an error response if the request's header alone makes it invalid.
 std::optional<HttpResponse> HttpConnection::fault() const {
     const auto& request = parser_->get();
     const auto target = read_target(view_of(request.target()));
@@ -170,15 +170,15 @@ std::optional<HttpResponse> HttpConnection::fault() const {
     return std::nullopt;
 }
 
-/// Some clients send a body only once they are told that it is awaited.
-void HttpConnection::say_continue() {
+/// Sends 100 Continue if the client waits for that before it sends the body, and then reads the body.
+void HttpConnection::send_continue() {
     is_continued_ = true;
     if (!boost::beast::iequals(parser_->get()[http::field::expect], "100-continue") || !parser_->get().body().empty())
         return read();
     write("HTTP/1.1 100 Continue\r\n\r\n", [this] { read(); });
 }
 
-/// Why only pages for everybody are served, or none; nothing: all are.
+/// Returns why the client is not authenticated, or nothing if it may request every page.
 std::optional<Error> HttpConnection::refusal() const {
     if (server_.security_mode() != SecurityMode::required) return std::nullopt;
     if (!tls_) return PortSecurity::tls_only();
@@ -212,7 +212,7 @@ void HttpConnection::answer() {
     });
 }
 
-/// What follows a refused request is not read.
+/// Sends an error response and closes the connection, without reading further requests.
 void HttpConnection::refuse(const HttpResponse& why) {
     send(why, false);
 }
@@ -224,10 +224,10 @@ void HttpConnection::send(const HttpResponse& response, bool keep) {
         response_text(response, {server_.date(), request.method() != http::verb::head, keep, request.version() < 11});
     parser_.reset();
     is_continued_ = false;
-    write(std::move(out), [this, keep] { keep ? take_input() : end(); });
+    write(std::move(out), [this, keep] { keep ? parse_input() : end(); });
 }
 
-/// `then` follows once the client has it, unless the connection has ended.
+/// Sends `text` and then calls `then`, unless the connection ends first.
 void HttpConnection::write(Bytes text, std::function<void()> then) {
     out_ = std::move(text);
     if (tls_) {
@@ -244,10 +244,11 @@ void HttpConnection::write(Bytes text, std::function<void()> then) {
                              });
 }
 
-/// Waits until the client has closed, too: closing a socket with unread input would take back the response.
+/// Shuts down the sending side and waits for the client to close. Closing a socket with unread input would reset the
+/// connection, and the client could lose the response.
 void HttpConnection::end() {
     enter(Stage::ending);
-    if (tls_) say_end(*tls_, socket_.native_handle());
+    if (tls_) send_close_notify(*tls_, socket_.native_handle());
     error_code ignored;
     socket_.shutdown(boost::asio::ip::tcp::socket::shutdown_send, ignored);
     discard();

@@ -1,7 +1,8 @@
-// One HTTP connection: reads a request, sends its response, then reads the next. Loop only.
+// One HTTP connection, which reads a request, sends the response and then reads the next request. Use the class only on
+// the event loop.
 //
-// Where `security.mode` is required, only /health and /ready are for everybody who speaks TLS: load balancers and
-// probes have no certificate.
+// With `security.mode: required`, a TLS client without a certificate may request only /health, /ready and /caught-up,
+// because load balancers and probes have no certificate.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -29,11 +30,11 @@ public:
     HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket socket);
 
     void start();
-    /// `busy` while a request or its response is under way.
+    /// Returns when the connection became idle, or `busy` while a request or its response is in progress.
     Instant idle_since() const { return stage_ == Stage::idle || stage_ == Stage::ending ? since_ : busy; }
     /// Whether closing the connection now would lose no request.
     bool can_make_room() const;
-    /// nullptr: not encrypted.
+    /// Returns nullptr if the connection is not encrypted.
     const ProvenPeer* peer() const { return tls_ ? &tls_->peer() : nullptr; }
     /// Closes the connection if a time limit has passed.
     void sweep(Instant now);
@@ -45,17 +46,17 @@ private:
 
     void enter(Stage stage);
     void find_protocol();
-    void shaken(std::unique_ptr<TlsSession> session);
+    void handshake_ended(std::unique_ptr<TlsSession> session);
     template <class Then>
     void receive(Then then);
     void read();
-    void take_records(View received);
+    void decrypt_input(View received);
     void tell(View what);
-    void take_input();
+    void parse_input();
     std::optional<HttpResponse> fault() const;
     std::optional<Error> refusal() const;
     void answer();
-    void say_continue();
+    void send_continue();
     void refuse(const HttpResponse& why);
     void send(const HttpResponse& response, bool keep);
     void write(Bytes text, std::function<void()> then);
@@ -64,19 +65,19 @@ private:
 
     HttpServer& server_;
     boost::asio::ip::tcp::socket socket_;
-    boost::asio::ip::address from_;  ///< the socket no longer knows it once the other side has gone
+    boost::asio::ip::address from_;  ///< Cached, because the socket loses it once the peer has gone.
     port::User user_;
-    std::shared_ptr<Handshake> handshake_;  ///< under way: the socket is its own
-    std::unique_ptr<TlsSession> tls_;       ///< nullptr: plain
+    std::shared_ptr<Handshake> handshake_;  ///< Set during the TLS handshake, which then uses the socket.
+    std::unique_ptr<TlsSession> tls_;       ///< Null for a plaintext connection.
     std::optional<Parser> parser_;
-    Bytes received_;              ///< what was read last
-    Bytes in_;                    ///< received, not parsed yet; bounded by the limit of the header and one read
-    Bytes out_;                   ///< the response that is being sent
-    bool is_continued_ = false;   ///< the client knows that its body is awaited
-    bool sends_no_more_ = false;  ///< with TLS: the client has ended its side, and may wait for an answer
+    Bytes received_;              ///< The buffer of the latest read.
+    Bytes in_;                    ///< Received bytes that have not been parsed. At most the header limit plus one read.
+    Bytes out_;                   ///< The response that is being sent.
+    bool is_continued_ = false;   ///< Any Expect: 100-continue of this request has been handled.
+    bool sends_no_more_ = false;  ///< The client has sent close_notify, but may still await a response.
     Stage stage_ = Stage::idle;
-    Instant since_;               ///< when the stage began
-    bool has_been_used_ = false;  ///< the first byte of a request has been read
+    Instant since_;               ///< When the current stage began.
+    bool has_been_used_ = false;  ///< Whether the first byte of any request has been read.
     bool closed_ = false;
 };
 

@@ -1,4 +1,4 @@
-// A request as pages see it, and what they answer. Plain values.
+// The request and response types that HTTP handlers use.
 #pragma once
 
 #include <cstddef>
@@ -12,31 +12,31 @@ struct User;
 
 namespace ashlar::host {
 
-/// Browsers send the cookies of every program on `localhost` to every port: of some dozens, with 4 KB each at most. A
-/// single field of 64 KiB is more than Boost.Beast takes.
+/// The limit on a request's header. It is large because browsers send the cookies of all programs on `localhost` to
+/// every port, which can be dozens of up to 4 KB each. Boost.Beast cannot handle a single field of 64 KiB.
 inline constexpr std::size_t http_header_bytes = 65'536;
 
-/// Views into the connection, valid until the request is answered.
+/// The members are views into the connection's buffers, and are valid until the request is answered.
 struct HttpRequest {
-    bool is_post = false;  ///< else GET or HEAD
-    View path;             ///< begins with a slash
-    View query;            ///< behind the question mark
-    View body;             ///< of a POST
-    // Headers; empty: not sent.
+    bool is_post = false;  ///< False for GET and HEAD.
+    View path;             ///< Begins with a slash.
+    View query;            ///< The text after the question mark.
+    View body;             ///< Only a POST has a body.
+    // The following header fields are empty if they were not sent.
     View host;
     View origin;
-    View fetch_site;  ///< Sec-Fetch-Site
+    View fetch_site;  ///< The header Sec-Fetch-Site.
     View content_type;
     View authorization;
-    const port::User* user = nullptr;  ///< a node's server always says
+    const port::User* user = nullptr;  ///< Always set by HttpServer.
 };
 
 struct HttpResponse {
     unsigned status = 200;
     std::string body;
     std::string type = "text/plain; charset=utf-8";
-    bool is_last = false;   ///< the connection ends with it
-    std::string headers{};  ///< more of them, each with its line end
+    bool is_last = false;   ///< Close the connection after this response.
+    std::string headers{};  ///< Additional header lines, each ending in CRLF.
 };
 
 }  // namespace ashlar::host

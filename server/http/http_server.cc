@@ -74,7 +74,7 @@ void HttpServer::accept() {
         accepting_ = false;
         if (!acceptor_.is_open()) return;
         if (error && error != boost::asio::error::connection_aborted) {
-            // Most likely there is no free descriptor: the next tick tries again.
+            // The process has probably run out of file descriptors. The next tick tries again.
             failed_.add();
             return;
         }

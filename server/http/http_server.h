@@ -1,9 +1,9 @@
-// Serves small pages over HTTP, for monitoring and load balancers.
+// Serves small pages over HTTP, for monitoring, load balancers and the console.
 //
-// Loop only. Reads requests with Boost.Beast's parser. A request has a bounded header, and only a POST under
-// /api/ has a body, which is bounded too. One request of a connection is answered at a time. Everything has a time
-// limit. At the connection limit, the connection that is idle longest makes room for a new one. If none can, new
-// connections wait in the kernel's backlog. These connections are counted as front_http_*.
+// Requests are read with Boost.Beast's parser. The header's size is bounded, and only a POST under /api/ may have a
+// body, which is bounded too. Each connection handles one request at a time, and every step has a timeout. At the
+// connection limit, the connection that has been idle longest is evicted for a new one. If none is idle, new
+// connections wait in the listen backlog. The counters are named front_http_*. Use the classes only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -24,16 +24,16 @@
 namespace ashlar::host {
 
 struct HttpLimits {
-    std::size_t connections = 64;  ///< a browser opens six
+    std::size_t connections = 64;  ///< One browser opens up to six.
     std::size_t header_bytes = http_header_bytes;
     std::size_t body_bytes = 16'384;
-    Duration request = seconds(5);        ///< from the first byte of a request to its last
-    Duration reply = seconds(10);         ///< for the client to take the response
-    Duration idle = seconds(180);         ///< longer than monitoring waits between two requests
-    Duration first_request = seconds(1);  ///< for this long, a new connection that is silent does not have to make room
+    Duration request = seconds(5);        ///< From the first byte of a request to its last.
+    Duration reply = seconds(10);         ///< For the client to receive the response.
+    Duration idle = seconds(180);         ///< Longer than the usual interval between scrapes.
+    Duration first_request = seconds(1);  ///< A new connection is not evicted for this long, even if silent.
 };
 
-/// A port that is listened on, on its way from one server to another.
+/// A listening socket that is being passed from one server to another.
 struct HttpPort {
     FileDescriptor socket;
     boost::asio::ip::tcp protocol = boost::asio::ip::tcp::v4();
@@ -45,12 +45,12 @@ class HttpServer {
 public:
     /// Answers a GET. The path begins with a slash and has no query.
     using Pages = std::function<HttpResponse(View path)>;
-    /// Called once, now or later.
+    /// Sends the response. It must be called exactly once, now or later.
     using Answer = std::function<void(const HttpResponse&)>;
-    /// Takes the requests that it knows; false: `Pages` answers.
+    /// Handles the requests that it recognises. If it returns false, `Pages` answers the request.
     using Site = std::function<bool(const HttpRequest&, const Answer&)>;
 
-    /// The references must outlive the server. `security`: nullptr for plain connections only.
+    /// The references must outlive the server. If `security` is null, only plaintext connections are served.
     HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits = {}, PortSecurity* security = nullptr);
     ~HttpServer();
     HttpServer(const HttpServer&) = delete;
@@ -58,24 +58,24 @@ public:
 
     void also_serve(Site site) { site_ = std::move(site); }
 
-    /// Binds the port without serving yet. Returns the real address, which matters for port 0. Fails with io.
+    /// Binds the port without serving it yet. Returns the bound address, which matters for port 0. Fails with io.
     Result<std::string> bind(const ListenAddress& address);
     Result<void> serve();
-    /// Stops listening and gives the port away. Those who are connected are served on.
+    /// Stops accepting connections and returns the listening socket. Open connections are still served.
     HttpPort release();
     /// Serves on a port that another server released.
     Result<void> take(HttpPort port);
-    /// Nobody is connected.
+    /// Whether the server has no connections.
     bool is_idle() const { return connections_.empty() && !waiting_; }
 
-    // For HttpConnection.
+    // The following methods are for HttpConnection.
     void answer(const HttpRequest& request, const Answer& answer) const {
         if (!site_ || !site_(request, answer)) answer(pages_(request.path));
     }
     const HttpLimits& limits() const { return limits_; }
     PortSecurity* security() const { return security_; }
     SecurityMode security_mode() const { return security_ == nullptr ? SecurityMode::off : security_->mode(); }
-    /// For what TLS makes of one read; within one handler only.
+    /// A shared buffer for the decrypted bytes of one read. It is valid only within one event handler.
     Bytes& plain_scratch();
     Instant now() { return reactor_.now().steady; }
     WallTime date() { return reactor_.now().wall; }
@@ -101,7 +101,7 @@ private:
     boost::asio::ip::tcp::acceptor acceptor_;
     Timer ticker_;
     Timer retry_;
-    std::optional<boost::asio::ip::tcp::socket> waiting_;  ///< accepted, but there is no room for it yet
+    std::optional<boost::asio::ip::tcp::socket> waiting_;  ///< An accepted connection that is waiting for room.
     Instant waiting_since_;
     std::vector<std::shared_ptr<HttpConnection>> connections_;
     bool accepting_ = false;

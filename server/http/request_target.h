@@ -1,4 +1,4 @@
-// What the first line of a request asks for (RFC 9112, 3.2).
+// Parses the target in an HTTP request line (RFC 9112, section 3.2).
 #pragma once
 
 #include <optional>
@@ -7,14 +7,14 @@
 
 namespace ashlar::host {
 
-/// Views into the request.
+/// The members are views into the request.
 struct RequestTarget {
-    View host;   ///< with its port; empty: the header Host says it
-    View path;   ///< begins with a slash
-    View query;  ///< behind the question mark
+    View host;   ///< Includes the port. If it is empty, the Host header applies.
+    View path;   ///< Begins with a slash.
+    View query;  ///< The text after the question mark.
 };
 
-/// Takes a path, and a whole address as proxies send it. Nothing: neither.
+/// Accepts a path, or an absolute URL as proxies send it. Returns nothing for anything else.
 std::optional<RequestTarget> read_target(View text);
 
 }  // namespace ashlar::host

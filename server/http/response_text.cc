@@ -1,6 +1,6 @@
 #include "server/http/response_text.h"
 
-#include <ostream>  // which Boost's header needs and does not name
+#include <ostream>  // Boost's header needs this but does not include it.
 
 #include <boost/beast/http/status.hpp>
 

@@ -1,4 +1,4 @@
-// A response as it is sent (RFC 9112).
+// Serialises an HTTP response (RFC 9112).
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@ namespace ashlar::host {
 
 struct ResponseFrame {
     WallTime date;
-    bool has_body = true;    ///< false: to HEAD
-    bool keeps_open = true;  ///< else the connection ends with it
-    bool is_old = false;     ///< to HTTP/1.0, whose clients take a connection for ended unless they are told
+    bool has_body = true;    ///< False for a response to HEAD.
+    bool keeps_open = true;  ///< False if the connection closes after the response.
+    bool is_old = false;     ///< The client uses HTTP/1.0, which needs an explicit keep-alive header.
 };
 
 std::string response_text(const HttpResponse& response, const ResponseFrame& frame);

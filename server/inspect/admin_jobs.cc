@@ -34,7 +34,7 @@ AdminJobs::Kept* AdminJobs::begin(const port::Turn& turn, port::Ticket ticket, A
         return nullptr;
     }
     Kept& kept = kept_.emplace_back();
-    // Numbers begin with the time in seconds, so that no later start uses one again.
+    // Numbers start from the Unix time in seconds, so that they are not reused after a restart.
     last_ = std::max(last_ + 1, static_cast<std::uint64_t>(std::max<std::int64_t>(turn.now.wall.us, 0) / 1'000'000));
     kept.job.number = last_;
     kept.job.kind = kind;
@@ -86,7 +86,7 @@ void AdminJobs::scrub(const port::Turn& turn, port::Ticket ticket) {
     turn.effects.answer(ticket, port::JobStarted{number});
 }
 
-/// The last part of a scrub, whatever the others found.
+/// Verifies the ledger file. This is the last part of a scrub, and runs whatever the earlier parts found.
 void AdminJobs::check_ledger(const port::Turn& turn, std::uint64_t number, const Result<void>& scrubbed) {
     changes_.check(turn, [this, number, scrubbed](const port::Turn& later, const Result<void>& good) {
         Kept* ended = find(number);
@@ -165,7 +165,7 @@ void AdminJobs::repair(const port::Turn& turn, port::Ticket ticket, const port::
         std::erase_if(kept_, [&](const Kept& other) { return other.job.number == number; });
         return port::refuse(turn, ticket, begun.error());
     }
-    // Without anything to compare, the job has ended by now.
+    // If there was nothing to compare, the job has already ended.
     if (Kept* going = find(number)) going->request = *begun;
     turn.effects.answer(ticket, port::JobStarted{number});
 }
@@ -177,7 +177,7 @@ void AdminJobs::cancel(const port::Turn& turn, port::Ticket ticket, const port::
     if (kept->job.state == AdminJob::State::running) {
         kept->job.state = AdminJob::State::cancelled;
         kept->job.ended = turn.now.steady;
-        // A scrub ends after its present slice.
+        // A scrub needs no cancelling, since it stops by itself after its current slice.
         if (kept->job.kind != AdminJob::Kind::scrub) {
             if (auto report = anti_entropy_.progress(kept->request)) kept->job.repair = *report;
             anti_entropy_.cancel(turn, kept->request);

@@ -1,7 +1,8 @@
-// Starts, follows and cancels the jobs of operators on this node.
+// Starts, tracks and cancels operators' jobs (scrub, repair and verify) on this node.
 //
-// A request is answered with the job's number at once; all() tells its progress. The last 32 finished jobs are
-// remembered until the process ends. Fails with overloaded if 32 are running. Loop only.
+// A request is answered at once with the job's number, and all() reports the progress. The last 32 finished jobs are
+// remembered until the process exits. A request fails with overloaded if 32 jobs are running. Use the class only on the
+// event loop.
 #pragma once
 
 #include <deque>
@@ -37,14 +38,14 @@ public:
           guard_(guard) {}
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
-    /// Running and remembered jobs, by number.
+    /// Returns the running and the remembered jobs, sorted by number.
     std::vector<AdminJob> all() const;
 
 private:
     struct Kept {
         AdminJob job;
-        std::uint64_t request = 0;              ///< repair, verify: the number that anti-entropy gave it
-        std::shared_ptr<const ScrubWork> work;  ///< scrub: while it runs
+        std::uint64_t request = 0;              ///< For repair and verify, the number of the anti-entropy request.
+        std::shared_ptr<const ScrubWork> work;  ///< Set while a scrub runs.
     };
     void scrub(const port::Turn& turn, port::Ticket ticket);
     void repair(const port::Turn& turn, port::Ticket ticket, const port::Repair& asked);
@@ -54,7 +55,7 @@ private:
     void check_ledger(const port::Turn& turn, std::uint64_t number, const Result<void>& scrubbed);
     Kept* begin(const port::Turn& turn, port::Ticket ticket, AdminJob::Kind kind);
     Kept* find(std::uint64_t number);
-    /// What happens to a bad block's tokens, as of now. `leaving`: the blocks about to be discarded.
+    /// Returns the current state of a bad block's repair. `to_discard` lists the blocks that are about to be discarded.
     Healing fate(const BadBlock& block, const std::set<repair::BadBlockRepair::Name>& to_discard) const;
     void end(const port::Turn& turn, Kept& kept, const Result<void>& outcome);
 
@@ -66,8 +67,8 @@ private:
     const tables::MissingRanges& missing_;
     ledger::Changes& changes_;
     access::Guard& guard_;
-    std::deque<Kept> kept_;   ///< sorted by number
-    std::uint64_t last_ = 0;  ///< the last number used
+    std::deque<Kept> kept_;   ///< Sorted by job number.
+    std::uint64_t last_ = 0;  ///< The last job number used.
 };
 
 }  // namespace ashlar::node

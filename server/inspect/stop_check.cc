@@ -19,7 +19,7 @@ constexpr Duration sync_poll_interval = milliseconds(5);
 constexpr std::size_t inquiries_max = 1024;
 constexpr Duration recent_gossip = seconds(3);
 
-/// The condition of a member that cannot be asked, as far as gossip tells it.
+/// Derives the condition of a member that cannot be asked from its gossip.
 wire::ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
     wire::ConditionResponse out{{}, entry.epoch, entry.incarnation};
     out.rebuilding = entry.refilling_milli != 0;
@@ -30,7 +30,7 @@ wire::ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
     return out;
 }
 
-/// The members of every ring by which some partition is stored, except force-removed ones.
+/// Returns the members of every ring that still places some partition, except those that were force-removed.
 std::set<NodeId> living_members(const ledger::Agreed& agreed) {
     std::set<NodeId> out;
     for (const Member& member : agreed.ring.members) out.insert(member.node);

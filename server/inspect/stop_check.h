@@ -21,7 +21,8 @@ class StopCheck final : public node::Module {
 public:
     explicit StopCheck(const node::Services& node) : node_(node) {}
 
-    /// Returns whether the disk has completed a sync that began at the given moment or later, and starts one otherwise.
+    /// A function that returns whether the disk has completed a sync that began at the given moment or later, and that
+    /// starts a sync otherwise.
     using DiskTest = std::function<bool(Instant)>;
     void test_disk_with(DiskTest test) { disk_confirms_ = std::move(test); }
 
@@ -57,7 +58,7 @@ private:
     Result<port::StopReport> report_of(const Survey& survey, Instant now) const;
 
     const node::Services node_;
-    std::list<Survey> surveys_;  ///< oldest first
+    std::list<Survey> surveys_;  ///< Oldest first.
     std::list<Inquiry> inquiries_;
     DiskTest disk_confirms_ = [](Instant) { return true; };
     Instant pumped_at_{0};

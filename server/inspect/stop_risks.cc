@@ -29,7 +29,7 @@ std::string own_trouble(const SurveyedMember& member, Epoch epoch) {
     return {};
 }
 
-/// The members by ID.
+/// Looks up the surveyed members by node ID.
 class MemberIndex {
 public:
     explicit MemberIndex(std::vector<SurveyedMember>& members) {
@@ -60,7 +60,7 @@ void find_troubles(std::vector<SurveyedMember>& members, const MemberIndex& inde
     }
 }
 
-/// The replicas of a token: those of both rings if `while_moving`, and otherwise those that are read.
+/// Returns the replicas of a token: those of both rings if `while_moving` is set, and otherwise those that serve reads.
 std::span<const NodeId> replicas_of(ring::Placement& placement, Token token, bool while_moving) {
     if (!while_moving) return placement.owners(token);
     const Walk& walk = placement.writers(token);
@@ -80,12 +80,12 @@ bool has_local_levels(const port::Table& table) {
 struct Shortfall {
     Need need;
     std::uint32_t remaining = 0;
-    std::vector<std::string> troubles;  ///< of the replicas that are not counted, other than the targets
+    std::vector<std::string> troubles;  ///< The problems of the unreliable replicas, other than the targets.
 };
 
 /// The first shortfall of each kind.
 struct Shortfalls {
-    std::optional<Shortfall> lasting;  ///< too few would remain even if all other replicas were healthy
+    std::optional<Shortfall> lasting;  ///< Too few would remain even if all other replicas were healthy.
     std::optional<Shortfall> passing;
 };
 
@@ -108,7 +108,7 @@ public:
     }
 
 private:
-    /// Groups of fewer than `replicas_least` replicas are skipped.
+    /// Checks one consistency level for a token. Groups of fewer than `replicas_least` replicas are skipped.
     void check(Token token, const Consistency& level, bool writes, std::uint32_t replicas_least = 0) {
         const auto needs_of = [&](const Consistency& at) {
             return writes ? placement_.write_needs(at, token) : placement_.needs(at, token);
@@ -119,7 +119,7 @@ private:
         if (!needs && is_local) needs = needs_of(level);
         // The table lies in a single data centre, and this node is in another one.
         if (!needs && is_local) needs = needs_of({Level::quorum, 0});
-        if (!needs) return;  // requests at this level fail whichever nodes are up
+        if (!needs) return;  // Requests at this level fail whichever nodes are up.
         for (std::size_t group = 0; group < (*needs)->groups.size(); ++group) {
             Need need = (*needs)->groups[group];
             if (level.level == Level::local_one) need.count = std::min(need.count, 1u);
@@ -176,7 +176,7 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
                        port::StopReport& report) {
     using Alike = std::tuple<const ring::Placement*, Level, std::uint32_t, Level, std::uint32_t>;
     std::map<Alike, Shortfalls> checked;
-    std::map<std::string, std::vector<std::string>> lasting, passing;  // tables by reason
+    std::map<std::string, std::vector<std::string>> lasting, passing;  // Table names, indexed by the reason.
     for (const port::Table& table : catalogue.tables()) {
         if (std::ranges::count(ignored, table.name) != 0) continue;
         ring::Placement& placement = *catalogue.at(table.id).placement;
@@ -209,7 +209,8 @@ bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& i
            std::ranges::all_of(condition.behind, is_remote_and_down);
 }
 
-/// `reads_are_local` says that no table promises that reads see the writes of other data centres.
+/// Adds the reasons that concern the target itself. `reads_are_local` means that no table promises that reads see the
+/// writes of other data centres.
 void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, bool reads_are_local,
                         port::StopReport& report) {
     const std::string& name = target.about.name;

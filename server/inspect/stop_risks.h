@@ -23,7 +23,7 @@ struct SurveyedMember {
     Source source = Source::down;
     wire::ConditionResponse condition = {};
     bool is_target = false;
-    bool tests_disk = false;  ///< Its release makes a sync before it responds.
+    bool tests_disk = false;  ///< Whether the member's release syncs its disk before it responds.
 };
 
 port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,

@@ -54,20 +54,21 @@ int refuse_config(const Error& error, ServiceManager* service = nullptr) {
     return 2;
 }
 
-/// Says why the node does not serve, and whether it is worth a new try soon.
+/// Reports why the node cannot start, and returns an exit status that says whether a retry may succeed.
 int refuse_start(const Error& error, ConsoleLog& log, ServiceManager& service) {
     const bool may_pass = error.code == Code::no_space || error.code == Code::overloaded ||
                           error.code == Code::unavailable || error.code == Code::timed_out;
     log.last_word(LogLevel::error, "cannot serve: " + error.detail);
     service.status(kit::text(may_pass ? "cannot start yet, will retry: " : "cannot start: ", error.detail));
     if (!may_pass) return 1;
-    // systemd gives up on a service that ends again and again at once. What passes must not keep a node down for good.
+    // Pause before exiting, because systemd gives up on a service that keeps exiting at once, and a temporary problem
+    // must not keep a node down permanently.
     constexpr unsigned pause_s = 30;
     if (service.is_present()) ::sleep(pause_s);
     return EX_TEMPFAIL;
 }
 
-/// Reports what a start would refuse, without changing anything.
+/// Implements --check-config: reports the errors that would prevent a start, without changing anything.
 int check(const Setup& setup, PluginSet& plugins) {
     std::vector<std::string> warnings = setup.warnings;
     const auto fits = check_data(setup, plugins, warnings);
@@ -84,7 +85,7 @@ int start(const Flags& flags) {
     if (!checks) service.emplace();
     auto setup = read_setup(flags);
     if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
-    // Before the first thread.
+    // Pin the process before any thread starts, so that all threads inherit the CPU set.
     const std::string cores_note = checks ? "" : bind_to_cores(setup->config.section("node").text("cores"));
     const std::size_t descriptors = raise_descriptor_limit();
     const DescriptorShares shares = share_descriptors(setup->config, descriptors, setup->clustered);
@@ -122,23 +123,24 @@ int start(const Flags& flags) {
 int print_setup(const Flags& flags) {
     const auto setup = read_setup(flags);
     if (!setup) return refuse_config(setup.error());
-    // Who may not read the keys can still see the settings.
+    // A user who cannot read the TLS files may still see the settings.
     const auto keys = read_keys(setup->config, KeyUse::check);
     std::puts(setup_json(*setup, keys && *keys ? keys->get() : nullptr, wall_now()).c_str());
     return 0;
 }
 
-/// For the service and the container, which begin as root.
+/// Implements --give-to, which the systemd service and the container run as root before the node starts.
 int give(const Flags& flags) {
     const auto setup = read_setup(flags);
-    if (!setup) return 2;  // the start that follows names the mistake
-    ::umask(0022);         // the node must get through the directories above its own
+    if (!setup) return 2;  // The start that follows reports the error.
+    ::umask(0022);         // The node must be able to traverse the parent directories.
     const auto given = hand_over(setup->config, flags.user);
     if (!given) std::fprintf(stderr, "ashlard: %s\n", given.error().detail.c_str());
     return given ? 0 : 1;
 }
 
-/// Prints what `make` makes of the whole schema. Returns 1, with a message, if a part of the schema was not found.
+/// Prints the text that `make` generates from the whole schema. Returns 1, with a message, if a part of the schema was
+/// not found.
 int print_whole(const Flags& flags, std::string (*make)(const ConfigSchema&)) {
     std::string missing;
     std::fputs(make(whole_schema(flags, missing)).c_str(), stdout);

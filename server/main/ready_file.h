@@ -1,6 +1,8 @@
-// The ready file tells the program that started a node where the node serves. It exists only while the node serves.
+// The ready file tells the program that started a node at which addresses the node serves. It exists only while the
+// node serves.
 //
-// The node holds a lock on it, which tells its file from one that a killed node left behind. Main thread.
+// The node holds a lock on the file, which distinguishes it from one that a killed node left behind. Use the class on
+// the main thread.
 #pragma once
 
 #include <string>
@@ -12,19 +14,19 @@ namespace ashlar::host {
 
 class ReadyFile {
 public:
-    /// Removes the file that an earlier process left at `path`. Empty path: no ready file.
+    /// Removes any stale file that an earlier process left at `path`. An empty path disables the ready file.
     explicit ReadyFile(std::string path);
     ~ReadyFile() { remove(); }
     ReadyFile(const ReadyFile&) = delete;
     ReadyFile& operator=(const ReadyFile&) = delete;
 
-    /// The file appears complete, by a rename. Fails with io or no_space.
+    /// Writes the file atomically, by a rename. Fails with io or no_space.
     Result<void> write(const std::string& line);
     void remove();
 
 private:
     std::string path_;
-    FileDescriptor file_;  ///< open and locked once it is written
+    FileDescriptor file_;  ///< Open and locked once the file has been written.
 };
 
 }  // namespace ashlar::host

@@ -31,14 +31,15 @@ namespace {
 
 using Keys = std::shared_ptr<const TlsKeys>;
 
-/// Takes the mode and keys of the configuration for new connections.
+/// Applies the configured security mode and `keys` to new connections.
 void secure(PortSecurity& security, const Config& config, Keys keys) {
     const Settings& wanted = config.section("security");
     security.use(security_mode_of(wanted.text("mode")), std::move(keys), RenewalAdvice(config));
     if (security.mode() == SecurityMode::required && wanted.text("core_dumps") == "no") forbid_core_dumps();
 }
 
-/// The parts that come before all others: they answer health checks while the data is read, which may take minutes.
+/// The parts that are created first, so that health checks are answered while the data is loaded, which may take
+/// minutes.
 struct StartingNode {
     explicit StartingNode(const Process& given) : process(given) {}
     /// Opens the port for monitoring, the data directory and the ledger.
@@ -50,7 +51,7 @@ struct StartingNode {
     Reactor reactor;
     PortSecurity security{reactor, process.log};
     MonitoringPort http{process.setup, reactor, process.meter, process.log, security};
-    WallTime written{0};  ///< when the data was written last, before this start touched it
+    WallTime written{0};  ///< When the data was last written before this start.
     std::unique_ptr<ledger::Ledger> ledger;
 };
 
@@ -61,7 +62,8 @@ Result<void> StartingNode::open() {
     const auto answers = http.open([this] { return progress.sentence(); });
     written = last_written(data);
     auto opened = DataDirectory::open(data, process.open_files);
-    // Another process with this data directory has the port, too, and is what the operator must hear of.
+    // Report the data directory's error first. If another process holds the directory, it also holds the port, and the
+    // port's error would be misleading.
     if (!opened) return opened.error();
     if (!answers) return answers;
     DataDirectory& directory = process.directory.emplace(std::move(*opened));
@@ -85,18 +87,18 @@ public:
     Result<void> run();
 
 private:
-    // The steps of run(), in their order.
+    // The steps of run(), in order.
     Result<void> bind_ports();
     void watch_for_alarms();
     void watch_signals();
     Result<void> serve_ports();
-    Result<void> tell_ready();
+    Result<void> announce_ready();
 
     AdminInfo for_operators();
     std::string health() const;
     KeyWatch::Handlers on_renewal();
     ConfigReload::Handlers on_reload();
-    // Both return what is new about the keys, for the log.
+    // Both return a description of how the credentials changed, for the log.
     std::string use_keys(Keys keys);
     std::string use_settings(Keys keys);
 
@@ -112,7 +114,7 @@ private:
 
     std::string admin_at_;
     const LastStop last_stop_ = last_stop(ledger_);
-    std::string mistake_;  ///< in the configuration, since a reload
+    std::string config_error_;  ///< The configuration error that the last reload found, if any.
     Meter::Counter& refused_reloads_ = meter_.metric(
         "ashlar_reloads_refused_total",
         "Configuration reloads that were rejected because of an error. A restart would fail with the same error.");
@@ -140,15 +142,16 @@ private:
     BufferBudget admin_budget_{16 << 20};
     Listener admin_{
         {reactor_, admin_handler_, admin_budget_, meter_, log_, &security_}, "admin", admin_limits(config_)};
-    /// Tells systemd how the node is, from the loop: one that is stuck tells nothing, and is started again.
+    /// Reports the node's state to systemd from the event loop, so that a stuck loop trips the watchdog and is
+    /// restarted.
     ServiceReport report_{reactor_, process_.service, [this] { return health(); }};
-    // These two change the parts above while the node runs, so they end first.
+    // These two modify the parts above while the node runs, so they are destroyed first.
     KeyWatch renewals_{reactor_, log_, on_renewal()};
     ConfigReload reload_{reactor_, process_.flags, setup_, process_.descriptors, log_, on_reload()};
 };
 
 Result<void> RunningNode::run() {
-    // A port that is taken refuses the start before the data is changed.
+    // Bind the ports first, so that a port in use prevents the start before any data changes.
     if (auto bound = bind_ports(); !bound) return bound;
     const NodeHost::Start start{start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
                                 [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); },
@@ -160,7 +163,7 @@ Result<void> RunningNode::run() {
     watch_signals();
     renewals_.begin();
     if (auto served = serve_ports(); !served) return served;
-    if (auto told = tell_ready(); !told) {
+    if (auto told = announce_ready(); !told) {
         if (told.error().code != Code::no_space) return told;
         log_.write(LogLevel::error,
                    "the node is serving, but the ready file could not be written: " + told.error().detail);
@@ -227,7 +230,7 @@ Result<void> RunningNode::serve_ports() {
 
 /// Writes the ready line to standard output and to the ready file. The queued log lines are written first, so that a
 /// program that waits for the ready line finds the log complete.
-Result<void> RunningNode::tell_ready() {
+Result<void> RunningNode::announce_ready() {
     const std::string line = kit::text("ready: clients ", host_.clients_at(), " admin ", admin_at_,
                                        host_.transports().told(), start_.http.told());
     constexpr Duration patience = seconds(1);
@@ -253,13 +256,13 @@ AdminInfo RunningNode::for_operators() {
 }
 
 std::string RunningNode::health() const {
-    return health_line(info_) + (mistake_.empty() ? "" : "; a restart would fail: " + mistake_);
+    return health_line(info_) + (config_error_.empty() ? "" : "; a restart would fail: " + config_error_);
 }
 
 KeyWatch::Handlers RunningNode::on_renewal() {
     return {.reader = [this]() -> std::function<Result<Keys>()> {
                 if (security_.mode() == SecurityMode::off) return {};
-                // A copy, since a reload may change the configuration while the keys are read.
+                // Capture a copy, because a reload may change the configuration while the files are read.
                 return [this, config = config_] { return read_own_keys(config, host_.name()); };
             },
             .in_use = [this] { return security_.keys(); },
@@ -276,7 +279,7 @@ ConfigReload::Handlers RunningNode::on_reload() {
             .changed = [this](Keys keys) { return use_settings(std::move(keys)); },
             .ended =
                 [this](const std::string& mistake) {
-                    mistake_ = mistake;
+                    config_error_ = mistake;
                     if (!mistake.empty()) refused_reloads_.add();
                     report_.ready();
                 }};

@@ -1,4 +1,4 @@
-// Puts a node together from its parts and runs it. Main thread.
+// Assembles a node from its parts and runs it on the main thread.
 #pragma once
 
 #include <memory>
@@ -18,26 +18,27 @@
 
 namespace ashlar::host {
 
-/// What is there before the data is touched. All of it outlives the node.
+/// The objects that exist before the data directory is opened. All of them outlive the node.
 struct Process {
     const Flags& flags;
     Setup& setup;
-    std::optional<DataDirectory>& directory;  ///< opened by serve(); must outlive the plugins
+    std::optional<DataDirectory>& directory;  ///< Opened by serve(). It must outlive the plugins.
     PluginSet& plugins;
     ConsoleLog& log;
     Metrics& meter;
     base::SeededRandom& random;
-    std::size_t descriptors;  ///< how many the process may open
-    std::size_t open_files;   ///< how many table files the engine may keep open
+    std::size_t descriptors;  ///< The process's limit on open files.
+    std::size_t open_files;   ///< How many SSTables the engine may keep open.
     ServiceManager& service;
     ReadyFile& ready_file;
-    std::shared_ptr<const TlsKeys> keys;  ///< empty: security.mode is off
+    std::shared_ptr<const TlsKeys> keys;  ///< Null if security.mode is off.
 };
 
-/// Returns after a clean stop, or with the reason why the node cannot start.
+/// Runs the node. Returns after a clean shutdown, or with the reason why the node cannot start.
 Result<void> serve(const Process& process);
 
-/// The keys that the configuration names, if other nodes will take them from the node of this name. Any thread.
+/// Reads the configured TLS credentials, and checks that other nodes would accept them from the node named `node`. May
+/// be called on any thread.
 Result<std::shared_ptr<const TlsKeys>> read_own_keys(const Config& config, const std::string& node,
                                                      KeyUse use = KeyUse::serve);
 

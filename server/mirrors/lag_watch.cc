@@ -13,7 +13,7 @@ constexpr Duration lag_round_pause = seconds(2), lag_read_timeout = seconds(5);
 constexpr std::uint32_t listed_records_most = 1000;
 constexpr std::size_t watched_records_most = 100'000;
 
-/// Returns the end of the ID by which a record names its target: the table's ID as a causal context contains it.
+/// Returns the suffix of the target ID in the records for `table`: the table's ID, encoded as in a causal context.
 std::string record_id_of(const port::Table& table) {
     Bytes id;
     kit::Writer(id).u32(table.id.value);

@@ -1,7 +1,8 @@
-// Reads the records of the mirrors into this cluster, so that their lag is a metric even when a mirror is dead.
+// Reads the progress records of the mirrors that write into this cluster, so that their lag is available as a metric
+// even when a mirror is dead.
 //
 // Only the first few members that are not down do this, because listing the records involves every node. A record that
-// cannot be read keeps its last state, so its lag grows. Loop only.
+// cannot be read keeps its last state, so its lag grows. Use the class only on the event loop.
 #pragma once
 
 #include <map>
@@ -18,7 +19,8 @@ class LagWatch final : public node::Module, private tables::FeedListener {
 public:
     explicit LagWatch(const node::Services& node);
 
-    /// Returns the tables that are mirror targets or have a mirror's record, or none if other nodes report them.
+    /// Returns the lag of each table that is a mirror target or has a mirror's record. The list is empty if this node
+    /// is not one of those that report lag.
     std::vector<TableLag> lags(const Now& now) const;
 
     void pump(const port::Turn& turn) override;
@@ -48,7 +50,7 @@ private:
     Instant pumped_{0};
     Instant next_round_{0};
     std::map<Bytes, Record, std::less<>> records_;
-    bool has_read_ = false;  ///< A round has ended, so a missing record is not merely unread.
+    bool has_read_ = false;  ///< Whether a round has ended, so that a missing record really is absent.
 
     // A round lists the keys and reads them, one request at a time.
     bool is_in_round_ = false, is_waiting_ = false;

@@ -9,7 +9,8 @@ namespace ashlar::mirrors {
 namespace {
 
 constexpr std::size_t held_writes_most = 1024;
-/// A change fails for as long as a node runs an older version, so it is not proposed with every write of a record.
+/// The pause between attempts to make a table a mirror target. The change fails for as long as any node runs an older
+/// version, so it is not proposed again with every write of a record.
 constexpr Duration protection_pause = seconds(5);
 
 void refuse_record_write(const port::Turn& turn, port::Ticket ticket, Code code, std::string why) {
@@ -64,7 +65,7 @@ void RecordWrites::propose(const port::Turn& turn, const port::Request& request,
         (change.second ? table->promoted : table->mirror_target) = true;
         return request::settle_mirror_role(before, state.epoch(), *table);
     };
-    // The write itself gets the other half of the time.
+    // Allow the change half of the remaining time, and leave the other half for the write itself.
     const Instant deadline = turn.now.steady + Duration{(request.deadline - turn.now.steady).us / 2};
     settings_.change_for_client(
         turn, {std::move(call), deadline, {}, request.user != nullptr ? *request.user : port::node_user()}, edit,
@@ -94,7 +95,7 @@ void RecordWrites::pump(const port::Turn& turn) {
         held.request.item.key = held.key;
         held.request.item.value = held.value;
         held.request.item.context = held.context;
-        held.request.user = nullptr;  // Its permissions were checked, and its connection may be gone.
+        held.request.user = nullptr;  // The permissions were checked, and the connection may be gone.
         coordinator_.request(turn, held.request);
     }
     is_resuming_ = false;

@@ -1,8 +1,9 @@
-// Changes the role of a table when a write to its mirror's record calls for that, and holds the write back meanwhile.
+// Intercepts writes to a mirror's record that imply a change of the target table's role, and holds each write back
+// until the role has changed.
 //
-// A mirror that stores its record makes its table a mirror target, so it needs neither the admin port nor an admin
-// permission. Removing a record promotes the target, because that is how version 0.11.0 fails over. Both require the
-// write permission on the table. Loop only.
+// Storing a record makes its table a mirror target, so a mirror needs neither the admin port nor an admin permission.
+// Removing a record promotes the target, because that is how version 0.11.0 fails over. Both require the write
+// permission on the table. Use the class only on the event loop.
 #pragma once
 
 #include <map>
@@ -22,12 +23,12 @@ public:
     void close(const port::Turn& turn) override;
 
 private:
-    /// The views of `request` are not valid, and the other members own their bytes.
+    /// A deferred write. The views in `request` dangle, so the other members hold copies of their bytes.
     struct Held {
         port::Request request;
         Bytes key, value, context;
     };
-    /// The table, and whether it is being promoted.
+    /// A table, and whether the change promotes it rather than making it a mirror target.
     using Change = std::pair<TableId, bool>;
 
     bool defers(const port::Turn& turn, const port::Request& request) override;
@@ -40,7 +41,8 @@ private:
     request::SettingChanges& settings_;
     std::map<Change, std::vector<Held>> held_;
     std::vector<Held> ready_;
-    Instant protects_from_{0};  ///< After a failure, mirrors continue without protection until this time.
+    /// After a failure to make a table a mirror target, no further attempt is made until this time.
+    Instant protects_from_{0};
     bool is_resuming_ = false;
 };
 

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::int64_t shares_most = 65'536, record_number_most = std::int64_t{1} << 52;
 
-/// Returns the text after a member's name. A record is a flat JSON object without spaces, and the quotes within its
-/// strings are escaped, so a search cannot end within a string.
+/// Returns the text that follows a member's name. A record is a flat JSON object without spaces, and quotes inside its
+/// strings are escaped, so the search cannot match inside a string.
 View record_member(View record, View name) {
     const std::string start = kit::text("\"", name, "\":");
     const std::size_t at = record.find(start);
@@ -46,7 +46,7 @@ std::optional<ShareProgress> parse_progress(View record) {
     out.generation = number("generation");
     out.lost_nodes = number("lost_nodes");
     const auto flag = [record](View name) { return record_member(record, name).starts_with("true"); };
-    // In a chain of mirrors, the source was itself behind.
+    // In a chain of mirrors, the lag of the source itself must be added.
     const std::int64_t upstream_lag_us = number("upstream_lag_us");
     if (number("synced_us") != 0 && !flag("incomplete") && !flag("upstream_unknown"))
         out.synced = WallTime{number("synced_us") - upstream_lag_us};

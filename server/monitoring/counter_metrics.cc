@@ -9,7 +9,7 @@
 namespace ashlar::host {
 namespace {
 
-/// One value of a metric: its name, and its labels without the braces.
+/// A time series: the metric's name, and its labels without the braces.
 using Series = std::pair<View, View>;
 
 bool is_metric_word(View text) {
@@ -18,12 +18,12 @@ bool is_metric_word(View text) {
            std::ranges::all_of(text, [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); });
 }
 
-/// Text that needs no escapes.
+/// Whether the text is printable ASCII that needs no escaping.
 bool is_plain_ascii(View text) {
     return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '\\'; });
 }
 
-/// name="value",name="value"
+/// Whether the text has the form name="value",name="value".
 bool are_labels(View text) {
     for (;;) {
         const std::size_t equals = text.find("=\"");
@@ -50,7 +50,7 @@ std::optional<Series> series_of(const Figure& figure) {
 }  // namespace
 
 void write_counters(std::span<const Figure> figures, MetricText& out) {
-    std::map<Series, const Figure*> described;  // sorted, since the values of a metric must stand together
+    std::map<Series, const Figure*> described;  // Sorted, because all values of a metric must be adjacent.
     std::vector<const Figure*> others;
     for (const Figure& figure : figures) {
         if (figure.metric.empty()) continue;

@@ -1,4 +1,5 @@
-// The counters of `ashlar status --counters` and the figures of the storage engine as Prometheus metrics. Pure.
+// Exports the counters of `ashlar status --counters` and the storage engine's statistics as Prometheus metrics. The
+// code is pure.
 #pragma once
 
 #include <span>
@@ -8,8 +9,9 @@
 
 namespace ashlar::host {
 
-/// Prometheus refuses a whole page for one bad line. So a figure becomes ashlar_plugin_value{name="..."} not only
-/// without a description, but also if its metric is malformed, or is that of another figure or of what `out` has.
+/// Writes the figures to `out`. A figure is exported as ashlar_plugin_value{name="..."} if it has no description, if
+/// its metric is malformed, or if its metric duplicates another one. Prometheus would otherwise reject the whole page
+/// for that one line.
 void write_counters(std::span<const Figure> figures, MetricText& out);
 
 }  // namespace ashlar::host

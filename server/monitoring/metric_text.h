@@ -1,8 +1,8 @@
-// Writes metrics in Prometheus' text format. Pure.
+// Writes metrics in Prometheus' text format. The code is pure.
 //
 //   text.metric("ashlar_hints_pending", "Writes stored for nodes that are down.").value(3);
 //
-// By Prometheus' conventions a name that ends in _total is a counter's, any other a gauge's.
+// Following Prometheus' conventions, a metric whose name ends in _total is a counter, and any other is a gauge.
 #pragma once
 
 #include <concepts>
@@ -16,27 +16,27 @@
 
 namespace ashlar::host {
 
-/// A label's name and value. The value may have any characters.
+/// A label's name and value. The value may contain any characters.
 using Label = std::pair<View, View>;
 
-/// `name="value",...`, escaped.
+/// Formats labels as `name="value",...`, escaping the values.
 std::string label_text(std::initializer_list<Label> labels);
 
 class MetricText {
 public:
-    /// All values of a metric must follow at once.
+    /// Begins a metric. All of its values must be written before the next metric begins.
     MetricText& metric(View name, View help);
     MetricText& histogram(View name, View help);
 
-    /// `labels` as from label_text().
+    /// Writes a value of the current metric. `labels` is formatted as by label_text().
     template <std::integral Number>
     MetricText& value(Number number, View labels = {}, View suffix = {}) {
         return add(suffix, labels, std::to_string(number));
     }
-    /// In seconds.
+    /// Writes a duration in seconds.
     MetricText& value(Duration time, View labels = {}, View suffix = {});
     MetricText& infinity(View labels) { return add({}, labels, "+Inf"); }
-    /// A share: `milli` thousandths.
+    /// Writes a ratio that is given in thousandths.
     MetricText& ratio(std::uint32_t milli) { return value(Duration{std::int64_t{milli} * 1000}); }
 
     bool has(View metric) const { return names_.contains(metric); }
@@ -51,7 +51,7 @@ private:
     std::set<std::string, std::less<>> names_;
 };
 
-/// Such as "0.0025".
+/// Formats a duration in seconds, such as "0.0025".
 std::string seconds_text(Duration time);
 
 }  // namespace ashlar::host

@@ -15,14 +15,15 @@ namespace {
 
 using port::call_names;
 
-/// In the order of RequestResult.
+/// The names are in the order of RequestResult.
 constexpr std::array<View, RequestMetrics::results> result_names{
     "ok",       "invalid_request", "unavailable", "timed_out",   "overloaded", "not_authorized", "no_space",
     "io_error", "corrupt",         "conflict",    "unsupported", "not_found",  "closed",         "disconnected"};
-/// In the order of PeerState.
+/// The names are in the order of PeerState.
 constexpr std::array<View, 4> state_names{"alive", "slow", "suspect", "down"};
 
-/// Results that are reported from the start, so that the first one of a kind shows as an increase.
+/// Whether a series is exported. The common results are exported even at zero, so that their first occurrence shows as
+/// an increase.
 bool is_reported(Level level, RequestResult result, std::uint64_t count) {
     return count != 0 || (level == Level::table_default && result != result_of(Code::not_authorized) &&
                           result != result_of(Code::unsupported));
@@ -128,7 +129,7 @@ void write_tables(const MetricsFacts& facts, MetricText& out) {
     }
 }
 
-/// The other nodes, hints for them, and how far replicas are equal.
+/// Writes the metrics about other nodes, hinted handoff and the convergence of replicas.
 void write_replication(const MetricsFacts& facts, MetricText& out) {
     const StatusFacts& status = facts.status;
     std::array<std::uint64_t, state_names.size()> states{};

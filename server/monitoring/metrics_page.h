@@ -1,7 +1,7 @@
-// The page /metrics: what a node reports to Prometheus. Pure.
+// Generates the /metrics page for Prometheus. The code is pure.
 //
-// All figures come from where `ashlar status` has them, and from the counted requests. Labels have few values: tables
-// are reported up to a number, and other nodes are only counted.
+// The figures come from the same source as `ashlar status`, and from the request metrics. Label cardinality is kept
+// low: only a limited number of tables is reported, and other nodes are only counted.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +16,19 @@
 
 namespace ashlar::host {
 
-/// More tables have no metrics of their own: the first by name have.
+/// Only this many tables, the first by name, have per-table metrics.
 inline constexpr std::size_t reported_tables_max = 100;
 
 struct MetricsFacts {
     const StatusFacts& status;
     const RequestMetrics& requests;
-    const std::vector<port::Table>& tables;  ///< sorted by name
+    const std::vector<port::Table>& tables;  ///< Sorted by name.
     const std::optional<TableSizes>& sizes;
     std::int64_t hint_bytes_max = 0;
     bool ready = false;
     WallTime started;
     ProcessFigures process;
-    Latency syncs;  ///< of the commit log
+    Latency syncs;  ///< The latency of commit log syncs.
     const tables::TableUsage* usage = nullptr;
     std::vector<mirrors::TableLag> mirrors = {};
 };

@@ -1,8 +1,8 @@
-// The port `listen.http`: the pages of a node, served over HTTP.
+// The port `listen.http`, which serves a node's monitoring pages and its console.
 //
-// It answers from the first moment of a start (starting_pages.h), and on the event loop once the node serves. The
-// default port is used only if it is free. Configurations made before it existed must go on working, also several on
-// one machine. A port that somebody has set must be free.
+// It answers from the beginning of startup (see starting_pages.h), and on the event loop once the node serves. If the
+// default port is in use, the node runs without HTTP, so that configurations from before this port existed keep
+// working, even with several nodes on one machine. A port that was set explicitly must be free.
 #pragma once
 
 #include <functional>
@@ -18,26 +18,26 @@ namespace ashlar::host {
 
 class MonitoringPort {
 public:
-    /// The references must outlive it.
+    /// The arguments must outlive this object.
     MonitoringPort(const Setup& setup, Reactor& reactor, Meter& meter, Log& log, PortSecurity& security);
 
-    /// `progress`: what the start is doing; called on another thread. Fails with io if the port was set and cannot be
-    /// had.
+    /// Starts to serve the startup pages. `progress` describes the current stage of startup, and is called on another
+    /// thread. Fails with io if an explicitly configured port cannot be bound.
     Result<void> open(std::function<std::string()> progress);
-    /// From now on the event loop serves, as for NodePages.
+    /// Moves the port to the event loop and serves all pages. See NodePages for `node` and `stopping`.
     Result<void> serve(const NodeInfo& node, PendingCalls& calls, std::function<bool()> stopping);
-    /// Call in each turn in which requests are answered, before they are counted.
+    /// Call this in each turn in which requests were answered, before they are added to the metrics.
     void note_traffic(Instant now) {
         if (console_) console_->note_traffic(now);
     }
-    /// What clients felt since the last call; nullptr: nobody measures it.
+    /// Returns the client latencies since the last call, or nullptr if the port is off and they are not measured.
     const wire::ClientTimes* client_times(Instant now) { return console_ ? &console_->client_times(now) : nullptr; }
-    /// host:port for browsers; empty if there is none. `clients_at`: how the node is reached where it listens
-    /// everywhere.
+    /// Returns the host:port to advertise to browsers, or an empty string if the port is off. A wildcard host is
+    /// replaced by the host of `clients_at`.
     std::string reached_at(const std::string& clients_at) const;
-    /// Where the console is, with a ticket that lets in. Fails with unavailable if the port is off.
+    /// Returns the console's address and a new ticket for `user`. Fails with unavailable if the port is off.
     Result<ConsoleLink> open_console(const port::User& user);
-    /// For the ready line: " http HOST:PORT"; empty if there is none.
+    /// Returns " http HOST:PORT" for the ready line, or an empty string if the port is off.
     std::string told() const;
 
 private:
@@ -51,7 +51,7 @@ private:
     std::optional<NodePages> pages_;
     std::optional<Console> console_;
     HttpServer server_;
-    std::string at_;  ///< empty: the port is off
+    std::string at_;  ///< The bound address. Empty if the port is off.
 };
 
 }  // namespace ashlar::host

@@ -12,7 +12,8 @@ namespace {
 constexpr Duration made_for = milliseconds(100);
 constexpr unsigned unavailable = 503;
 
-/// Asked once: the two clocks drift apart, and a start that moves looks like a restart.
+/// Converts the node's start to wall-clock time. Call it only once, because the two clocks drift apart and a changing
+/// start time looks like a restart.
 WallTime started(const Now& now, Instant at) {
     return now.wall + (at - now.steady);
 }
@@ -69,8 +70,8 @@ HttpResponse NodePages::page(View path) {
     return fixed_page(path);
 }
 
-/// Only the first wait for hints counts. A later one follows a network partition, and must not take every node that
-/// was cut off out of service at once.
+/// Serves /caught-up. Only the first wait for hints counts, because a later one follows a network partition, and must
+/// not take every node that was cut off out of service at once.
 HttpResponse NodePages::caught_up() {
     HttpResponse out = page("/ready");
     if (out.status != 200 || has_caught_up_) return out;
@@ -100,7 +101,7 @@ HttpResponse NodePages::metrics() {
 HttpResponse NodePages::ready() const {
     const StatusFacts status = info_.status(false);
     Readiness found = readiness_of(status, stopping_());
-    // This page needs no certificate, and these reasons may name tables.
+    // Hide reasons that may name tables, because this page needs no certificate.
     if (!found.ready && info_.state().agreed.settings.named_only &&
         (!status.refused_tables.empty() || !status.problem.empty()))
         found.reason = "run `ashlar status` to see why";

@@ -1,7 +1,7 @@
-// The pages /metrics, /health, /ready and /caught-up of a node. Loop only.
+// Serves a node's pages /metrics, /health, /ready and /caught-up. Use the class only on the event loop.
 //
-// A page is made at most ten times a second, and otherwise served as it was, so that no number of requests for it slows
-// down clients.
+// A page is generated at most ten times a second and is otherwise served from a cache, so that requests for it cannot
+// slow down clients.
 #pragma once
 
 #include <functional>
@@ -25,10 +25,11 @@ Readiness readiness_of(const StatusFacts& status, bool stopping);
 
 class NodePages {
 public:
-    /// What `node` refers to must outlive the pages. `stopping`: whether the node was asked to stop.
+    /// The objects that `node` refers to must outlive the pages. `stopping` returns whether the node has been asked to
+    /// stop.
     NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping);
 
-    /// Nothing: who asks may see it.
+    /// Returns a 403 response if the user may not see the requested page.
     std::optional<HttpResponse> refusal(const HttpRequest& request) const;
     HttpResponse page(View path);
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* descriptor_directory = "/proc/self/fd";
 
-/// The second number of /proc/self/statm, in pages.
+/// Returns the resident set size in pages, which is the second number in /proc/self/statm.
 std::uint64_t resident_pages() {
     std::uint64_t all = 0, resident = 0;
     std::ifstream("/proc/self/statm") >> all >> resident;
@@ -25,20 +25,20 @@ std::uint64_t listed_descriptors() {
     std::uint64_t entries = 0;
     while (::readdir(directory) != nullptr) ++entries;
     ::closedir(directory);
-    return entries - 3;  // `.`, `..` and the directory itself
+    return entries - 3;  // Do not count `.`, `..` and the directory's own descriptor.
 }
 
 }  // namespace
 
 std::uint64_t DescriptorCount::now() {
     struct stat facts {};
-    // Linux 6.2 and later tell the number so.
+    // Linux 6.2 and later report the number as the directory's size.
     if (::stat(descriptor_directory, &facts) == 0 && facts.st_size > 0)
         return static_cast<std::uint64_t>(facts.st_size);
     return counted();
 }
 
-/// To list 10,000 takes 10 ms, so a thread does it, and what it finds is told the next time.
+/// Listing 10,000 descriptors takes 10 ms, so a thread does it and the next call returns the result.
 std::uint64_t DescriptorCount::counted() {
     if (last_ == 0) return last_ = listed_descriptors();
     if (!is_counting_.exchange(true)) {

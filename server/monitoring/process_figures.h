@@ -1,4 +1,4 @@
-// What this process uses of the machine, as the system tells it.
+// The resource usage of this process, as the operating system reports it.
 #pragma once
 
 #include <atomic>
@@ -10,17 +10,17 @@
 namespace ashlar::host {
 
 struct ProcessFigures {
-    Duration cpu{0};                      ///< of all threads since the start
-    std::uint64_t resident_bytes = 0;     ///< 0: not known
-    std::uint64_t open_descriptors = 0;   ///< files and connections
-    std::uint64_t descriptors_limit = 0;  ///< how many may be open
+    Duration cpu{0};                      ///< The CPU time of all threads since the start.
+    std::uint64_t resident_bytes = 0;     ///< 0 if it is not known.
+    std::uint64_t open_descriptors = 0;   ///< Includes files and connections.
+    std::uint64_t descriptors_limit = 0;  ///< The limit on open descriptors.
 };
 
 /// Counts the open descriptors without holding up the event loop.
 class DescriptorCount {
 public:
     std::uint64_t now();
-    /// As now() does where the system does not tell the number.
+    /// The fallback of now() for kernels that do not report the number directly.
     std::uint64_t counted();
 
 private:

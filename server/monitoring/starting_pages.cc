@@ -8,7 +8,7 @@
 namespace ashlar::host {
 namespace {
 
-/// Nobody needs to wait longer with an open connection: after its answer it ends.
+/// Uses a short idle timeout, because every connection here closes after its first response.
 HttpLimits limits() {
     HttpLimits out;
     out.idle = out.request;
@@ -32,7 +32,7 @@ StartingPages::StartingPages(Meter& meter, Log& log, const PortSecurity& as, std
           reactor_, meter, [this](View path) { return page(path); }, limits(), &security_) {
     security_.use(as.mode(), as.keys());
     reactor_.on_wake([this] { woken(); });
-    // The server's clock ends a turn several times a second.
+    // The server's timer ends a turn several times a second, so this check runs even without traffic.
     reactor_.at_turn_end([this] {
         if (is_handed_over_ && server_.is_idle()) reactor_.stop();
     });

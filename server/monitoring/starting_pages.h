@@ -1,8 +1,8 @@
-// Serves `/health` and `/ready` while the node starts, on a thread of its own: opening the data may take minutes, and
-// whoever asks must see that the process works.
+// Serves `/health` and `/ready` on a separate thread while the node starts. Opening the data may take minutes, and
+// health checks must see that the process is alive.
 //
-// Its port then passes to the event loop, without a moment in which nobody listens. Who was connected by then is still
-// answered here.
+// The listening socket is then handed to the event loop without being closed. Connections that are already open are
+// still answered here.
 #pragma once
 
 #include <atomic>
@@ -17,15 +17,16 @@ namespace ashlar::host {
 
 class StartingPages {
 public:
-    /// `as`: whose mode and keys are used. `progress`: what the start is doing; called on the thread.
+    /// The security mode and credentials are copied from `as`. `progress` describes the current stage of startup, and
+    /// is called on the serving thread.
     StartingPages(Meter& meter, Log& log, const PortSecurity& as, std::function<std::string()> progress);
     ~StartingPages();
     StartingPages(const StartingPages&) = delete;
     StartingPages& operator=(const StartingPages&) = delete;
 
-    /// Gives the real address. Fails with io or unavailable, and then it serves nothing.
+    /// Starts to serve and returns the bound address. Fails with io or unavailable, in which case nothing is served.
     Result<std::string> serve(const ListenAddress& address);
-    /// Gives away the port, once.
+    /// Releases the listening socket. Call this only once.
     HttpPort hand_over();
 
 private:
@@ -37,7 +38,7 @@ private:
     PortSecurity security_;
     HttpServer server_;
     std::promise<HttpPort> port_;
-    bool is_handed_over_ = false;  ///< on the thread
+    bool is_handed_over_ = false;  ///< Used only by the serving thread.
     std::atomic<bool> is_ending_ = false;
     std::thread thread_;
 };

@@ -45,7 +45,7 @@ enum class Frame : std::uint8_t { key = 1, damage, end, failure, count };
 constexpr std::size_t buffer_bytes = 256 * 1024;
 constexpr std::size_t open_files = 512;
 
-/// Frames on standard output.
+/// Writes frames to standard output, with buffering.
 class FrameWriter {
 public:
     FrameWriter() { out_ = "ashlar-entries 2\n"; }
@@ -60,7 +60,7 @@ public:
         head.bytes(body_);
         return out_.size() < buffer_bytes || flush();
     }
-    /// False: nobody reads any more.
+    /// Returns false if the reader has gone.
     bool flush() {
         const bool written =
             std::fwrite(out_.data(), 1, out_.size(), stdout) == out_.size() && std::fflush(stdout) == 0;
@@ -72,7 +72,7 @@ private:
     Bytes out_, body_;
 };
 
-/// A node's files, opened. The members are destroyed from the last to the first.
+/// The opened files of one node. Each member depends on those before it.
 struct OpenNode {
     OpenNode(Disk& disk, const ReadingPlan::Node& node) : wanted(node), objects(disk, node.objects), disk(objects) {}
     const ReadingPlan::Node& wanted;
@@ -80,7 +80,7 @@ struct OpenNode {
     ReadOnlyDisk disk;
     std::optional<PluginInstance<StorageEngine>> engine;
     std::shared_ptr<const Snapshot> snapshot;
-    bool is_exact = true;  ///< The files have no write that is later than the node's count of its entries.
+    bool is_exact = true;  ///< Whether the files contain no write later than the node's count of its entries.
 };
 
 class BackupReader {
@@ -100,7 +100,7 @@ private:
     Result<void> load_resolvers();
     Result<void> open(OpenNode& node);
     Result<std::unique_ptr<Cursor>> scan(OpenNode& node) const;
-    void look_for(View key);
+    void narrow_scan_to(View key);
     bool write_key(const Cursor& cursor, const Reading& reading, FrameWriter& out) const;
 
     const Setup& setup_;
@@ -125,7 +125,7 @@ Result<PluginInstance<Contract>> BackupReader::make(PluginKind kind, const std::
 }
 
 Result<void> BackupReader::load_resolvers() {
-    // All that are installed: the files hold entries of all tables, and engines join them.
+    // Load all installed resolvers, because the files hold the entries of all tables and the engines merge them.
     std::map<std::string, ConflictResolver*> loaded;
     for (const std::string& name : setup_.registry.names(PluginKind::conflict_resolver)) {
         auto resolver = make<ConflictResolver>(PluginKind::conflict_resolver, name, nullptr);
@@ -140,8 +140,8 @@ Result<void> BackupReader::load_resolvers() {
     return {};
 }
 
-/// Nodes before 0.8.0 do not report their engine, so a backup may name the one that the cluster began with. If the
-/// named engine ignores the files, the other installed engines are tried.
+/// Opens a node's files with their engine. Nodes before 0.8.0 do not report their engine, so a backup may name the one
+/// that the cluster began with. If the named engine ignores the files, the other installed engines are tried.
 Result<void> BackupReader::open(OpenNode& node) {
     if (node.wanted.entries) return {};
     std::vector<std::string> names = {node.wanted.engine};
@@ -168,22 +168,24 @@ Result<void> BackupReader::open(OpenNode& node) {
 Result<std::unique_ptr<Cursor>> BackupReader::scan(OpenNode& node) const {
     if (node.wanted.entries) return backup::read_entry_files(node.disk, "");
     ScanRange range = plan_.range;
-    // A count includes the entries that an interrupted restore has already stored.
+    // Count from the beginning, because the count must include the entries that an interrupted restore has already
+    // stored.
     if (plan_.counts) range.resume = false;
     return node.snapshot->scan(range);
 }
 
-/// The plan does not say how other tables are grouped, so any beginning of the key may have placed it.
+/// Whether `partitioner` could have produced the entry's token. The plan does not say how other tables group their
+/// keys, so the token may come from any prefix of the key.
 bool may_have_placed(const Partitioner& partitioner, const EntryKey& at) {
     for (View part = at.key; !part.empty(); part.remove_suffix(1))
         if (partitioner.token(part) == at.token) return true;
     return false;
 }
 
-/// Scans only the token of this key. A backup does not say by which partitioner its keys have their tokens, but its
-/// entries show it. If none of those here gives such tokens, all entries are looked at.
-void BackupReader::look_for(View key) {
-    // Two partitioners may agree about a single key.
+/// Narrows the scan to the token of `key`. A backup does not record its partitioner, so the partitioner is deduced from
+/// a sample of entries. If no installed partitioner matches, all entries are scanned.
+void BackupReader::narrow_scan_to(View key) {
+    // Sample many entries, because two partitioners may agree on a single key.
     constexpr int shown_most = 100;
     std::list<PluginInstance<Partitioner>> left;
     for (const std::string& name : setup_.registry.names(PluginKind::partitioner))
@@ -230,14 +232,14 @@ Result<void> BackupReader::run(FrameWriter& out) {
     if (auto loaded = load_resolvers(); !loaded) return loaded;
     // A node before 0.8.0 that had no tables did not name its engine, and has nothing to read.
     if (plan_.resolvers.empty()) std::erase_if(plan_.nodes, [](const auto& node) { return node.engine == "unknown"; });
-    // An engine must exist before what cannot be read of its files is told apart from a missing plugin.
+    // Check first that the engines are installed, so that a missing plugin is not reported as unreadable files.
     for (const ReadingPlan::Node& wanted : plan_.nodes)
         if (auto found = setup_.registry.find(PluginKind::storage_engine, wanted.engine); !wanted.entries && !found)
             return make<StorageEngine>(PluginKind::storage_engine, wanted.engine, nullptr).error();
     if (plan_.resolvers.size() == 1) plan_.range.table = plan_.resolvers.begin()->first;
     std::vector<std::unique_ptr<Cursor>> cursors;
     std::vector<std::string> names;
-    auto tell = [&](const std::string& node, const backup::MergedReplicas::Damage& damage) {
+    auto report_damage = [&](const std::string& node, const backup::MergedReplicas::Damage& damage) {
         (void)out.add(Frame::damage, [&](kit::Writer& writer) {
             writer.blob(node);
             writer.varint(damage.blocks);
@@ -249,15 +251,15 @@ Result<void> BackupReader::run(FrameWriter& out) {
         nodes_.push_back(std::make_unique<OpenNode>(disk_, wanted));
         auto opened = open(*nodes_.back());
         if (opened) continue;
-        tell(wanted.id, {0, opened.error().detail, true});
+        report_damage(wanted.id, {0, opened.error().detail, true});
         nodes_.pop_back();
     }
-    if (plan_.key) look_for(*plan_.key);
+    if (plan_.key) narrow_scan_to(*plan_.key);
     std::vector<bool> are_exact;
     for (const std::unique_ptr<OpenNode>& node : nodes_) {
         auto cursor = scan(*node);
         if (!cursor) {
-            tell(node->wanted.id, {0, cursor.error().detail, true});
+            report_damage(node->wanted.id, {0, cursor.error().detail, true});
             continue;
         }
         cursors.push_back(std::move(*cursor));
@@ -275,7 +277,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
         if (!*more) break;
         auto resolver = plan_.resolvers.find(merged.key().table);
         if (resolver == plan_.resolvers.end() || (plan_.key && merged.key().key != View(*plan_.key))) continue;
-        // Cursors begin at the start when they count, and over files of entries.
+        // Skip keys up to the resume point. Cursors start at the beginning when they count entries or read entry files.
         if (const ScanRange& range = plan_.range;
             range.resume && merged.key() <= EntryKey{range.after_token, range.after_table, range.after_key})
             continue;
@@ -286,7 +288,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
             return fail(Code::closed, "the process that was reading the entries has closed the pipe");
     }
     for (std::size_t i = 0; i < names.size(); ++i) {
-        if (merged.damage()[i].blocks != 0) tell(names[i], merged.damage()[i]);
+        if (merged.damage()[i].blocks != 0) report_damage(names[i], merged.damage()[i]);
         if (!plan_.counts) continue;
         (void)out.add(Frame::count, [&](kit::Writer& writer) {
             writer.blob(names[i]);
@@ -303,7 +305,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
 }
 
 Result<void> read_all(Flags flags, FrameWriter& out) {
-    // The plugins of this program with their defaults: a node's own configuration may not even be readable.
+    // Use this program's plugins with their defaults, because a node's own configuration may not even be readable.
     if (flags.config_file.empty()) flags.config_file = "/dev/null";
     auto setup = read_setup(flags);
     if (!setup) return setup.error();

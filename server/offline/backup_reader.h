@@ -1,16 +1,16 @@
-// Reads the entries of a backup for `ashlar backup`: ashlard --read-backup DIR, with a plan on standard input.
+// Implements `ashlard --read-backup DIR`, which reads the entries of a backup for `ashlar backup` according to a plan
+// on standard input.
 //
-// Opens the files of each node with the storage engine that wrote them, joins what the replicas have of a key, and
-// writes each key that has a value to standard output, in the engine's order. It needs no configuration, opens no port
-// and changes nothing. The form of the output is described in backup_reader.cc; clients/cli/backup/entry_stream.h reads
-// it.
+// It opens each node's files with the storage engine that wrote them, merges the replicas of each key, and writes every
+// key that has a value to standard output, in the engine's order. It needs no configuration, opens no port and changes
+// nothing. The output format is described in backup_reader.cc, and clients/cli/backup/entry_stream.h parses it.
 #pragma once
 
 #include "host/config/flags.h"
 
 namespace ashlar::host {
 
-/// Returns the exit code. What went wrong is the last thing in the output.
+/// Returns the exit code. An error is reported as the last frame of the output.
 int read_backup(const Flags& flags);
 
 }  // namespace ashlar::host

@@ -29,11 +29,12 @@ namespace ashlar::host {
 namespace {
 
 constexpr Duration progress_interval = seconds(2);
-/// The clock is read only once in so many entries.
+/// The progress report reads the clock only once per this many entries.
 constexpr std::uint64_t entries_per_clock_reading = 256;
 
-/// A resolver may re-encode an entry that it settles, even if nothing has expired. The verification compares bytes, so
-/// entries are left alone at time 0, which is when the conversion runs maintenance.
+/// A joiner that preserves entries byte for byte. A resolver's settle() may re-encode an entry even if nothing has
+/// expired, but the verification compares bytes. Entries are therefore left alone at time 0, which is the time that the
+/// conversion passes to maintenance.
 class VerbatimJoiner final : public Joiner {
 public:
     VerbatimJoiner(const std::map<std::string, ConflictResolver*>& resolvers, node::DroppedTables dropped)
@@ -54,7 +55,7 @@ public:
     InstalledEngines(const Flags& flags, const Setup& setup, std::size_t open_files, std::uint64_t seed)
         : flags_(flags), setup_(setup), open_files_(open_files), random_(seed) {}
 
-    /// Must be called before the process gives up the rights of root, which reading the configuration may need.
+    /// Call this before the process drops root privileges, which reading the configuration may need.
     void read_settings();
     Result<void> load_resolvers(const ledger::Agreed& agreed);
 
@@ -71,13 +72,13 @@ private:
     base::SeededRandom random_;
     std::shared_ptr<Metrics> meter_ = std::make_shared<Metrics>();
     ConsoleLog log_{LogLevel::warn, meter_};
-    std::map<std::string, Result<Setup>> setups_;  ///< by the engine that they use
+    std::map<std::string, Result<Setup>> setups_;  ///< One setup for each engine, with that engine selected.
     std::map<std::string, PluginInstance<ConflictResolver>> resolvers_;
     std::optional<VerbatimJoiner> joiner_;
     Instant next_report_;
 };
 
-/// A configuration reports the disk reserve only of the engine that it uses, so each engine gets its own.
+/// A configuration reports the disk reserve only of its selected engine, so each engine gets its own configuration.
 void InstalledEngines::read_settings() {
     for (const std::string& engine : setup_.registry.names(PluginKind::storage_engine)) {
         Flags flags = flags_;
@@ -185,7 +186,7 @@ void keep_modification_time(const std::string& data, WallTime written) {
 
 Result<Conversion> convert_directory(const Flags& flags, const Setup& setup, std::uint64_t seed) {
     const std::string& data = setup.config.section("node").text("data_directory");
-    // Two engines are open at once.
+    // Two engines are open at once, so each gets only a part of the descriptors.
     const std::size_t open_files = raise_descriptor_limit() / 4;
     InstalledEngines engines(flags, setup, open_files, seed);
     engines.read_settings();

@@ -14,7 +14,7 @@ namespace {
 
 using ledger::StoredEngine;
 
-/// Never follows a symbolic link, because removing the link itself succeeds first.
+/// Removes a path recursively. It never follows a symbolic link, because removing the link itself succeeds first.
 Result<void> remove_tree(Disk& disk, const std::string& path) {
     const auto removed = disk.remove(path);
     if (removed || removed.error().code == Code::not_found) return {};
@@ -79,7 +79,7 @@ Result<Conversion> Converter::run() {
         return Conversion{Conversion::Outcome::unnecessary, stored.name};
     } else {
         if (auto made = make_copy(conversion); !made) {
-            (void)discard_unfinished_copy(ledger_, files_);  // Otherwise the next start does it.
+            (void)discard_unfinished_copy(ledger_, files_);  // If this fails, the next start does it.
             return fail(made.error().code, kit::text(made.error().detail, ". The node still uses ", stored.name));
         }
         // The copy stays after a failure, because the update may have reached the disk.
@@ -152,7 +152,7 @@ Result<void> Converter::commit() {
     ledger::State state = ledger_.state();
     // The saved Merkle trees are tied to the sequence numbers of the old engine.
     if (auto removed = repair::TreeFile(data_).remove(); !removed) return removed;
-    // So are the watermarks.
+    // The watermarks are tied to those sequence numbers too.
     if (auto detached = node::WatermarkFiles(data_, files_).detach_engine(); !detached) return detached;
     // The next start will see a persistent engine, and so would not notice by itself that the node has lost its data.
     if (has_lost_data_ && state.agreed.members().size() > 1)

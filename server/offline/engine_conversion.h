@@ -19,7 +19,7 @@ namespace ashlar::host {
 /// The subdirectory of engine/ that holds the copy.
 inline constexpr const char* conversion_directory = "conversion";
 
-/// Provides the engines to a conversion, and hears of its progress.
+/// Provides the engines to a conversion, and receives its progress reports.
 class ConversionHost {
 public:
     struct Traits {

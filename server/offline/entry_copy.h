@@ -14,11 +14,11 @@ namespace ashlar::host {
 
 struct CopiedEntries {
     std::uint64_t entries = 0;
-    std::uint64_t hints = 0;     ///< These are among the entries.
-    std::uint64_t checksum = 0;  ///< It covers the keys, the entries and their order.
+    std::uint64_t hints = 0;     ///< Included in `entries`.
+    std::uint64_t checksum = 0;  ///< Covers the keys, the entries and their order.
 };
 
-/// Is called often, with the number of entries so far.
+/// A callback that is called often with the number of entries processed so far.
 using EntryProgress = std::function<void(std::uint64_t)>;
 
 /// Leaves out dropped tables and delivered hints. The copy is durable on success. An error says which of the two

@@ -25,8 +25,9 @@ Error refused(const std::string& path) {
     return fail(Code::io, kit::text(path, ": cannot change the owner: ", std::strerror(errno)));
 }
 
-/// What is in an open directory, which is closed. Names are opened one by one from there, so that nobody can lead root
-/// elsewhere by a link that appears meanwhile. `all`: also files with several names, one of which may be elsewhere.
+/// Recursively changes the owner of an open directory's contents, and closes the descriptor. Each name is opened
+/// relative to its directory, so that a link created meanwhile cannot redirect root. Files with several hard links, one
+/// of which may be elsewhere, are changed only if `all` is set.
 bool give_entries(int descriptor, uid_t user, bool all) {
     const std::unique_ptr<DIR, int (*)(DIR*)> directory(::fdopendir(descriptor), ::closedir);
     if (!directory) return ::close(descriptor), false;
@@ -64,7 +65,7 @@ Result<void> give_directory(const std::string& path, uid_t user) {
     struct stat facts {};
     if (descriptor < 0 || ::fstat(descriptor, &facts) != 0) return refused(path);
     const bool is_another = facts.st_uid != user;
-    // The directory goes last: what was interrupted begins anew.
+    // Change the directory's own owner last, so that an interrupted run starts over.
     if (!give_entries(descriptor, user, is_another)) return refused(path);
     if (is_another && ::chown(path.c_str(), user, static_cast<gid_t>(-1)) != 0) return refused(path);
     return {};
@@ -74,7 +75,7 @@ Result<void> give_secret(const std::string& path, const std::string& folder, uid
     const std::string inner = std::filesystem::path(path).lexically_normal();
     if (!inner.starts_with(folder + "/")) return {};
     const FileDescriptor file(::open(inner.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    if (!file.is_open()) return {};  // the start says what is wrong with it
+    if (!file.is_open()) return {};  // The node's start will report the problem.
     struct stat facts {};
     const bool is_secret = ::fstat(file.get(), &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & 0077) == 0;
     if (!is_secret || facts.st_uid == user || ::fchown(file.get(), user, static_cast<gid_t>(-1)) == 0) return {};

@@ -1,5 +1,5 @@
-// Gives a node's files to the user that it runs as, before it gives up the rights of root: for the service and the
-// container, which know the user, while the settings name the files.
+// Implements `ashlard --give-to`, which transfers a node's files from root to the user that the node runs as. The
+// systemd service and the container need it, because they know the user while only the settings know the files.
 #pragma once
 
 #include <sys/types.h>
@@ -10,15 +10,15 @@
 
 namespace ashlar::host {
 
-/// The name of a user, or a number. Fails with not_found.
+/// Resolves a user name or a numeric user ID. Fails with not_found.
 Result<uid_t> user_of(const std::string& name);
-/// Makes the data directory, and gives `user` all that is in it. A link is followed only at the top, since what is
-/// below may have been laid by that user. Fails with io.
+/// Creates the data directory if necessary, and makes `user` the owner of everything in it. A symbolic link is followed
+/// only at the top, because that user may have planted links below it. Fails with io.
 Result<void> give_directory(const std::string& path, uid_t user);
-/// Gives a file to `user` if nobody but its owner may read it, and it lies below `folder`: keys elsewhere may be those
-/// of other programs, too. Fails with io.
+/// Makes `user` the owner of a file, provided that only its owner can read it and that it lies below `folder`. Keys
+/// elsewhere may be shared with other programs. Fails with io.
 Result<void> give_secret(const std::string& path, const std::string& folder, uid_t user);
-/// Both, for what the settings name.
+/// Transfers the configured TLS files and the data directory to `user`.
 Result<void> hand_over(const Config& config, const std::string& user);
 
 }  // namespace ashlar::host

@@ -1,5 +1,5 @@
-// One node's files in a backup, as a disk for its storage engine: each name stands for an object in the backup's
-// directory. Nothing else can be opened, and nothing can be changed.
+// Presents one node's files in a backup as a read-only disk for its storage engine. Each file name maps to an object in
+// the backup's directory, and no other file can be opened.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace ashlar::host {
 
 class ObjectDisk final : public Disk {
 public:
-    /// `objects` by the names of the files; `disk` is the backup's directory and outlives this one.
+    /// `objects` maps file names to object names. `disk` is the backup's directory, and must outlive this object.
     ObjectDisk(Disk& disk, std::map<std::string, std::string> objects) : disk_(disk), objects_(std::move(objects)) {}
 
     Result<std::unique_ptr<ReadFile>> open(const std::string& path) noexcept override {

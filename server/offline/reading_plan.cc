@@ -34,7 +34,7 @@ bool parse_bytes(const std::string& hex, Bytes& into) {
     return hex.size() % 2 == 0;
 }
 
-bool take(const std::vector<std::string>& words, ReadingPlan& out) {
+bool parse_plan_line(const std::vector<std::string>& words, ReadingPlan& out) {
     const std::string& what = words.front();
     if (what == "after" && words.size() == 4) {
         out.range.resume = true;
@@ -82,7 +82,7 @@ Result<ReadingPlan> read_plan(std::istream& from) {
         std::vector<std::string> words;
         std::istringstream split(line);
         for (std::string word; std::getline(split, word, ' ');) words.push_back(word);
-        if (line.size() > line_bytes_max || words.empty() || !take(words, out))
+        if (line.size() > line_bytes_max || words.empty() || !parse_plan_line(words, out))
             return fail(Code::invalid_request, kit::text("invalid line in the reading plan: ", line.substr(0, 200)));
     }
     return fail(Code::invalid_request, "the reading plan on standard input is truncated");

@@ -1,15 +1,17 @@
-// What `ashlar backup` tells `ashlard --read-backup` on standard input: which tables, and the files of each node.
+// The plan that `ashlar backup` passes to `ashlard --read-backup` on standard input. It lists the tables to read and
+// the files of each node.
 //
-// Lines of words with one blank between them, made by the command from the backup's own list (clients/cli/backup). All
-// names are plain: letters, digits, '.', '_' and '-', not beginning with '.'. So none leads out of the directory.
+// The command (clients/cli/backup) generates the plan from the backup's own file list. Each line consists of words
+// separated by single spaces. File and object names may contain only letters, digits, '.', '_' and '-', and must not
+// begin with '.', so they cannot escape from the directory.
 //
 //   ashlar-reading-plan 1
-//   after TOKEN TABLE KEY           hex, number, hex: only entries behind this key
-//   key KEY                         hex: only this one
+//   after TOKEN TABLE KEY           hex, number, hex: read only the entries after this key
+//   key KEY                         hex: read only this key
 //   table ID RESOLVER
 //   group-by ID SEPARATOR           the table's setting in hex; only with `key`
 //   node ID FORM ENGINE             FORM: engine or entries
-//   file NAME OBJECT                of the node before it
+//   file NAME OBJECT                a file of the preceding node
 //   end
 //   count                           report the entries of each node; after `end`, where older readers do not look
 #pragma once
@@ -29,16 +31,16 @@ struct ReadingPlan {
         std::string id;
         bool entries = false;
         std::string engine;
-        std::map<std::string, std::string> objects;  ///< by file name
+        std::map<std::string, std::string> objects;  ///< Maps file names to object names.
     };
-    std::map<TableId, std::string> resolvers;  ///< of the tables that are wanted
-    std::map<TableId, char> separators;        ///< of those with groups
+    std::map<TableId, std::string> resolvers;  ///< The tables to read, with their resolvers.
+    std::map<TableId, char> separators;        ///< The separators of the tables that have key groups.
     std::vector<Node> nodes;
     ScanRange range;
     std::optional<Bytes> key;
     bool counts = false;
-    /// Each count ends with a byte that says whether it must equal the node's own. Commands before 0.10.0 do not expect
-    /// it.
+    /// If set, each count ends with a byte that says whether it must equal the node's own count. Commands before 0.10.0
+    /// do not expect that byte.
     bool tells_exactness = false;
 };
 

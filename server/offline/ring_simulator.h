@@ -1,15 +1,16 @@
-// `ashlard --simulate-ring`, for `ashlar cluster simulate`: loads the partitioner and the replicator, and prints what
-// they make of a cluster that is only described.
+// Implements `ashlard --simulate-ring` for `ashlar cluster simulate`. It loads the partitioner and the replicator, and
+// prints how they would lay out a hypothetical cluster.
 //
-// The description is NAME=NUMBER, separated by commas: nodes, datacentres, racks, joining, leaving, replicas, level
-// (as in port::Level), lost (as in balance::Lost). The answer is lines of NAME VALUE.
+// The description is a comma-separated list of NAME=NUMBER, with the names nodes, datacentres, racks, joining, leaving,
+// replicas, level (as in port::Level) and lost (as in balance::Lost). The output consists of lines of the form NAME
+// VALUE.
 #pragma once
 
 #include "host/config/flags.h"
 
 namespace ashlar::host {
 
-/// The exit code.
+/// Returns the exit code.
 int simulate_ring(const Flags& flags);
 
 }  // namespace ashlar::host

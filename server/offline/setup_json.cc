@@ -9,7 +9,8 @@
 namespace ashlar::host {
 namespace {
 
-/// Settings are UTF-8 without control characters; the names of files may have some.
+/// Quotes a JSON string. Settings are UTF-8 without control characters, but file names may contain some, which become
+/// spaces.
 std::string json_text(std::string_view text) {
     std::string out = "\"";
     for (char c : text) {

@@ -1,5 +1,5 @@
-// The settings in force and what they need, as one JSON object for programs: `ashlar doctor` reads it, so that there is
-// one reader of the configuration.
+// Describes the effective settings and their resource requirements as one JSON object. `ashlar doctor` reads it, so
+// that it needs no configuration parser of its own.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace ashlar::host {
 
-/// {"clustered": .., "needs": {"descriptors": .., "memory_bytes": ..}, "certificate": {"name": .., "ends": ..,
-/// "remedy": ..}, "settings": {NAME: {"value": .., "number": .., "origin": ..}}}. `number` is in bytes or microseconds
-/// where the setting is a size or a time. `certificate`: of the node, which clients refuse so many seconds after
-/// 1970, and what to do about that by now; absent without keys. "stored": {"cluster": .., "name": .., "has_ring": ..}
-/// is what the data directory belongs to, if a node has run there.
+/// Returns {"clustered": .., "needs": {"descriptors": .., "memory_bytes": ..}, "certificate": {"name": .., "ends": ..,
+/// "remedy": ..}, "stored": {"cluster": .., "name": .., "has_ring": ..}, "settings": {NAME: {"value": .., "number": ..,
+/// "origin": ..}}}. `number` is in bytes or microseconds for a size or a duration. `certificate` is present only with
+/// TLS; `ends` is the Unix time from which clients reject the node, and `remedy` is set once renewal is due. `stored`
+/// identifies the data directory, and is present only if a node has run there.
 std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now);
 
 }  // namespace ashlar::host

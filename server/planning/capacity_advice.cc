@@ -18,9 +18,10 @@ using port::CapacityRules;
 using State = CapacityAdvice::State;
 
 constexpr Duration average_most = seconds(60);
-/// Fewer nodes must do by so much lower targets, so that the next rise does not bring them back.
+/// Before scaling down, the remaining nodes must meet targets that are scaled by this factor, so that the next rise in
+/// load does not bring the removed nodes back.
 constexpr std::uint32_t spare_milli = 800;
-/// The last new node was in vain only if a request takes at least so much of the work that it took before.
+/// Adding a node counts as ineffective only if the work per request is now above this percentage of what it was before.
 constexpr std::uint32_t dearer_percent = 115;
 constexpr std::uint32_t full_milli = 850, calm_milli = 500, waits_long_milli = 500;
 
@@ -40,18 +41,19 @@ std::string byte_text(std::uint64_t bytes) {
     return bytes < 10'000'000'000 ? kit::text(bytes / 1'000'000, " MB") : kit::text(bytes / 1'000'000'000, " GB");
 }
 
-/// Who leaves last comes first: those that people named, then "n4" before "n10".
+/// A sort key by which the node to remove first is the greatest. Nodes with generated names are removed before those
+/// that an operator named, and "n10" before "n4".
 auto stays_by(const CapacityNode& node) {
     const std::string& name = node.machine.empty() ? node.name : node.machine;
     return std::tuple(kit::is_given_name(name, node.datacentre), name.size(), View(name));
 }
 
-/// As a plan names the node with all others of its machine.
+/// Returns the name by which a plan refers to the node, or to its whole machine if the machine runs several nodes.
 std::string unit_word(const CapacityNode& node) {
     return node.machine.empty() ? node.name : kit::machine_word(node.machine);
 }
 
-/// Judges one group. What it says first counts (docs/scaling.md lists it in this order).
+/// Computes the advice for one group. The first condition that applies decides, in the order of docs/scaling.md.
 class Judge {
 public:
     Judge(const CapacityGroup& group, const CapacityHistory& history, const CapacityRules& rules)
@@ -63,16 +65,16 @@ public:
           seen_(history.all(window_)) {
         if (!seen_.empty()) now_ = seen_.back();
         const std::uint64_t share = now_.data_bytes / std::max(have_, 1u);
-        back_ = rules.machine_time + seconds(static_cast<std::int64_t>(share / bytes_a_second));
-        short_for_ = std::max(rules.short_for, Duration{back_.us / 10});
-        ample_for_ = std::max(rules.ample_for, Duration{back_.us * 3});
+        time_to_serve_ = rules.machine_time + seconds(static_cast<std::int64_t>(share / bytes_a_second));
+        short_for_ = std::max(rules.short_for, Duration{time_to_serve_.us / 10});
+        ample_for_ = std::max(rules.ample_for, Duration{time_to_serve_.us * 3});
         out_.counts_machines =
             std::ranges::any_of(group.nodes, [](const CapacityNode& node) { return !node.machine.empty(); });
         nodes_ = have_;
         if (out_.counts_machines) {
             nodes_ = static_cast<std::uint32_t>(
                 std::ranges::count_if(group.nodes, [](const CapacityNode& node) { return node.capacity != 0; }));
-            // The target is that of one node.
+            // The configured request rate is per node, so scale it to a whole machine.
             const std::uint64_t each = std::uint64_t{rules.requests} * std::max(nodes_, have_) / std::max(have_, 1u);
             rules_.requests = static_cast<std::uint32_t>(std::min<std::uint64_t>(each, UINT32_MAX));
         }
@@ -88,11 +90,12 @@ public:
     }
 
     CapacityAdvice advice() {
-        if (seen_.empty()) say(State::blocked, "no advice yet: this node has just started");
+        if (seen_.empty()) conclude(State::blocked, "no advice yet: this node has just started");
         if (seen_.empty()) return std::move(out_);
-        const bool is_said =
+        const bool is_decided =
             has_changed() || is_moving() || is_blocked() || is_short() || is_uneven() || is_slow() || is_ample();
-        if (!is_said) say(State::steady, kit::text(nodes_text(have_), have_ == 1 ? " is" : " are", " enough: ", use()));
+        if (!is_decided)
+            conclude(State::steady, kit::text(nodes_text(have_), have_ == 1 ? " is" : " are", " enough: ", use()));
         return std::move(out_);
     }
 
@@ -110,13 +113,13 @@ private:
     std::uint32_t busy(const CapacitySample& load) const {
         return static_cast<std::uint32_t>(load.load_milli / std::max(have_, 1u));
     }
-    bool say(State state, std::string sentence) {
+    bool conclude(State state, std::string sentence) {
         out_.state = state;
         out_.sentence = (group_.datacentre.empty() ? "" : group_.datacentre + ": ") + std::move(sentence);
         return true;
     }
 
-    /// "71% busy", or what else the need comes from.
+    /// Describes the measurement that determines the need, such as "71% busy".
     std::string cause(const CapacitySample& load) const {
         CapacityRules no_requests = rules_;
         no_requests.requests = 0;
@@ -137,31 +140,32 @@ private:
         return out;
     }
 
-    /// For how long more nodes have been needed without a break.
+    /// Returns how long the group has continuously needed more nodes.
     Duration lacking_for() const {
         Instant since = now_.at;
         for (auto at = seen_.rbegin(); at != seen_.rend() && needed(*at) > have_; ++at) since = at->at;
         return now_.at - since;
     }
 
-    /// Since the last sample: what was needed before says nothing of the next step.
+    /// Withholds advice if the ring has changed since the last sample, because the history no longer applies.
     bool has_changed() {
         const std::uint32_t have = count_units(group_);
-        // Nor does what nodes did while they sent each other data.
+        // Samples that were taken during a rebalancing do not apply afterwards either.
         const bool has_moved = history_.moves() && !group_.moves;
         if (have == have_ && !has_moved) return false;
         out_.have = out_.wanted = have;
-        return say(State::moving, "no advice yet: the ring has just changed");
+        return conclude(State::moving, "no advice yet: the ring has just changed");
     }
 
     bool is_moving() {
         if (!group_.moves) return false;
         const auto leaving = std::ranges::find(group_.nodes, 0u, &CapacityNode::capacity);
         if (leaving == group_.nodes.end() || need_ <= have_ || lacking_for() < short_for_)
-            return say(State::moving, "no advice during rebalancing" + (out_.down.empty() ? "" : "; " + who_is_down()));
+            return conclude(State::moving,
+                            "no advice during rebalancing" + (out_.down.empty() ? "" : "; " + who_is_down()));
         out_.wanted = need_;
-        return say(State::moving, kit::text(nodes_text(need_), " are needed, but ", unit_word(*leaving),
-                                            " is being removed. To keep it: ashlar cluster cancel"));
+        return conclude(State::moving, kit::text(nodes_text(need_), " are needed, but ", unit_word(*leaving),
+                                                 " is being removed. To keep it: ashlar cluster cancel"));
     }
 
     std::string who_is_down() const {
@@ -175,16 +179,16 @@ private:
     }
 
     bool is_blocked() {
-        if (!out_.down.empty()) return say(State::blocked, "no advice: " + who_is_down());
+        if (!out_.down.empty()) return conclude(State::blocked, "no advice: " + who_is_down());
         const auto refused = std::ranges::find_if(group_.nodes, &CapacityNode::is_refused);
         return refused != group_.nodes.end() &&
-               say(State::blocked, kit::text("no advice: ", refused->name,
-                                             " is running with incompatible plugins or an incompatible protocol "
-                                             "version; `ashlar status` shows the mismatch"));
+               conclude(State::blocked, kit::text("no advice: ", refused->name,
+                                                  " is running with incompatible plugins or an incompatible protocol "
+                                                  "version; `ashlar status` shows the mismatch"));
     }
 
-    /// More nodes are about as busy as fewer were: they have that much more work with each request. Disks and requests
-    /// are shared out in any case.
+    /// Whether the nodes are about as busy as before the last node was added, which means that each request now causes
+    /// more work. Only load is compared, because disk usage and requests always spread over the added nodes.
     bool brought_no_relief() const {
         const auto& before = history_.before_growth();
         if (!before || now_.at - history_.since() < short_for_ || needed_by_load(now_) <= have_) return false;
@@ -192,8 +196,8 @@ private:
             return false;
         const std::uint64_t then = before->sample.load_milli * std::max<std::uint64_t>(now_.requests, 1);
         const std::uint64_t now = now_.load_milli * std::max<std::uint64_t>(before->sample.requests, 1);
-        // Halfway between as much work as then, and as much more as there are more nodes. It varies by some percent in
-        // any case.
+        // The work per request must have grown by at least half as much as the number of nodes, and by more than its
+        // normal variation.
         return now * 2 * before->have > then * (before->have + have_) && now * 100 > then * dearer_percent;
     }
 
@@ -201,48 +205,49 @@ private:
         if (need_ <= have_) return false;
         if (brought_no_relief()) {
             const auto& before = *history_.before_growth();
-            return say(State::no_relief,
-                       kit::text("adding the last ", unit(), " did not help: nodes were ",
-                                 before.sample.load_milli / std::max(before.have, 1u) / 10, "% busy at ",
-                                 before.sample.requests, " req/s before, and are ", busy(now_) / 10, "% busy at ",
-                                 now_.requests,
-                                 " req/s now. Look for a hot key, or for a table with a replica on every node"));
+            return conclude(State::no_relief,
+                            kit::text("adding the last ", unit(), " did not help: nodes were ",
+                                      before.sample.load_milli / std::max(before.have, 1u) / 10, "% busy at ",
+                                      before.sample.requests, " req/s before, and are ", busy(now_) / 10, "% busy at ",
+                                      now_.requests,
+                                      " req/s now. Look for a hot key, or for a table with a replica on every node"));
         }
         const Duration lacking = lacking_for();
         const std::string needs =
             kit::text("may need to scale up from ", have_, " to ", nodes_text(need_), ": ", cause(now_), " for ");
         if (lacking < short_for_)
-            return say(State::rising, kit::text(needs, time_text(lacking), " (scaling up is advised after ",
-                                                time_text(short_for_), ")"));
-        // The first third of the wait may still have been the rise.
+            return conclude(State::rising, kit::text(needs, time_text(lacking), " (scaling up is advised after ",
+                                                     time_text(short_for_), ")"));
+        // Ignore the first third of the waiting period, when the load may still have been rising.
         std::uint32_t least = 2 * have_;
         for (const CapacitySample& load : seen_)
             if (now_.at - load.at <= Duration{short_for_.us / 3 * 2}) least = std::min(least, needed(load));
         out_.wanted = std::max(least, have_ + 1);
         const std::string then =
             group_.waiting.empty()
-                ? kit::text("A new ", unit(), " would receive its data in about ", time_text(back_))
+                ? kit::text("A new ", unit(), " would receive its data in about ", time_text(time_to_serve_))
                 : kit::text(group_.waiting.front(), " is waiting to join: ashlar cluster plan --join ",
                             group_.waiting.front());
-        return say(State::lacking, kit::text("scale up from ", have_, " to ", nodes_text(out_.wanted), ": ",
-                                             cause(now_), " for ", time_text(lacking), ". ", then));
+        return conclude(State::lacking, kit::text("scale up from ", have_, " to ", nodes_text(out_.wanted), ": ",
+                                                  cause(now_), " for ", time_text(lacking), ". ", then));
     }
 
     bool is_uneven() {
         const auto busiest = std::ranges::max_element(group_.nodes, {}, &CapacityNode::busy_milli);
         if (group_.nodes.size() < 2 || busiest->busy_milli <= full_milli) return false;
         if (!busiest->hot_key.empty())
-            return say(State::uneven,
-                       kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy because of one hot ",
-                                 busiest->is_group_hot ? "key group, " : "key, ", busiest->hot_key,
-                                 ": adding nodes or rebalancing would not help"));
+            return conclude(State::uneven,
+                            kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy because of one hot ",
+                                      busiest->is_group_hot ? "key group, " : "key, ", busiest->hot_key,
+                                      ": adding nodes or rebalancing would not help"));
         std::uint64_t others = 0;
         for (const CapacityNode& node : group_.nodes) others += node.busy_milli;
         others = (others - busiest->busy_milli) / (group_.nodes.size() - 1);
-        return say(State::uneven,
-                   kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy while the other nodes average ",
-                             others / 10,
-                             "%: adding nodes would not help. To move partitions off it: ashlar cluster plan balance"));
+        return conclude(
+            State::uneven,
+            kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy while the other nodes average ",
+                      others / 10,
+                      "%: adding nodes would not help. To move partitions off it: ashlar cluster plan balance"));
     }
 
     bool is_slow() {
@@ -252,10 +257,10 @@ private:
         if (!any_waits) return false;
         // A node's load includes the time that it waits for other replicas, so it does not say which node is slow.
         const std::string cause = group_.slow_cause ? group_.slow_cause() : "";
-        return say(State::slow,
-                   kit::text("requests are slow although their coordinators are not busy",
-                             cause.empty() ? "" : ", and on this node most of them waited for " + cause,
-                             ". Run `ashlar slow` to see where the time goes. Adding nodes would not help"));
+        return conclude(State::slow,
+                        kit::text("requests are slow although their coordinators are not busy",
+                                  cause.empty() ? "" : ", and on this node most of them waited for " + cause,
+                                  ". Run `ashlar slow` to see where the time goes. Adding nodes would not help"));
     }
 
     bool is_ample() {
@@ -264,36 +269,36 @@ private:
         const auto silent = std::ranges::find_if(
             group_.nodes, [](const CapacityNode& node) { return node.capacity != 0 && node.busy_milli == 0; });
         if (silent != group_.nodes.end())
-            return say(State::blocked, kit::text("no advice: ", silent->name, " has not reported its load yet"));
+            return conclude(State::blocked, kit::text("no advice: ", silent->name, " has not reported its load yet"));
         const auto refilled = std::ranges::find(group_.nodes, true, &CapacityNode::is_refilled);
         if (refilled != group_.nodes.end())
-            return say(State::blocked, kit::text("no advice: ", refilled->name, " is still being rebuilt"));
+            return conclude(State::blocked, kit::text("no advice: ", refilled->name, " is still being rebuilt"));
         const std::vector<CapacitySample> waited = history_.last(ample_for_, window_);
         std::uint32_t highest = 0, busiest = 0;
         for (const CapacitySample& load : waited) {
             highest = std::max(highest, load.is_whole ? needed(load, spare_milli) : have_);
             busiest = std::max(busiest, busy(load));
         }
-        if (waited.empty() || highest >= have_) return say_quiet(spare);
-        // Data must have come to rest before the next ones go.
+        if (waited.empty() || highest >= have_) return conclude_quiet(spare);
+        // Remove at most a quarter of the nodes, so that one rebalancing finishes before more nodes leave.
         out_.wanted = std::max(highest, have_ - std::max(have_ / 4, 1u));
         const CapacityNode& leaver = *leaver_of_largest_rack();
         out_.leave = unit_word(leaver);
         std::uint64_t bytes = 0;
         for (const CapacityNode& node : group_.nodes) bytes += unit_word(node) == out_.leave ? node.data_bytes : 0;
-        return say(State::ample,
-                   kit::text("scale down from ", have_, " to ", nodes_text(out_.wanted), ": at most ", busiest / 10,
-                             "% busy in the last ", time_text(ample_for_), ". To remove ", out_.leave, " and move ",
-                             byte_text(bytes), ": ashlar cluster plan --leave ", out_.leave));
+        return conclude(State::ample, kit::text("scale down from ", have_, " to ", nodes_text(out_.wanted),
+                                                ": at most ", busiest / 10, "% busy in the last ",
+                                                time_text(ample_for_), ". To remove ", out_.leave, " and move ",
+                                                byte_text(bytes), ": ashlar cluster plan --leave ", out_.leave));
     }
 
-    bool say_quiet(std::uint32_t spare) {
+    bool conclude_quiet(std::uint32_t spare) {
         Instant since = now_.at;
         for (auto at = seen_.rbegin(); at != seen_.rend() && needed(*at, spare_milli) < have_; ++at) since = at->at;
-        return say(State::quiet,
-                   kit::text("may be able to scale down from ", have_, " to ", nodes_text(spare), ": ", use(),
-                             "; load has been low for ", time_text(std::min(now_.at - since, ample_for_)),
-                             " (scaling down is advised after ", time_text(ample_for_), ")"));
+        return conclude(State::quiet,
+                        kit::text("may be able to scale down from ", have_, " to ", nodes_text(spare), ": ", use(),
+                                  "; load has been low for ", time_text(std::min(now_.at - since, ample_for_)),
+                                  " (scaling down is advised after ", time_text(ample_for_), ")"));
     }
 
     const CapacityNode* leaver_of_largest_rack() const {
@@ -307,13 +312,13 @@ private:
 
     const CapacityGroup& group_;
     const CapacityHistory& history_;
-    CapacityRules rules_;  ///< of one unit
+    CapacityRules rules_;  ///< The targets for one unit (see count_units).
     std::uint32_t have_;
-    std::uint32_t nodes_ = 0;  ///< in these units
+    std::uint32_t nodes_ = 0;  ///< The number of nodes in the `have_` units.
     Duration window_;
-    std::vector<CapacitySample> seen_;  ///< averages since the last change of the ring
+    std::vector<CapacitySample> seen_;  ///< Averages since the last ring change.
     CapacitySample now_{};
-    Duration back_{0};  ///< until a node that is asked for serves
+    Duration time_to_serve_{0};  ///< The time from requesting a new node until it serves.
     Duration short_for_{0}, ample_for_{0};
     std::uint32_t need_ = 0;
     CapacityAdvice out_;
@@ -334,7 +339,7 @@ std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, st
     const auto target = [part_milli](std::uint64_t rule) {
         return std::max<std::uint64_t>(rule * part_milli / 1000, 1);
     };
-    // A cluster may have fewer nodes than replicas, and keeps what it has then.
+    // A cluster that already has fewer nodes than replicas is not asked to grow for that reason.
     std::uint32_t need =
         std::max({std::min(replicas, have), rules.least, rounded_up(load.load_milli, target(rules.load_milli)), 1u});
     if (rules.requests != 0) need = std::max(need, rounded_up(load.requests, target(rules.requests)));

@@ -1,8 +1,9 @@
-// How many nodes a group needs, in one sentence with its numbers. Pure.
+// Computes how many nodes a group needs, and explains the result in one sentence. The functions are pure.
 //
-// The need is the highest of what load, disks and requests ask for. It must stand for some minutes before a node is
-// asked for, and longer before one may go: a step has to be worth the data that it moves. What is not known counts as
-// nothing for growing, and forbids shrinking (docs/internals/decisions/033-capacity-by-load.md).
+// The need is the largest of the numbers that load, disk usage and request rate call for. It must persist for some
+// minutes before the advice is to add a node, and for longer before it is to remove one, because every change moves
+// data. Missing measurements never cause growth, and they prevent shrinking
+// (docs/internals/decisions/033-capacity-by-load.md).
 #pragma once
 
 #include <functional>
@@ -17,33 +18,33 @@ struct CapacityNode {
     std::string name;
     std::string datacentre;
     std::string rack;
-    std::string machine{};         ///< empty: it has one to itself
-    std::uint32_t capacity = 1;    ///< in the wanted ring; 0: it leaves
-    std::uint32_t busy_milli = 0;  ///< 0: it does not say
-    std::uint32_t load_milli = 0;  ///< x 1000: 500: its clients wait too long
+    std::string machine{};         ///< Empty if the node has a machine to itself.
+    std::uint32_t capacity = 1;    ///< The node's weight in the target ring, or 0 if it is leaving.
+    std::uint32_t busy_milli = 0;  ///< The utilisation in thousandths, or 0 if the node does not report it.
+    std::uint32_t load_milli = 0;  ///< The load in thousandths. From 500 on, clients wait too long.
     std::uint64_t data_bytes = 0;
-    std::string hot_key;        ///< "'cart:7' of table orders"; empty: none
-    bool is_group_hot = false;  ///< `hot_key` stands for a group of keys
+    std::string hot_key;        ///< A description such as "'cart:7' of table orders", or empty.
+    bool is_group_hot = false;  ///< Whether `hot_key` names a key group.
     bool is_down = false;
-    bool is_refused = false;  ///< it runs, with other plugins or protocols (member/compatibility.h)
+    bool is_refused = false;  ///< The node runs, but with incompatible plugins or protocols (member/compatibility.h).
     bool is_refilled = false;
 };
 
 struct CapacityGroup {
-    std::string datacentre;  ///< empty: the whole cluster
+    std::string datacentre;  ///< Empty if the group is the whole cluster.
     std::uint32_t replicas = 1;
-    std::vector<CapacityNode> nodes;   ///< members, also those that leave
-    std::vector<std::string> waiting;  ///< new nodes there
-    bool moves = false;                ///< partitions move, here or elsewhere
+    std::vector<CapacityNode> nodes;   ///< The members, including those that are leaving.
+    std::vector<std::string> waiting;  ///< New nodes of the group that are waiting to be added.
+    bool moves = false;                ///< Whether partitions are moving anywhere in the cluster.
     /// If set, returns what most of this node's slow requests waited for, or an empty string if it cannot tell.
     std::function<std::string()> slow_cause{};
 };
 
-/// What has a share of the keys. Where some run several nodes these are machines, and all that the advice counts and
-/// names is whole machines.
+/// Counts the units that own keys. A unit is normally a node. If machines run several nodes, a unit is a machine, and
+/// the advice counts and names only whole machines.
 std::uint32_t count_units(const CapacityGroup& group);
 
-/// How many nodes a load needs. `part_milli`: the targets are so much lower.
+/// Returns the number of nodes that `load` needs. The targets in `rules` are scaled by `part_milli` / 1000.
 std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, std::uint32_t replicas,
                               const port::CapacityRules& rules, std::uint32_t part_milli = 1000);
 

@@ -9,11 +9,11 @@ namespace {
 constexpr Duration samples_kept = seconds(3600), minutes_kept = seconds(48 * 3600);
 constexpr Duration minute = seconds(60);
 
-/// Adds up samples and takes them off again.
+/// A running sum of samples, for a moving average.
 struct Sum {
     CapacitySample of;
     std::uint64_t count = 0;
-    std::uint64_t partial = 0;  ///< samples in which a node said nothing
+    std::uint64_t partial = 0;  ///< The number of samples to which some node did not contribute.
 
     void add(const CapacitySample& one) {
         of.load_milli += one.load_milli;
@@ -60,7 +60,7 @@ void CapacityHistory::add_minute() {
     while (minutes_.back().at - minutes_.front().at > minutes_kept) minutes_.pop_front();
 }
 
-/// Of each sample since `from`: the average of the window that ends with it.
+/// Returns, for each sample since `from`, the average of the window that ends with that sample.
 std::vector<CapacitySample> CapacityHistory::averages(Instant from, Duration window) const {
     std::vector<CapacitySample> out;
     Sum sum;

@@ -1,6 +1,7 @@
-// What the nodes of a group have had to do: every few seconds for an hour, and each minute for two days. Pure.
+// The load history of a group of nodes: a sample every few seconds for the last hour, and one per minute for two days.
+// The class is pure.
 //
-// It begins anew with each change of the ring: what nodes were busy with before says little of the next step.
+// The history restarts at every ring change, because earlier measurements say little about the new ring.
 #pragma once
 
 #include <cstdint>
@@ -12,33 +13,34 @@
 
 namespace ashlar::balance {
 
-/// Of all nodes of a group, at a moment or on average.
+/// The totals of all nodes of a group, either at one moment or averaged over time.
 struct CapacitySample {
     Instant at{0};
-    std::uint64_t load_milli = 0;  ///< x 1000: how busy the nodes are, each by its share of the capacity
-    std::uint64_t requests = 0;    ///< a second, as replicas
-    std::uint64_t data_bytes = 0;  ///< of nodes that say how large their disk is
+    std::uint64_t load_milli = 0;  ///< The sum of the nodes' utilisation in thousandths, weighted by their capacity.
+    std::uint64_t requests = 0;    ///< Requests per second that the nodes serve as replicas.
+    std::uint64_t data_bytes = 0;  ///< Counts only nodes that report their disk size.
     std::uint64_t disk_bytes = 0;
-    bool is_whole = true;  ///< every node said how busy it is
+    bool is_whole = true;  ///< Whether every node reported its utilisation.
 };
 
 class CapacityHistory {
 public:
     static constexpr Duration pause = seconds(5);
 
-    /// `have`: nodes in the wanted ring. `moves`: partitions are on their way to it.
+    /// Adds a sample. `have` is the number of nodes in the target ring, and `moves` is true during a rebalancing.
     void add(const CapacitySample& sample, std::uint32_t have, bool moves);
     std::uint32_t have() const { return have_; }
     bool moves() const { return moves_; }
-    Instant since() const { return since_; }  ///< the last change of the ring
+    Instant since() const { return since_; }  ///< The time of the last ring change.
 
-    /// Averages over `window` until each moment of the last `span`, oldest first. Nothing if it does not go back so
-    /// far.
+    /// Returns the moving averages over `window` for the last `span`, oldest first. The result is empty if the history
+    /// is shorter than `span`.
     std::vector<CapacitySample> last(Duration span, Duration window) const;
-    /// As many as there are, of each minute before the last hour.
+    /// Returns the moving averages over `window` for the whole history. Beyond the last hour, there is one average per
+    /// minute.
     std::vector<CapacitySample> all(Duration window) const;
 
-    /// What the nodes did before the last one was added.
+    /// The load and the number of nodes just before the last node was added.
     struct Before {
         CapacitySample sample;
         std::uint32_t have = 0;
@@ -53,7 +55,7 @@ private:
     bool moves_ = false;
     Instant since_{0};
     std::deque<CapacitySample> samples_;
-    std::deque<CapacitySample> minutes_;  ///< averages of each
+    std::deque<CapacitySample> minutes_;  ///< One average per minute.
     std::optional<Before> before_;
 };
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t note_bytes_max = 64 * 1024;
 
-/// How many units (count_units) these members are: nodes, but those of one machine once.
+/// Counts the units (see count_units) among the members in `datacentre`.
 std::uint32_t units_among(const std::vector<Member>& members, const NamedMachines& machines,
                           const std::string& datacentre) {
     CapacityGroup group;
@@ -46,7 +46,7 @@ CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& me
         out.data_bytes += entry->data_bytes;
         out.disk_bytes += entry->data_bytes + disks.free_bytes(*entry);
     }
-    // What is needed are nodes, or machines, of the average capacity.
+    // Express the load in nodes, or machines, of average capacity.
     out.load_milli =
         out.load_milli * units_among(agreed.members(), machines, datacentre) / std::max<std::uint64_t>(capacity, 1);
     return out;
@@ -76,11 +76,11 @@ void CapacityWatch::pump(const port::Turn& turn) {
     for (const std::string& datacentre : have)
         watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
                                          units_among(ring.members, machines, datacentre), agreed().move.any());
-    for (const port::CapacityAdvice& advice : advice({})) tell(advice);
+    for (const port::CapacityAdvice& advice : advice({})) log_advice(advice);
 }
 
-/// Once for each answer and size of the cluster: the figures alone change all the time.
-void CapacityWatch::tell(const port::CapacityAdvice& advice) {
+/// Logs the advice if its state or the cluster's size has changed. The figures alone change all the time.
+void CapacityWatch::log_advice(const port::CapacityAdvice& advice) {
     if (advice.state != port::CapacityAdvice::State::steady && !port::is_for_operators(advice.state)) return;
     std::optional<port::CapacityAdvice>& said = watched_[advice.datacentre].said;
     if (said && said->state == advice.state && said->have == advice.have) return;
@@ -91,7 +91,7 @@ void CapacityWatch::tell(const port::CapacityAdvice& advice) {
 std::string CapacityWatch::hot_key_of(const wire::RosterEntry& entry) const {
     const auto table = std::ranges::find(agreed().tables, entry.hot_key.table, &port::Table::id);
     if (table == agreed().tables.end()) return {};
-    // The advice goes to the log, and to everybody who may see the status.
+    // Hide the keys of restricted tables, because the advice is logged and shown to everyone who may see the status.
     if (access::is_closed(agreed(), &*table)) return "in table " + table->name;
     std::string key;
     for (const char letter : entry.hot_key.key)
@@ -132,7 +132,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);
         node.is_group_hot = hot != agreed().tables.end() && is_group(entry->hot_key, *hot);
     }
-    // More nodes on a machine of the cluster bring no more cores, and one that is not complete is not there yet.
+    // Ignore waiting nodes on a machine that is already in the cluster, since they add no cores, and those on a machine
+    // whose nodes have not all started yet.
     const NamedMachines::Entries all = names_.waiting();
     NamedMachines::Entries waiting;
     for (const wire::RosterEntry* entry : all) {

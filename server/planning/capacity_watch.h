@@ -1,6 +1,7 @@
-// Watches how busy the members are, and says how many nodes each data centre needs (capacity_advice.h).
+// Samples the members' load and advises how many nodes each data centre needs (see capacity_advice.h).
 //
-// Every node does so by itself, from gossip: any of them can answer, and nothing is lost when one fails. Loop only.
+// Every node computes the advice independently from gossip, so any node can answer and no history is lost when one
+// fails. Use the class only on the event loop.
 #pragma once
 
 #include <functional>
@@ -27,27 +28,27 @@ public:
 
     void pump(const port::Turn& turn) override;
     Instant due() const override { return look_at_; }
-    /// One for each data centre; none before there is a ring.
+    /// Returns the advice for each data centre, or an empty list before the cluster has a ring.
     std::vector<port::CapacityAdvice> advice(const port::CapacityRules& rules) const;
-    /// The advice by the usual rules, each with what autoscale says there.
+    /// Returns the advice under the default rules, with the autoscaler's note for each data centre appended.
     std::vector<port::CapacityAdvice> status() const;
 
     /// `cause` supplies CapacityGroup::slow_cause.
     void explain_slowness(std::function<std::string()> cause) { slow_cause_ = std::move(cause); }
 
-    /// In place of the last one. Only this node knows it.
+    /// Replaces the autoscaler's note. The note is kept only on this node.
     Result<void> keep(port::AutoscaleNote note, Instant now);
     const port::AutoscaleNote& note() const { return note_; }
 
 private:
     struct Watched {
         CapacityHistory history;
-        std::optional<port::CapacityAdvice> said;  ///< in the log, last
+        std::optional<port::CapacityAdvice> said;  ///< The advice that was last logged.
     };
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
     /// Whether each data centre has replicas of its own.
     bool has_datacentres() const;
-    void tell(const port::CapacityAdvice& advice);
+    void log_advice(const port::CapacityAdvice& advice);
     CapacityGroup group(const std::string& datacentre) const;
     std::string hot_key_of(const wire::RosterEntry& entry) const;
 
@@ -57,7 +58,7 @@ private:
     Log& log_;
     NamedEdits names_;
     std::function<std::string()> slow_cause_;
-    std::map<std::string, Watched> watched_;  ///< by data centre; "": the whole cluster
+    std::map<std::string, Watched> watched_;  ///< Indexed by data centre, or by "" for the whole cluster.
     Instant look_at_{0};
     port::AutoscaleNote note_;
     Instant noted_at_{0};

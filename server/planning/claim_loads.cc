@@ -7,9 +7,9 @@
 namespace ashlar::balance {
 namespace {
 
-/// Counts of less time say little.
+/// Counters that cover a shorter time are ignored as unreliable.
 constexpr Duration counted_least = seconds(5);
-/// So many written bytes cost about as much as another request.
+/// Writing this many bytes costs about as much as one more request.
 constexpr std::uint64_t bytes_a_request = 4096;
 
 std::vector<Token> cuts_of(const Ring& ring) {
@@ -20,7 +20,7 @@ std::vector<Token> cuts_of(const Ring& ring) {
 
 std::uint64_t each_minute(const wire::PartitionLoad& load, Duration counted) {
     const std::uint64_t cost = std::uint64_t{load.reads} + load.writes + load.written_bytes / bytes_a_request;
-    // What another node says is taken as far as the sums hold.
+    // The counts come from another node, so cap them to keep the sums from overflowing.
     return std::min<std::uint64_t>(cost, UINT32_MAX) * static_cast<std::uint64_t>(seconds(60).us / 1000) /
            static_cast<std::uint64_t>(counted.us / 1000);
 }
@@ -35,7 +35,8 @@ ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<MeasuredNode>&
     std::vector<std::uint64_t> served(ring.claims.size());
     out.copies.resize(ring.claims.size());
     for (const MeasuredNode& node : measured) {
-        // Whoever has most of a partition has all of it: others may lack some, or have what is left from before a move.
+        // Take the largest reported size as the partition's size. Other nodes may be missing data, or hold only
+        // leftovers from a rebalancing.
         std::map<std::size_t, std::uint64_t> held;
         for (const wire::PartitionLoad& load : node.partitions) held[ring.partition_of(load.first)] += load.held_bytes;
         for (const auto& [partition, bytes] : held) out.copies[partition] = std::max(out.copies[partition], bytes);
@@ -82,7 +83,7 @@ std::map<NodeId, std::uint32_t> load_shares(const KeyOwners& owners, const Ring&
             all += load;
         }
     }
-    // A million times as much has to fit.
+    // Scale the sums down so that they can be multiplied by a million without overflow.
     constexpr int bits = 40;
     const int cut = std::max(static_cast<int>(std::bit_width(all)) - bits, 0);
     std::map<NodeId, std::uint32_t> out;

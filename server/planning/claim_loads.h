@@ -1,4 +1,5 @@
-// What the members' counts mean for claims: the load that would move with each. Pure.
+// Converts the members' per-partition counters into the load that would move with each claim of the ring. The functions
+// are pure.
 #pragma once
 
 #include <map>
@@ -12,31 +13,36 @@
 namespace ashlar::balance {
 
 struct ClaimLoads {
-    std::vector<ClaimLoad> loads;           ///< one for each claim; requests a minute
-    std::vector<std::uint64_t> partitions;  ///< one for each claim, too: what its owners serve together
-    std::vector<std::uint64_t> copies;      ///< and the bytes of one copy; 0 in all: nobody said
-    std::uint64_t requests = 0;             ///< of all, a minute
-    std::vector<NodeId> unknown;            ///< members that did not say, or have just started
+    std::vector<ClaimLoad> loads;  ///< The load of each claim, with requests counted per minute.
+    /// For each claim, the requests that all replicas of its partition serve together.
+    std::vector<std::uint64_t> partitions;
+    /// For each claim, the bytes of one copy of its partition. All are 0 if no member reported sizes.
+    std::vector<std::uint64_t> copies;
+    std::uint64_t requests = 0;   ///< The requests per minute of all members.
+    std::vector<NodeId> unknown;  ///< Members that did not report, or have only just started.
 };
 
-/// Where keys live, by the table with most replicas.
+/// The placement of keys for the table with the most replicas.
 struct KeyOwners {
     const Ring& ring;
     const Replicator& replicator;
     Replication replication;
-    std::shared_ptr<const ring::PreferenceLists> known{};  ///< nullptr: they have to be computed
+    /// Cached preference lists, or null if they must be computed.
+    std::shared_ptr<const ring::PreferenceLists> known{};
 
     std::shared_ptr<const ring::PreferenceLists> lists() const {
         return known != nullptr ? known : ring::PreferenceLists::of(replicator, ring, replication);
     }
 };
 
-/// Whichever nodes served a partition's requests, its present owners share them evenly, so that a plan counts as soon
-/// as it is carried out. Each has them for the first claim of its own from there on, as preference lists go. An owner
-/// without figures counts as the others on average.
+/// Computes the load of each claim. A partition's requests are divided evenly among its current owners, whichever nodes
+/// served them, so that the result reflects a rebalancing as soon as it finishes. Each owner's part is attributed to
+/// its next claim along the ring, which is the claim that puts it on the preference list. An owner without measurements
+/// is assumed to serve the average of the others.
 ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<MeasuredNode>& measured);
 
-/// Each member's part of all load, in parts of a million, if `owners` had the partitions of the ring `measured`.
+/// Returns each member's share of the total load, in parts per million, under the placement `owners`. `measured` is the
+/// ring on which `loads` was measured.
 std::map<NodeId, std::uint32_t> load_shares(const KeyOwners& owners, const Ring& measured, const ClaimLoads& loads);
 
 }  // namespace ashlar::balance

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::uint64_t ppm_whole = 1'000'000;
 
-/// All, if this part of it is so much.
+/// Returns the total of which `bytes` is `ppm` parts per million.
 std::uint64_t whole_of(std::uint64_t bytes, std::uint32_t ppm) {
     return bytes / ppm * ppm_whole + bytes % ppm * ppm_whole / ppm;
 }
@@ -20,7 +20,7 @@ std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm) {
 
 CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const std::vector<MeasuredNode>& measured) {
     CopyBytes out;
-    std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // shares, by replication
+    std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // Shares by replication.
     for (const port::Table& table : placed.tables) {
         auto same = std::ranges::find(known, table.replication,
                                       &std::pair<Replication, std::map<NodeId, std::uint32_t>>::first);

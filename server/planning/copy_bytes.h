@@ -1,4 +1,4 @@
-// How large the tables are, from what the members say that they have. Pure.
+// Estimates the size of each table from the sizes that the members report. The functions are pure.
 #pragma once
 
 #include "balance/load_survey.h"
@@ -6,14 +6,15 @@
 
 namespace ashlar::balance {
 
-/// What a node takes in while clients are served; only for estimates of the time.
+/// The assumed rate at which a node receives data while it serves clients. It is used only to estimate durations.
 inline constexpr std::uint64_t bytes_a_second = 30'000'000;
 
-/// One copy of each table. Each member tells by what it has and its share; the median counts, for some may be on the
-/// way to have their share, and others may still have what they gave away. Nothing: nobody says.
+/// Estimates the size of one copy of each table. Each member's size is extrapolated from its share, and the median is
+/// used, because some members may still be receiving data and others may still hold data that has moved away. Tables
+/// that no member reports are omitted.
 CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const std::vector<MeasuredNode>& measured);
 
-/// So many parts of a million.
+/// Returns `ppm` parts per million of `bytes`.
 std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm);
 
 }  // namespace ashlar::balance

@@ -8,11 +8,11 @@
 namespace ashlar::balance {
 namespace {
 
-/// Less than this says little.
+/// Less data than this is treated as evenly spread.
 constexpr std::uint64_t bytes_least = 16 * 1024 * 1024;
 constexpr unsigned sections = 16;
 
-/// Whether a sixteenth of the circle has a quarter more or less than its share.
+/// Whether some sixteenth of the ring holds over 25% more or less data than the mean.
 bool is_uneven(const Ring& ring, const std::vector<std::uint64_t>& sizes) {
     std::array<std::uint64_t, sections> held{};
     std::uint64_t all = 0;
@@ -42,7 +42,7 @@ DataSpread DataSpread::exactly(const Ring& ring, const std::vector<std::uint64_t
 }
 
 void DataSpread::fill(const Ring& ring, const std::vector<std::uint64_t>& sizes, std::uint64_t all) {
-    // In 32 bits, so that the products fit.
+    // Scale the sizes to 32 bits so that the products do not overflow.
     const int cut = std::max(static_cast<int>(std::bit_width(all)) - 32, 0);
     const std::uint64_t factor = whole / ((all >> cut) + 1);
     std::uint64_t sum = 0;
@@ -63,7 +63,7 @@ std::uint64_t DataSpread::end_of(Token token) const {
     const auto after = std::ranges::upper_bound(firsts_, token);
     const auto at = static_cast<std::size_t>(after - firsts_.begin()) - 1;
     const Token last = after == firsts_.end() ? ~Token{0} : *after - 1;
-    // Within a partition by its tokens, in 16 bits.
+    // Interpolate linearly within the partition, with a precision of 16 bits.
     const int cut = std::max(static_cast<int>(std::bit_width(last - firsts_[at])) - 16, 0);
     const std::uint64_t part = ((token - firsts_[at]) >> cut) + 1, parts = ((last - firsts_[at]) >> cut) + 1;
     return before_[at] + (before_[at + 1] - before_[at]) * part / parts;

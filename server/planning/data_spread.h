@@ -1,7 +1,7 @@
-// How much of all data lies in a range of tokens. Pure.
+// Estimates which fraction of all data lies in a token range. The class is pure.
 //
-// Hashed keys lie evenly, so there the tokens tell. Where a partitioner keeps the order of keys, some partitions hold
-// nearly everything: then the sizes that the members report count.
+// Hashed keys are spread evenly, so the width of a range gives its fraction. With an order-preserving partitioner, a
+// few partitions may hold nearly everything, and the sizes that the members report are used instead.
 #pragma once
 
 #include <vector>
@@ -12,16 +12,19 @@ namespace ashlar::balance {
 
 class DataSpread {
 public:
-    /// Everything together.
+    /// The value that represents all data.
     static constexpr std::uint64_t whole = std::uint64_t{1} << 44;
 
-    /// Even.
+    /// An even spread.
     DataSpread() = default;
-    /// `sizes`: bytes of one copy of each partition of the ring. Little data counts as even, as chance decides there.
+    /// A spread by `sizes`, the bytes of one copy of each partition. A small amount of data is treated as evenly
+    /// spread, because its differences are random.
     DataSpread(const Ring& ring, const std::vector<std::uint64_t>& sizes);
-    /// The same, also of little data: where keys keep their order, chance decides nothing.
+    /// Like the constructor, but uses the sizes even if there is little data. With ordered keys, the differences are
+    /// not random.
     static DataSpread exactly(const Ring& ring, const std::vector<std::uint64_t>& sizes);
-    /// The same, but what lies about evenly over the whole ring counts as even: its small differences come and go.
+    /// Like the constructor, but treats data that is roughly even across the ring as exactly even, because small
+    /// differences are transient.
     static DataSpread roughly(const Ring& ring, const std::vector<std::uint64_t>& sizes);
 
     std::uint64_t of(const TokenRange& tokens) const { return end_of(tokens.last) - begin_of(tokens.first); }
@@ -29,11 +32,11 @@ public:
 private:
     void fill(const Ring& ring, const std::vector<std::uint64_t>& sizes, std::uint64_t all);
     std::uint64_t begin_of(Token token) const { return token == 0 ? 0 : end_of(token - 1); }
-    /// What lies before the next token.
+    /// Returns the amount of data up to and including `token`.
     std::uint64_t end_of(Token token) const;
 
-    std::vector<Token> firsts_;          ///< of the partitions; none: even
-    std::vector<std::uint64_t> before_;  ///< what lies before each of them, then all
+    std::vector<Token> firsts_;          ///< The first token of each partition. Empty for an even spread.
+    std::vector<std::uint64_t> before_;  ///< The amount of data before each partition, followed by the total.
 };
 
 }  // namespace ashlar::balance

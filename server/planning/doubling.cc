@@ -11,10 +11,10 @@ namespace {
 
 /// The limit of equal_partitions. A ring of this size still fits into the cluster metadata during a rebalancing.
 constexpr std::size_t doubled_max = 65'536;
-/// Plans warn below the first number of partitions per node, and recommend the second.
+/// A plan warns below per_node_least partitions per node, and recommends per_node_advised.
 constexpr std::size_t per_node_least = 8, per_node_advised = 32;
 
-/// `partitions` is a power of two.
+/// Returns the first token of a partition. `partitions` must be a power of two.
 Token first_token(std::size_t partition, std::size_t partitions) {
     return partitions == 1 ? 0 : Token{partition} << (64 - std::countr_zero(partitions));
 }
@@ -59,7 +59,8 @@ Result<WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t part
     const std::size_t parts = partitions / state.ring.claims.size();
     for (std::size_t i = 0; i < partitions; ++i)
         out.ring.claims.push_back({first_token(i, partitions), state.ring.claims[i / parts].owner});
-    // A partitioner that goes by its own settings would undo the change in the next plan, and move all data.
+    // Reject a partitioner that takes the number of partitions from its own settings. It would undo the change in the
+    // next plan and move all data.
     const auto next = partitioner.plan({out.ring.members, &out.ring, {}, neighbours_of(state.tables)});
     if (!next || !std::ranges::equal(next->claims, out.ring.claims, {}, &Claim::first, &Claim::first))
         return unsupported;

@@ -1,7 +1,7 @@
-// Names the groups of keys that have grown too large or too hot, from what the members say of themselves.
+// Describes the key groups that are too large or too hot, from what the members report in gossip.
 //
-// A group lies on one set of owners whatever the plan, so only the application can mend that. Everybody who may see the
-// status reads these sentences: a group of a closed table is not named. Pure.
+// No plan can split a group across replica sets, so only the application can fix the problem. Everyone who may see the
+// status can read these notes, so the groups of restricted tables are not named. The functions are pure.
 #pragma once
 
 #include <string>
@@ -13,13 +13,14 @@
 namespace ashlar::balance {
 
 struct GroupNotes {
-    std::vector<std::string> large, hot;  ///< a sentence for each
-    std::string largest;                  ///< "key group 'ann/' in table carts (120000 keys, 130 MB)"; empty: none
+    std::vector<std::string> large, hot;  ///< One sentence for each group.
+    /// For example "key group 'ann/' in table carts (120000 keys, 130 MB)". Empty if no group is large.
+    std::string largest;
 };
 
 GroupNotes group_notes(const ledger::Agreed& agreed, const std::vector<member::MemberStatus>& standings);
 
-/// Whether it stands for all keys of a group.
+/// Whether the hot key represents a whole key group.
 bool is_group(const wire::HotKey& hot, const port::Table& table);
 
 }  // namespace ashlar::balance

@@ -8,7 +8,7 @@
 namespace ashlar::balance {
 namespace {
 
-/// More would not fit the agreed state, which names at most so many.
+/// The cluster metadata cannot hold more nodes than this.
 constexpr std::uint64_t imagined_max = 1000;
 
 /// Members that can hold data, by data centre and rack.

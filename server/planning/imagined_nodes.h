@@ -1,4 +1,4 @@
-// Nodes that do not exist yet, or that might leave, to see what a ring would be like with another number of them. Pure.
+// Adds and removes hypothetical nodes, to preview the ring at another cluster size. The functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -7,12 +7,12 @@
 
 namespace ashlar::balance {
 
-/// Adds so many nodes and lets so many leave, so that the racks stay as even as they can. New ones are as large as the
-/// others in their rack, and numbered from 1, which no real node is. Fails with invalid_request if nobody would be
-/// left.
+/// Adds `joining` hypothetical nodes and `leaving` removals to `edit`, keeping the racks as even as possible. A new
+/// node gets the capacity of the others in its rack. New nodes have IDs from 1 upwards, which real nodes never have.
+/// Fails with invalid_request if no node would remain.
 Result<void> imagine(const Ring& ring, std::uint32_t joining, std::uint32_t leaving, RingEdit& edit);
 
-/// "new1", or nothing for a node that exists.
+/// Returns a name such as "new1" for a hypothetical node, or an empty string for a real one.
 std::string imagined_name(const RingEdit& edit, NodeId node);
 
 }  // namespace ashlar::balance

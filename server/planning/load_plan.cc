@@ -8,17 +8,19 @@
 namespace ashlar::balance {
 namespace {
 
-/// A minute, of all members. Chance decides where fewer go.
+/// The minimum requests per minute in the whole cluster. With fewer, the distribution is mostly random.
 constexpr std::uint64_t requests_least = 600;
-/// The busiest member over the mean, x 1000: below the first it is left in peace, and a plan must gain the second.
+/// The busiest member's load relative to the mean, in thousandths, must be at least busy_least, and a plan must lower
+/// it by busy_gain.
 constexpr std::uint32_t busy_least = 1100;
 constexpr std::uint32_t busy_gain = 50;
-/// The fullest disk in percent, how far it must be above all together, and what a plan must gain.
+/// Disks are balanced if the fullest is at least full_least percent full and full_apart points above the mean. A plan
+/// must then gain full_gain points.
 constexpr std::uint64_t full_least = 70;
 constexpr std::uint64_t full_apart = 10;
 constexpr std::uint64_t full_gain = 5;
 
-/// 1042 as "1.04"
+/// Formats thousandths, for example 1042 as "1.04".
 std::string ratio(std::uint32_t milli) {
     const std::uint32_t hundredths = (milli + 5) / 10;
     return kit::text(hundredths / 100, ".", hundredths / 10 % 10, hundredths % 10);
@@ -29,7 +31,7 @@ std::uint64_t percent(std::uint64_t used, std::uint64_t size) {
 }
 
 struct Disks {
-    std::uint64_t fullest = 0;  ///< percent
+    std::uint64_t fullest = 0;  ///< In percent.
     std::uint64_t mean = 0;
     std::uint64_t used = 0, size = 0;
     std::uint64_t largest = 0;
@@ -48,15 +50,17 @@ Disks sum_of(const std::vector<DiskUse>& disks) {
     return out;
 }
 
-/// What stands for 1 in weights, so that fractions of it can be said.
+/// Weights are fixed-point numbers in which this value represents 1.
 constexpr std::uint64_t weight_one = 64;
 
-/// Where partitions are dealt by their sizes: disks of one size get as much. A disk that says nothing counts as large.
+/// The weight of a member if partition sizes are known: it is proportional to the disk's size. A disk of unknown size
+/// counts as the largest.
 std::uint64_t weight_by_size(const DiskUse& disk, const Disks& all) {
     return disk.size == 0 ? weight_one : std::max<std::uint64_t>(disk.size / (all.largest / weight_one + 1), 1);
 }
 
-/// Where they are dealt by number: as much more or less of what the node holds today as makes all disks equally full.
+/// The factor for a member's weight if partition sizes are unknown. It scales the member's current share so that all
+/// disks become equally full.
 std::uint64_t factor_by_fill(const DiskUse& disk, const Disks& all) {
     constexpr std::uint64_t most = 4;
     if (disk.size == 0) return weight_one;
@@ -96,7 +100,7 @@ std::string judge_requests(const port::RingReport& report) {
 RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks) {
     RingEdit out;
     const Disks all = sum_of(disks);
-    // Only what is scarcer: a partitioner takes requests and bytes as equally dear.
+    // Pass only the scarcer resource, because a partitioner gives requests and bytes equal weight.
     if (!all.scarce()) {
         for (const ClaimLoad& load : loads.loads) out.loads.push_back({load.requests, 0});
         return out;

@@ -1,7 +1,8 @@
-// A plan that moves load: what it evens out, and whether that is worth the movement. Pure.
+// Builds a plan that evens out load, and decides whether the gain justifies moving data. The functions are pure.
 //
-// What is scarcer decides. If a disk is nearly full and others are not, partitions leave it; else they leave the nodes
-// that serve most requests. Where nobody says how large partitions are, they count as equally large.
+// The plan balances the scarcer resource. If one disk is nearly full and others are not, partitions move off that disk.
+// Otherwise they move off the nodes that serve the most requests. If no member reports partition sizes, all partitions
+// are assumed to be equally large.
 #pragma once
 
 #include "balance/ring_plan.h"
@@ -10,17 +11,18 @@
 
 namespace ashlar::balance {
 
-/// What the members say of their disks.
+/// A member's disk usage, as reported in gossip.
 struct DiskUse {
     NodeId node;
     std::uint64_t used = 0;
-    std::uint64_t size = 0;  ///< 0: it does not say
+    std::uint64_t size = 0;  ///< 0 if the member does not report its disk size.
 };
 
-/// The edit that evens out disks or requests.
+/// Returns the edit that evens out either disk usage or requests.
 RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks);
 
-/// Fills in loads and disks of the members before and after, and why the plan should not be carried out, if so.
+/// Adds each member's load and disk usage before and after the plan to `report`. Sets `no_gain` to the reason if the
+/// plan is not worth carrying out.
 void judge_balance(port::RingReport& report, const KeyOwners& now, const KeyOwners& then, const ClaimLoads& loads,
                    const std::vector<DiskUse>& disks);
 

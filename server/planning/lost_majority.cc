@@ -16,7 +16,8 @@ std::string age_text(Duration age) {
     return minutes < 48 * 60 ? kit::text(minutes / 60, " hours ago") : kit::text(minutes / (24 * 60), " days ago");
 }
 
-/// Only a cluster with permissions or other recent settings keeps a history, so the newest table stands in for it.
+/// Describes the last change of the cluster metadata. Only clusters that use permissions or other recent settings keep
+/// a history; for others, the newest table is named instead.
 std::string last_change_text(const ledger::Agreed& state, WallTime now) {
     if (!state.history.empty()) {
         const ledger::NotedChange& last = state.history.back();

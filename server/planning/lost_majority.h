@@ -1,4 +1,4 @@
-// What a plan that goes on without a majority (`--allow no-majority`) accepts, and what it tells the operator first.
+// The accepted risks and the warnings of a plan that recovers from a lost majority (`--allow no-majority`).
 #pragma once
 
 #include <string>
@@ -10,8 +10,8 @@
 
 namespace ashlar::balance {
 
-/// The risks that a plan may take. With fewer than half of the voters left, no other plan is possible, so the plan
-/// reports the loss of data and of failure domains instead of being refused for each.
+/// Returns the risks that a plan may take. With fewer than half of the voters left, no other plan is possible, so the
+/// plan reports the loss of data and of failure domains instead of being refused for each.
 std::vector<std::string> accepted_risks(const ledger::Agreed& state, const std::vector<NodeId>& dead,
                                         std::vector<std::string> allowed);
 

@@ -10,7 +10,7 @@
 namespace ashlar::balance {
 namespace {
 
-/// Of the key that is worst off.
+/// The numbers of replicas and machines of the partition that is on the fewest machines.
 struct MachineSpread {
     std::size_t replicas = 0;
     std::size_t machines = ~std::size_t{0};
@@ -28,7 +28,7 @@ MachineSpread machine_spread(const PlacedTables& placed, const Replication& repl
     return out;
 }
 
-/// One for each replication: with a thousand tables there are few different ones.
+/// Returns one table for each distinct replication. Even a thousand tables use only a few.
 std::vector<const port::Table*> tables_that_differ(const std::vector<port::Table>& tables) {
     std::vector<const port::Table*> out;
     for (const port::Table& table : tables)

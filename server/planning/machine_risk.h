@@ -1,4 +1,4 @@
-// What a plan does to machines that run several nodes. Pure.
+// Checks how a plan places replicas on machines that run several nodes. The functions are pure.
 #pragma once
 
 #include <string>
@@ -8,12 +8,13 @@
 
 namespace ashlar::balance {
 
-/// Fails as check_risks does if the replicas of a key would be on fewer machines than today, with two on one of them.
-/// The risk is called "few-machines".
+/// Fails with the risk "few-machines", in the manner of check_risks(), if a key's replicas would be on fewer machines
+/// than now and two of them would share a machine.
 Result<void> check_machine_spread(const PlacedTables& now, const PlacedTables& then,
                                   const std::vector<std::string>& allowed);
 
-/// What the loss of one machine would cost afterwards. `plan`: for the names.
+/// Returns warnings about what the loss of one machine would cost after the plan. `plan` supplies the names of the
+/// machines.
 std::vector<std::string> machine_warnings(const PlacedTables& then, const port::RingReport& plan);
 
 }  // namespace ashlar::balance

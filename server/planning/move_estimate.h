@@ -41,7 +41,7 @@ private:
 
     struct Progress {
         Instant since{0};
-        std::uint32_t first_milli = 0;  ///< What was left at that time.
+        std::uint32_t first_milli = 0;  ///< What was left at `since`.
         std::uint32_t left_milli = 0;
     };
     std::map<NodeId, Progress> nodes_;

@@ -1,4 +1,4 @@
-// What is lost with nodes that never come back: keys of which they have the only copies. Pure.
+// Computes which keys are lost if nodes are force-removed. The functions are pure.
 #pragma once
 
 #include <string>
@@ -11,17 +11,17 @@
 namespace ashlar::balance {
 
 enum class AtStake : std::uint8_t {
-    keys,         ///< all their owners go
-    last_writes,  ///< of a serial table: a majority goes, which may be the one that has stored them
+    keys,         ///< Keys that lose all their replicas.
+    last_writes,  ///< Keys of serial tables that lose a majority, which may be the only replicas with the latest write.
 };
 
 struct LostKeys {
     std::string table;
-    std::uint32_t ppm = 0;  ///< parts of a million of its keys
+    std::uint32_t ppm = 0;  ///< The lost share of the table's keys, in parts per million.
 };
 
-/// Of tables that lose any. `dead`: nodes that an operator gives up now; those given up before count, too.
-/// `incomplete`: nodes that still lack data they own.
+/// Returns the loss of each table that loses any keys. `dead` lists the nodes that are being force-removed; nodes that
+/// were force-removed earlier count as well. `incomplete` lists nodes that do not yet have all the data that they own.
 std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replicators& replicators,
                                 const DataSpread& spread, const std::vector<NodeId>& dead,
                                 const std::vector<NodeId>& incomplete, AtStake what = AtStake::keys);

@@ -16,8 +16,8 @@
 namespace ashlar::balance {
 namespace {
 
-/// What comes takes as much room as it does where it is now: about as much belongs to each share. But at first all of
-/// it is in the log, as it was sent.
+/// Estimates how many bytes each node receives, and how full its disk becomes. Received data eventually takes as much
+/// space per share as existing data does, but at first it is in the write-ahead log, at the size in which it was sent.
 void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
     constexpr std::uint64_t log_most = 128 << 20;
     std::uint64_t bytes = 0, shares = 0, one_copy = 0;
@@ -28,7 +28,7 @@ void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std
         shares += node.held_now;
     }
     for (const auto& [table, size] : copies) one_copy += size;
-    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // x 1000
+    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // Bytes per share, times 1000.
     std::uint64_t most = 0;
     for (port::PlannedNode& node : report.nodes) {
         const std::uint64_t stored = by_share * node.receives / 1000;
@@ -38,14 +38,15 @@ void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std
         const DiskUse& disk = nodes.at(node.node).disk;
         if (disk.size == 0) continue;
         node.disk_bytes = disk.size;
-        // What comes is there before what goes is dropped.
+        // Incoming data arrives before outgoing data is deleted.
         node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
     }
     report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
     report.seconds = most / bytes_a_second + 10;
 }
 
-/// Refuses a risky plan that could be committed. For any other plan, the risks become warnings.
+/// Fails if a plan that could be committed has a risk that is not allowed. For a mere preview, the risks become
+/// warnings.
 Result<void> judge_risks(port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
                          const std::vector<std::string>& allow) {
     const bool is_offer = report.plan != 0;
@@ -99,7 +100,7 @@ private:
     void measure() {
         const bool balances = inputs_.asked.balance;
         out_.edit = balances ? balancing_edit(state_.ring, loads_, disks_) : inputs_.edit;
-        // To relieve a node of large partitions, the plan must see each of them.
+        // A balancing plan needs the exact sizes, so that it can move large partitions off a node.
         out_.spread =
             balances ? DataSpread(state_.ring, loads_.copies) : DataSpread::roughly(state_.ring, loads_.copies);
         if (!balances && keeps_order(partitioner_)) {
@@ -115,7 +116,8 @@ private:
         const std::uint32_t partitions = inputs_.asked.partitions;
         auto wanted = partitions != 0 ? plan_doubling(state_, partitions, partitioner_, replicators_)
                                       : plan_ring(state_, out_.edit, partitioner_, replicators_);
-        // A partitioner that places nodes at random turns greater weights into many more claims.
+        // Reject the plan if the partitioner places nodes at random, because it would turn the greater weights into
+        // many more claims.
         if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
             return fail(Code::unsupported,
                         "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "

@@ -1,6 +1,6 @@
-// The part of a plan that visits every partition: the next ring, its figures and its risks.
+// The part of planning that visits every partition: it computes the next ring, its statistics and its risks.
 //
-// It works on a snapshot of the node's knowledge, so that it can run on a worker thread. Pure.
+// The code is pure and works on a snapshot of the node's state, so that it can run on a worker thread.
 #pragma once
 
 #include <map>
@@ -30,10 +30,11 @@ struct PlanInputs {
     port::RingRequest asked;
     RingEdit edit;
     ledger::Agreed state;
-    std::vector<std::shared_ptr<const ring::PreferenceLists>> lists;  ///< of the wanted ring of `state`
+    /// The preference lists of the target ring in `state`.
+    std::vector<std::shared_ptr<const ring::PreferenceLists>> lists;
     std::vector<MeasuredNode> measured;
     std::map<NodeId, NodeSnapshot> nodes;
-    std::string datacentre;  ///< of the node that plans
+    std::string datacentre;  ///< The data centre of the node that computes the plan.
 };
 
 struct PlanDraft {
@@ -42,11 +43,11 @@ struct PlanDraft {
     port::RingReport report;  ///< Its plan number is 0 if there is nothing to commit.
     DataSpread spread;
     CopyBytes copies;
-    /// If keys keep their order, the bytes whose place on the ring the members know.
+    /// With an order-preserving partitioner, the number of bytes whose position on the ring is known.
     std::optional<std::uint64_t> counted;
 };
 
-/// Returns whether a request only asks what nodes that do not exist would change.
+/// Whether the request is only a preview with hypothetical joins or removals.
 inline bool is_imagined(const port::RingRequest& asked) {
     return asked.imagined_join + asked.imagined_leave != 0;
 }

@@ -13,13 +13,13 @@ namespace {
 
 constexpr std::uint64_t million = 1'000'000;
 
-/// How much each table counts in shares: as its data, or one as the other.
+/// Weights tables by their size, or equally if the sizes are unknown.
 class Weights {
 public:
     Weights(const std::vector<port::Table>& tables, const CopyBytes& copies) : copies_(copies) {
         std::uint64_t all = 0;
         for (const port::Table& table : tables) all += bytes_of(table.id);
-        // Sums of 16 bits times DataSpread::whole fit.
+        // Scale the weights to 16 bits, so that their sum times DataSpread::whole does not overflow.
         unit_ = all / 65'536 + 1;
         known_ = all != 0;
         for (const port::Table& table : tables) sum_ += of(table.id);
@@ -37,7 +37,7 @@ private:
     bool known_ = false;
 };
 
-/// Distinct replications, and what the tables with each weigh.
+/// Returns each distinct replication with the total weight of the tables that use it.
 std::vector<std::pair<Replication, std::uint64_t>> replications(const std::vector<port::Table>& tables,
                                                                 const Weights& weights) {
     std::vector<std::pair<Replication, std::uint64_t>> out;
@@ -49,7 +49,7 @@ std::vector<std::pair<Replication, std::uint64_t>> replications(const std::vecto
     return out;
 }
 
-/// Tables whose owners change alike: how many replicas of a key there are now and then.
+/// A group of tables that have the same replication before the plan and the same replication after it.
 struct Change {
     Replication now, then;
     std::uint64_t weight = 0;
@@ -75,14 +75,14 @@ void lower(port::Survival& least, const port::Survival& found) {
     if (found.machines) least.machines = std::min(least.machines.value_or(*found.machines), *found.machines);
 }
 
-/// Finds out which losses the owners of a partition survive. The console calls this for every partition on the event
-/// loop, so it compares numbers and allocates nothing for a partition.
+/// Computes how many failures the owners of each partition tolerate. The console calls this for every partition on the
+/// event loop, so the class compares numbers instead of names and does not allocate per partition.
 class Losses {
 public:
     Losses(const Ring& ring, const std::set<NodeId>& down)
         : ring_(ring), down_(down), index_(ring.members), sites_(ring.members) {}
 
-    /// Returns the least that any partition survives while `need` is still met.
+    /// Returns the number of failures that every partition tolerates while still meeting `need`.
     port::Survival survived(const ring::PreferenceLists& lists, const Need& need) {
         std::vector<unsigned char> counts(ring_.members.size() + 1);
         for (std::size_t i = 0; i < ring_.members.size(); ++i)
@@ -103,7 +103,7 @@ public:
     }
 
 private:
-    /// Returns how many of the groups with the most owners can be lost with at most `spare` owners.
+    /// Returns how many groups (racks or machines) can fail, largest first, without losing more than `spare` owners.
     std::uint32_t losable(const std::vector<std::uint32_t>& group, std::uint32_t spare) {
         for (const std::size_t owner : owners_) ++owners_by_group_[group[owner]];
         sizes_.clear();
@@ -187,7 +187,7 @@ port::RingReport figures(const PlacedTables& now, const PlacedTables& then, cons
     const Weights weights(then.tables, copies);
     const auto held_now = held_shares(now, spread, copies);
     const auto held_then = held_shares(then, spread, copies);
-    // What really moves: tokens that a node owns then and does not own now.
+    // Data moves for each token range that a node owns after the plan but not before.
     std::set<Token> cuts;
     for (const Ring* ring : {&now.ring, &then.ring})
         for (const Claim& claim : ring->claims) cuts.insert(claim.first);
@@ -228,7 +228,7 @@ port::RingReport figures(const PlacedTables& now, const PlacedTables& then, cons
     out.busiest_then = busiest(then.ring, held_then);
     out.before = survival(now, datacentre);
     out.after = survival(then, datacentre);
-    // Writes of a partition that moves need both quorums, for seconds.
+    // For a few seconds, writes to a moving partition need both the old and the new quorum.
     out.during = out.before;
     lower(out.during, out.after);
     return out;

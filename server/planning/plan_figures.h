@@ -1,5 +1,5 @@
-// What a plan means for people: shares, movement, balance, and what the cluster survives. Pure; for rings of any size,
-// running or described.
+// The statistics of a plan: each member's share, the data moved, the balance and the failures that the cluster
+// tolerates. The functions are pure, and work for real and simulated rings of any size.
 #pragma once
 
 #include <map>
@@ -12,21 +12,22 @@
 
 namespace ashlar::balance {
 
-/// Bytes of one copy of each table, as they are sent from node to node. Nothing: all tables count as equally large.
+/// The size of one copy of each table, as sent between nodes. If the map is empty, all tables count as equally large.
 using CopyBytes = std::map<TableId, std::uint64_t>;
 
-/// What a DataSpread says of a range, as parts of a million.
+/// Converts a result of DataSpread::of() to parts per million.
 std::uint32_t ppm_of(std::uint64_t spread);
 
-/// Share of one copy of all data that each member holds: parts of a million.
+/// Returns each member's share of one copy of all data, in parts per million.
 std::map<NodeId, std::uint32_t> held_shares(const PlacedTables& placed, const DataSpread& spread,
                                             const CopyBytes& copies = {});
-/// The busiest member's share over what its capacity entitles it to, x 1000.
+/// Returns the highest ratio, in thousandths, of a member's share to the share that its capacity entitles it to.
 std::uint32_t busiest(const Ring& ring, const std::map<NodeId, std::uint32_t>& shares);
-/// The smallest losses over all partitions and tables, at the tables' own levels. `down`: nodes that are lost already.
+/// Returns how many nodes, racks and machines can fail while every partition of every table still meets the table's
+/// consistency levels. `down` lists the nodes that have already failed.
 port::Survival survival(const PlacedTables& placed, const std::string& datacentre, const std::set<NodeId>& down = {});
 
-/// Fills in shares, movement, balance and survival; names, bytes and warnings are the caller's.
+/// Computes shares, movement, balance and fault tolerance. The caller adds names, byte counts and warnings.
 port::RingReport figures(const PlacedTables& now, const PlacedTables& then, const std::string& datacentre,
                          const DataSpread& spread, const CopyBytes& copies = {});
 

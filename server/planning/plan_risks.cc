@@ -57,7 +57,8 @@ Result<void> check_named_datacentres(const Ring& now, const PlacedTables& then) 
     return {};
 }
 
-/// How much of a table has all its replicas in one rack, though each key has several; names the rack.
+/// Returns the share of the ring whose keys have several replicas that are all in one rack, and sets `rack` to such a
+/// rack.
 std::uint64_t in_one_rack(const PlacedTables& placed, const Replication& replication, View& rack) {
     const Ring& ring = placed.ring;
     std::uint64_t tokens = 0;
@@ -81,7 +82,7 @@ Result<void> check_racks(const PlacedTables& now, const PlacedTables& then) {
     for (const Member& member : then.ring.members)
         if (member.capacity > 0) racks.emplace(member.datacentre, member.rack);
     if (racks.size() < 2) return {};
-    std::vector<Replication> judged;  // with a thousand tables there are few different ones
+    std::vector<Replication> judged;  // Even a thousand tables use only a few replications.
     for (const port::Table& table : then.tables) {
         if (std::ranges::find(judged, table.replication) != judged.end()) continue;
         judged.push_back(table.replication);

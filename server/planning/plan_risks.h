@@ -1,4 +1,4 @@
-// What a plan must not do unless its operator says so. Pure.
+// Rejects risky plans unless the operator has allowed the risk. The functions are pure.
 #pragma once
 
 #include <string>
@@ -9,20 +9,23 @@
 
 namespace ashlar::balance {
 
-/// Fails with invalid_request, the numbers and the name of the risk that --allow takes: "few-nodes" (a table would have
-/// fewer nodes than replicas), "one-rack" (all replicas of some key in one rack, though there are others), "full-disk"
-/// (a disk would be more than 80 % full while data moves), "empty-datacentre" (a data centre has no node left). What is
-/// as bad today is no risk of the plan.
+/// Fails with invalid_request if the plan introduces a risk that is not in `allowed`. The message gives the numbers and
+/// the risk's name for --allow: "few-nodes" (a table would have fewer nodes than replicas), "one-rack" (all replicas of
+/// some key would be in one rack although there are others), "full-disk" (a disk would be over 80% full during the
+/// rebalancing) or "empty-datacentre" (a data centre would have no nodes). A problem that the plan does not make worse
+/// is not a risk.
 Result<void> check_risks(const port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
                          const std::vector<std::string>& allowed);
 
-/// The same for "data-loss": `dead`, as people call them, have the only copies of these keys.
+/// Fails with the risk "data-loss" if `lost` is not empty. `dead` names the nodes that hold the only copies of these
+/// keys.
 Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& dead,
                         const std::vector<std::string>& allowed);
-/// And for "lost-writes": they are a majority of the owners of these keys of serial tables.
+/// Fails with the risk "lost-writes" if `lost` is not empty. `dead` names the nodes that are a majority of the replicas
+/// of these keys in serial tables.
 Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::string& dead,
                                const std::vector<std::string>& allowed);
-/// "10.0% of table 'a', 25.0% of table 'b'"
+/// Formats the losses, as in "10.0% of table 'a', 25.0% of table 'b'".
 std::string shares_text(const std::vector<LostKeys>& lost);
 
 }  // namespace ashlar::balance

@@ -8,10 +8,10 @@
 namespace ashlar::balance {
 namespace {
 
-/// Parts of a million: less than so many more keys is chance, as it comes and goes with each plan.
+/// An increase by fewer parts per million of the keys is treated as random variation between plans.
 constexpr std::uint32_t more_least = 20'000;
 
-/// 123456 parts of a million as "12.3%"
+/// Formats parts per million, for example 123456 as "12.3%".
 std::string percent_of(std::uint32_t ppm) {
     const std::uint32_t tenths = (ppm + 500) / 1000;
     return kit::text(tenths / 10, ".", tenths % 10, "%");

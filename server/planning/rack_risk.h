@@ -1,4 +1,4 @@
-// Whether a plan would put replicas into the same rack that stand in different ones today. Pure.
+// Checks whether a plan would put replicas that are now in different racks into the same rack. The check is pure.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace ashlar::balance {
 
-/// Fails as check_risks does; the risk is called "fewer-racks".
+/// Fails with the risk "fewer-racks", in the manner of check_risks().
 Result<void> check_rack_spread(const PlacedTables& now, const PlacedTables& then,
                                const std::vector<std::string>& allowed);
 

@@ -17,7 +17,7 @@ namespace ashlar::balance {
 namespace {
 
 constexpr std::size_t plans_remembered = 32;
-/// Each plan that waits for the worker thread holds a copy of the cluster metadata.
+/// Limits the plans that wait for the worker thread, because each holds a copy of the cluster metadata.
 constexpr std::size_t drafts_max = 32;
 
 /// Names the members whose disks hang, because they can store neither a cluster change nor the data of a rebalancing.
@@ -102,7 +102,7 @@ void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request
                            if (const std::uint64_t plan = draft->report.plan; plan != 0)
                                guard_.audit().asked(request.user, kit::text(port::ChangeRing{asked}.need().what,
                                                                             ", as plan ", kit::hex16(plan)));
-                           tell(later, request, std::move(draft->report));
+                           send_report(later, request, std::move(draft->report));
                        });
 }
 
@@ -112,9 +112,9 @@ Result<void> RingChanges::offer(PlanDraft& draft, const port::RingRequest& asked
     if (report.plan == 0) return {};
     if (auto able = check(draft.edit, draft.spread, asked.allow); !able) return able;
     for (std::string& warning : warnings_of(draft)) report.warnings.push_back(std::move(warning));
-    // It may still be looked at during an upgrade.
+    // This is only a warning, so that a plan can still be previewed during a rolling upgrade.
     if (auto able = agreement_.all_can_read(draft.edit); !able) report.warnings.push_back(able.error().detail);
-    // Loads take memory, and are soon outdated: only the latest are kept.
+    // Keep only the latest balancing plan, because its load measurements take memory and soon become outdated.
     std::erase_if(planned_, [&](const Planned& known) {
         return known.plan == report.plan || (asked.balance && !known.edit.loads.empty());
     });
@@ -124,7 +124,7 @@ Result<void> RingChanges::offer(PlanDraft& draft, const port::RingRequest& asked
     return {};
 }
 
-/// Owners of the same partition name the same key.
+/// Collects the members' hot keys, merging the reports of replicas that name the same key.
 std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
     std::vector<port::HotKeyReport> out;
     for (const member::MemberStatus& seen : parts_.members.standings()) {
@@ -163,7 +163,7 @@ Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
     return check_last_writes(lost_keys(edit, spread, AtStake::last_writes), dead, allow);
 }
 
-/// What cannot be undone.
+/// Returns the plan's warnings about irreversible effects and about conditions that would delay it.
 std::vector<std::string> RingChanges::warnings_of(const PlanDraft& draft) const {
     std::vector<std::string> out;
     const bool is_recovery = consensus::leaves_no_majority(agreed().voters(), draft.edit.dead);
@@ -211,7 +211,7 @@ void RingChanges::change(const port::Turn& turn, const port::AdminRequest& reque
             return port::refuse(later, request.ticket, std::move(error));
         }
         if (plan != 0) std::erase_if(planned_, [plan](const Planned& one) { return one.plan == plan; });
-        tell(later, request, status());
+        send_report(later, request, status());
     };
     guard_.audit().follow(turn, request, edit, then);
     parts_.propose(turn, std::move(edit), request.deadline, std::move(then), begun.edit.dead);
@@ -269,7 +269,7 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
     using Action = port::RingRequest::Action;
     switch (asked.action) {
         case Action::status:
-            return tell(turn, request, status());
+            return send_report(turn, request, status());
         case Action::plan:
             if (asked.balance && agreed().move.any())
                 return port::refuse(turn, request.ticket,
@@ -298,15 +298,16 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
         case Action::note:
             if (auto kept = capacity_.keep(asked.note, turn.now.steady); !kept)
                 return port::refuse(turn, request.ticket, kept.error());
-            return tell(turn, request, status());
+            return send_report(turn, request, status());
         case Action::advice:
             port::RingReport report = status();
             report.advice = capacity_.advice(asked.rules);
-            return tell(turn, request, report);
+            return send_report(turn, request, report);
     }
 }
 
-void RingChanges::tell(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const {
+void RingChanges::send_report(const port::Turn& turn, const port::AdminRequest& request,
+                              port::RingReport report) const {
     std::erase_if(report.hot_keys, [&](const port::HotKeyReport& hot) {
         return !guard_.allows(request.user, kit::right::read, access::table_named(agreed(), hot.table));
     });

@@ -1,8 +1,8 @@
-// Answers operators' requests about the ring: plans changes, begins them, pauses and cancels them.
+// Handles operators' requests to plan, commit, pause and cancel ring changes.
 //
-// A plan changes nothing, and is computed on a worker thread (plan_draft.h). This node remembers the last plans by
-// their number, so that commit names one. If the agreed state has changed since, the plan is refused as outdated. Loop
-// only.
+// Planning changes nothing and runs on a worker thread (see plan_draft.h). The node remembers its recent plans by
+// number, and a commit refers to one of them. The commit is refused if the cluster metadata has changed in the
+// meantime. Use the class only on the event loop.
 #pragma once
 
 #include <deque>
@@ -59,17 +59,19 @@ private:
     NamedMachines machines() const { return {parts_.changes, parts_.members}; }
     std::vector<port::HotKeyReport> hot_keys() const;
     std::vector<LostKeys> lost_keys(const RingEdit& edit, const DataSpread& spread, AtStake what) const;
-    /// Whether this edit can still be agreed, and loses no data that its operator has not allowed it to.
+    /// Checks that enough nodes are up to agree on the edit, and that it loses no data unless the operator has allowed
+    /// the loss.
     Result<void> check(const RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
     void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);
     void cancel(const port::Turn& turn, const port::AdminRequest& request);
     std::vector<std::string> warnings_of(const PlanDraft& draft) const;
-    /// Proposes an edit and answers with the status. A plan that it has begun is forgotten.
+    /// Proposes a change of the cluster metadata and replies with the new status. On success, `planned` is removed from
+    /// the remembered plans.
     void change(const port::Turn& turn, const port::AdminRequest& request,
                 std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned = nullptr);
     port::RingReport status() const;
-    /// Without the hot keys of tables that the user may not read.
-    void tell(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const;
+    /// Sends the report as the reply, omitting the hot keys of tables that the user may not read.
+    void send_report(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const;
 
     const RingMover::Parts& parts_;
     NamedEdits names_;
@@ -78,7 +80,7 @@ private:
     LoadSurvey& survey_;
     CapacityWatch& capacity_;
     access::Guard& guard_;
-    std::deque<Planned> planned_;  ///< oldest first
+    std::deque<Planned> planned_;  ///< The remembered plans, oldest first.
     std::size_t drafting_ = 0;
     MoveEstimate estimate_;
     std::uint64_t estimated_plan_ = 0;

@@ -37,14 +37,14 @@ std::string group_of(const Member& member, Lost lost) {
     return {};
 }
 
-/// Counts keys whose owners cannot answer a level any more, by the group that is lost.
+/// For each node, rack or data centre, measures the keys that could not meet a consistency level if it failed.
 class Refusals {
 public:
     Refusals(const PlacedTables& placed, Lost lost) : placed_(placed), ring_(placed.ring), lost_(lost) {}
 
     Result<std::map<std::string, std::uint64_t>> at(const Consistency& level, const Replication& replication) const {
         std::map<std::string, std::uint64_t> out;
-        std::map<std::string, std::vector<Need>> needs;  // by the data centre that asks
+        std::map<std::string, std::vector<Need>> needs;  // Indexed by the coordinator's data centre.
         for (const Member& member : ring_.members) {
             if (needs.contains(member.datacentre)) continue;
             auto asked = placed_.replicator.needs(level, ring_, replication, member.datacentre);
@@ -71,7 +71,7 @@ private:
     bool is_refused(const std::vector<const Member*>& owners, const std::string& group,
                     const std::map<std::string, std::vector<Need>>& needs) const {
         return std::ranges::any_of(needs, [&](const auto& asked) {
-            // Nobody asks from a data centre that is gone.
+            // No requests come from the data centre that has failed.
             if (lost_ == Lost::datacentre && group == "data centre " + asked.first) return false;
             return std::ranges::any_of(asked.second, [&](const Need& need) {
                 return std::ranges::count_if(owners, [&](const Member* owner) {

@@ -1,4 +1,4 @@
-// What the partitioner and the replicator would make of a cluster that is only described. Pure.
+// Simulates the partitioner and the replicator for a hypothetical cluster. The functions are pure.
 #pragma once
 
 #include <string>
@@ -11,30 +11,30 @@
 namespace ashlar::balance {
 
 struct DescribedCluster {
-    std::uint32_t nodes = 3;        ///< in all data centres
-    std::uint32_t datacentres = 1;  ///< they share the nodes evenly
-    std::uint32_t racks = 1;        ///< in each data centre
-    std::uint32_t joining = 0;      ///< new nodes, once it has data
+    std::uint32_t nodes = 3;        ///< The total in all data centres.
+    std::uint32_t datacentres = 1;  ///< The nodes are divided evenly among the data centres.
+    std::uint32_t racks = 1;        ///< The number of racks in each data centre.
+    std::uint32_t joining = 0;      ///< Nodes that are added after the cluster has data.
     std::uint32_t leaving = 0;
-    port::Table table;  ///< its replication and levels
+    port::Table table;  ///< Supplies the replication and the consistency levels.
 };
 
 enum class Lost : std::uint8_t { nothing, node, rack, datacentre };
 
-/// The one whose loss hurts most.
+/// The node, rack or data centre whose failure makes the most keys unavailable.
 struct Loss {
-    std::string name;                 ///< "rack r2 of dc1"
-    std::uint32_t reads_refused = 0;  ///< keys, parts of a million
+    std::string name;                 ///< For example "rack r2 of dc1".
+    std::uint32_t reads_refused = 0;  ///< The share of the keys, in parts per million.
     std::uint32_t writes_refused = 0;
 };
 
 struct Simulation {
     std::size_t partitions = 0;
-    port::RingReport figures;  ///< "now" is the cluster as described, "then" with those that join and leave
-    Loss loss;                 ///< of the cluster "then"
+    port::RingReport figures;  ///< "now" is the cluster as described, and "then" follows the joins and removals.
+    Loss loss;                 ///< Refers to the cluster after the joins and removals.
 };
 
-/// Fails with invalid_request for a cluster that cannot be.
+/// Fails with invalid_request if the described cluster is impossible.
 Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Partitioner& partitioner,
                             const Replicator& placing);
 

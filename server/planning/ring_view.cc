@@ -9,7 +9,7 @@
 namespace ashlar::balance {
 namespace {
 
-/// More help nobody.
+/// A display of more flows would be unreadable.
 constexpr std::size_t flows_max = 40;
 
 using Shares = std::map<std::pair<NodeId, NodeId>, std::uint64_t>;
@@ -17,7 +17,7 @@ using Shares = std::map<std::pair<NodeId, NodeId>, std::uint64_t>;
 void add_flows(const TokenRange& tokens, const ring::PreferenceLists& now, const ring::PreferenceLists& then,
                Shares& out) {
     const DataSpread even;
-    // Each part lies within one partition of both rings.
+    // Split the range into parts that each lie within one partition of both rings.
     TokenRange part = tokens;
     for (bool is_last = false; !is_last; part.first = part.last + 1) {
         const std::size_t from = ring::partition_in(now.ring(), part.first);
@@ -27,7 +27,7 @@ void add_flows(const TokenRange& tokens, const ring::PreferenceLists& now, const
         const std::span<const NodeId> old_owners = now.owners(from), new_owners = then.owners(onto);
         if (old_owners.empty()) continue;
         const std::uint64_t share = even.of(part);
-        // Who goes hands over to who comes; without one the first owner sends.
+        // Pair each new owner with an owner that leaves. If none leaves, the first old owner is shown as the sender.
         std::size_t sender = 0;
         for (const NodeId to : new_owners) {
             if (std::ranges::count(old_owners, to) != 0) continue;

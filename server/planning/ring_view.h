@@ -1,5 +1,6 @@
-// The ring as people look at it: who holds how much, what moves from whom to whom, and what may be lost now. It
-// visits every partition, with the preference lists that the node already has. Loop only.
+// A summary of the ring for display: each member's share, the data that is moving between members, and how many more
+// failures the cluster tolerates. It visits every partition, using the preference lists that the node already has. Use
+// it only on the event loop.
 #pragma once
 
 #include <map>
@@ -16,16 +17,16 @@
 
 namespace ashlar::balance {
 
-/// Data that one node sends to another. Shares are parts of a million of one copy of all data.
+/// Data that one node sends to another. Shares are in parts per million of one copy of all data.
 struct DataFlow {
     NodeId from, to;
     std::uint32_t share = 0;
 };
 
 struct RingView {
-    std::map<NodeId, std::uint32_t> held;  ///< the share of each member
-    std::vector<DataFlow> flows;           ///< the largest first
-    port::Survival may_lose;               ///< beside those that are down
+    std::map<NodeId, std::uint32_t> held;  ///< Each member's share.
+    std::vector<DataFlow> flows;           ///< Sorted by share, largest first.
+    port::Survival may_lose;               ///< The failures tolerated in addition to the nodes that are down.
 };
 
 RingView ring_view(const ledger::Agreed& agreed, const ring::Replicators& replicators, const std::string& datacentre,

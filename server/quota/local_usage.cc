@@ -14,12 +14,13 @@ constexpr std::int64_t rest_factor = 4;
 constexpr Duration rest_most = seconds(30);
 /// Even a table that seems unchanged is measured this often, for example in case the clock was set back.
 constexpr Duration measurement_age_most = seconds(60);
-/// Anti-entropy and other tables wait for no more than this many scans.
+/// The limit on scans per step, which bounds how long anti-entropy and other tables wait.
 constexpr std::size_t scans_per_step = 32;
-/// Clients wait while steps are taken that need no scan.
+/// Steps that need no scan run on the event loop, where they delay clients, so their number per turn is limited.
 constexpr std::size_t steps_per_turn = 16;
 
-/// The coverages of adjacent ranges add up exactly.
+/// Returns the share of the ring that `tokens` cover, in units of 1 / whole_ring. The coverages of adjacent ranges add
+/// up exactly.
 std::uint64_t coverage_of(const base::TokenRanges& tokens) {
     std::uint64_t sum = 0;
     for (const TokenRange& range : tokens)
@@ -74,7 +75,7 @@ Instant LocalUsage::due() const {
 
 void LocalUsage::pump(const port::Turn& turn) {
     if (tables_.empty()) return;
-    if (looked_at_ + look_pause_least <= turn.now.steady) look(turn);
+    if (looked_at_ + look_pause_least <= turn.now.steady) begin_due_measurements(turn);
     for (std::size_t steps = 0; steps < steps_per_turn && !is_asking_ && !queue_.empty(); ++steps) {
         const auto next = tables_.find(queue_.front());
         queue_.pop_front();
@@ -83,7 +84,7 @@ void LocalUsage::pump(const port::Turn& turn) {
 }
 
 /// Begins the measurements that are due.
-void LocalUsage::look(const port::Turn& turn) {
+void LocalUsage::begin_due_measurements(const port::Turn& turn) {
     const Instant now = looked_at_ = turn.now.steady;
     bool hurries = false;
     for (auto& [id, table] : tables_) {
@@ -100,7 +101,8 @@ void LocalUsage::look(const port::Turn& turn) {
     hashes_.hurry(hurries);
 }
 
-/// Assumes that the other nodes have received as many writes, in proportion to their part of the ring.
+/// Whether the recent writes could have used half of the remaining quota, assuming that the other nodes have received
+/// as many in proportion to their share of the ring.
 bool LocalUsage::may_reach_quota(TableId id, const Table& table, std::uint64_t written_bytes) const {
     const std::uint64_t quota = catalogue_.at(id).table->quota_bytes;
     const std::uint64_t used = catalogue_.usage().of(id).value_or(quota - quota / 8);
@@ -121,8 +123,8 @@ void LocalUsage::begin(Instant now, TableId id, Table& table) {
     table.is_urgent ? queue_.push_front(id) : queue_.push_back(id);
 }
 
-/// The first step asks for no ranges, and only waits until the tree includes the latest writes. The other steps have
-/// the ranges scanned that the tree does not know.
+/// Takes one step of a measurement. The first step requests no ranges, and only waits until the tree includes the
+/// latest writes. Later steps scan the ranges whose size the tree does not know.
 void LocalUsage::step(const port::Turn& turn, TableId id, const Table& table) {
     std::vector<TokenRange> pieces;
     if (auto& size = table.running->size) {
@@ -138,14 +140,14 @@ void LocalUsage::step(const port::Turn& turn, TableId id, const Table& table) {
                     is_asking_ = false;
                     const auto found = tables_.find(id);
                     if (found == tables_.end() || found->second.running != measurement) return;
-                    take(later, id, *measurement, pieces, report);
+                    record_step(later, id, *measurement, pieces, report);
                     if (measurement->size->unknown.empty()) return conclude(later.now.steady, id, found->second);
                     found->second.is_urgent ? queue_.push_front(id) : queue_.push_back(id);
                 });
 }
 
-void LocalUsage::take(const port::Turn& turn, TableId id, Measurement& measurement,
-                      const std::vector<TokenRange>& pieces, const Result<repair::HashReport>& report) {
+void LocalUsage::record_step(const port::Turn& turn, TableId id, Measurement& measurement,
+                             const std::vector<TokenRange>& pieces, const Result<repair::HashReport>& report) {
     if (!measurement.size) {
         measurement.size.emplace();
         for (const TokenRange& range : measurement.tokens)

@@ -3,7 +3,8 @@
 // The sizes come from the Merkle trees, which follow every write and expiry, so a measurement reads only the buckets
 // that have become stale. It covers the token ranges of which this node is a complete replica, and so leaves out hints
 // and data that is being moved. A table is measured once a second if it may have changed. If the writes since then
-// could have used half of its remaining quota, it is measured at once, and without throttling. Loop only.
+// could have used half of its remaining quota, it is measured at once, and without throttling. Use the class only on
+// the event loop.
 #pragma once
 
 #include <deque>
@@ -17,7 +18,7 @@
 
 namespace ashlar::quota {
 
-/// The coverage of all tokens (wire::MeasuredTable).
+/// The value of wire::MeasuredTable::coverage that stands for the whole ring.
 inline constexpr std::uint64_t whole_ring = std::uint64_t{1} << 32;
 
 class LocalUsage {
@@ -40,27 +41,27 @@ private:
     /// One measurement, which may be in progress.
     struct Measurement {
         Instant began;
-        std::uint64_t written_bytes = 0;  ///< BucketTree::written_bytes() when it began.
+        std::uint64_t written_bytes = 0;  ///< BucketTree::written_bytes() when the measurement began.
         base::TokenRanges tokens;
-        bool is_partial = false;  ///< It leaves out ranges that this node should have.
+        bool is_partial = false;  ///< Whether ranges that this node should have were left out.
         std::optional<repair::BucketTree::Size> size;
     };
     struct Table {
         std::shared_ptr<const base::TokenRanges> owned;
         std::shared_ptr<Measurement> running;
         std::optional<wire::MeasuredTable> latest;
-        std::uint64_t written_bytes = 0;  ///< Of the latest measurement.
-        WallTime expires{0};              ///< The latest measurement is out of date from then on.
+        std::uint64_t written_bytes = 0;  ///< BucketTree::written_bytes() of the latest measurement.
+        WallTime expires{0};              ///< When a TTL expiry makes the latest measurement out of date.
         Instant not_before{0}, not_after{0};
         bool is_urgent = false;
     };
 
-    void look(const port::Turn& turn);
+    void begin_due_measurements(const port::Turn& turn);
     bool may_reach_quota(TableId id, const Table& table, std::uint64_t written_bytes) const;
     void begin(Instant now, TableId id, Table& table);
     void step(const port::Turn& turn, TableId id, const Table& table);
-    void take(const port::Turn& turn, TableId id, Measurement& measurement, const std::vector<TokenRange>& pieces,
-              const Result<repair::HashReport>& report);
+    void record_step(const port::Turn& turn, TableId id, Measurement& measurement,
+                     const std::vector<TokenRange>& pieces, const Result<repair::HashReport>& report);
     void conclude(Instant now, TableId id, Table& table);
 
     tables::Catalogue& catalogue_;
@@ -70,7 +71,7 @@ private:
     std::function<void()> notify_;
     std::map<TableId, Table> tables_;
     std::deque<TableId> queue_;  ///< The tables whose measurement has a step to take.
-    Epoch ring_epoch_;           ///< Of Table::owned.
+    Epoch ring_epoch_;           ///< The epoch for which Table::owned was computed.
     Instant looked_at_{0};
     bool is_asking_ = false;
 };

@@ -111,7 +111,7 @@ std::vector<wire::MeasuredTable> UsageExchange::subtree_sums() const {
 
 /// Turns the sums of the whole tree into totals.
 void UsageExchange::decide(const port::Turn& turn, const std::vector<wire::MeasuredTable>& sums) {
-    // A new root must not report a full table as nearly empty before its children have found it.
+    // A new root must not report a full table as nearly empty before its children have started to report to it.
     const bool is_established = *placed_at_ + silence_most <= turn.now.steady;
     wire::UsageTotals totals;
     for (const wire::MeasuredTable& sum : sums)
@@ -137,7 +137,7 @@ void UsageExchange::adopt(const port::Turn& turn, const wire::UsageTotals& total
         send(turn, child->first, message);
 }
 
-/// A message that is lost is replaced by the next one.
+/// Sends without acknowledgement, because the next exchange supersedes a lost message.
 void UsageExchange::send(const port::Turn& turn, NodeId to, const wire::Message& message) const {
     const wire::RosterEntry* entry = members_.entry(to);
     if (entry == nullptr || !wire::is_known(message, entry->protocol_max)) return;

@@ -1,12 +1,14 @@
-// Adds up what the nodes store of each table that has a quota, and tells the kernel (tables/table_usage.h).
+// Adds up what the nodes store of each table that has a quota, and passes the totals to the kernel (see
+// tables/table_usage.h).
 //
 // The members that are not down form a tree in the order of their IDs. Every second, each node sends the sums of its
-// subtree to its parent, and the root's totals travel back down. An urgent measurement (local_usage.h) is passed on
+// subtree to its parent, and the root's totals travel back down. An urgent measurement (see local_usage.h) is passed on
 // sooner. No messages are sent while no table has a quota.
 //
 // Each sum of bytes comes with the sum of the token ranges that it covers, and the usage is their quotient: the size of
 // the average replica. The result therefore stays close to the truth if a node is down, is being rebuilt, or is counted
-// twice while the nodes disagree about the tree. A node that hears nothing from its parent acts as a root. Loop only.
+// twice while the nodes disagree about the tree. A node that receives nothing from its parent acts as a root. Use the
+// class only on the event loop.
 #pragma once
 
 #include <map>

@@ -9,8 +9,8 @@ namespace ashlar::slow_log {
 
 /// Counts requests by table, call, client and cause, and keeps the slowest of each group as its example.
 ///
-/// When three quarters of the room are used, new groups no longer tell clients apart, so that thousands of clients do
-/// not hide a cause. When all of it is used, requests of new groups are only counted.
+/// Once three quarters of the capacity (`room`) is used, new groups no longer distinguish clients, so that thousands of
+/// clients cannot hide a cause. Once all of it is used, requests of new groups are only counted.
 class Groups {
 public:
     explicit Groups(std::size_t room) : room_(room) {}
@@ -30,7 +30,7 @@ private:
 
 /// Adds a request to a list of at most `room`, in which the slowest comes first.
 void keep_if_slowest(std::vector<wire::SlowEntry>& slowest, std::size_t room, const wire::SlowEntry& entry);
-/// Puts the largest group first.
+/// Sorts the groups by their count, largest first.
 void sort_by_count(std::vector<wire::SlowEntry>& groups);
 
 }  // namespace ashlar::slow_log

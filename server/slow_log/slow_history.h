@@ -1,7 +1,8 @@
-// The slow requests that this node has coordinated in the last hour. This is a plain value, and is never stored.
+// The slow requests that this node has coordinated in the last hour. The history is a plain value, and is never written
+// to disk.
 //
-// Every minute has its own bounded room, so a storm of slow requests neither grows the memory nor pushes out the record
-// of how it began. Time is that of the monotonic clock, which a wrong wall clock cannot affect.
+// Every minute has its own bounded capacity, so a storm of slow requests neither grows the memory nor pushes out the
+// record of how it began. Times come from the monotonic clock, which a wrong wall clock cannot affect.
 #pragma once
 
 #include <deque>
@@ -15,14 +16,16 @@ public:
     static constexpr Duration kept_for = seconds(3600);
     static constexpr std::size_t groups_a_minute = 64, slowest_a_minute = 16;
 
-    /// Notes the number of client requests since the node started, and forgets what is too old. Call this often.
+    /// Records the total number of client requests since the node started, and discards expired minutes. Call this
+    /// often.
     void count(Instant now, std::uint64_t requests);
     void add(Instant now, const wire::SlowEntry& entry);
-    /// Counts include the whole minute in which the period begins.
+    /// Returns the slow requests of the period asked for. The counts include the whole minute in which the period
+    /// begins.
     wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& asked) const;
 
 private:
-    /// The ages in its entries are relative to `began`, and therefore negative.
+    /// The records of one minute. The ages in its entries are relative to `began`, and therefore negative.
     struct Minute {
         Instant began;
         std::uint64_t requests = 0;

@@ -10,7 +10,8 @@ namespace ashlar::slow_log {
 namespace {
 
 constexpr std::size_t slow_questions_max = 16;
-/// The node that is the cause may well be the one that does not respond, and the report must not wait for it.
+/// How long to wait for other members. The node that causes the slowness may well not respond, and the report must not
+/// wait for it.
 constexpr Duration members_patience = seconds(2);
 
 }  // namespace

@@ -1,8 +1,8 @@
 // The module behind `ashlar slow`. It records the slow requests that this node coordinates, collects those of all
 // members for an operator, and responds when another member collects them.
 //
-// Members send each other their keys. The node that the operator asked decides which of them to show, by the
-// permissions that hold when it answers.
+// The responses between members include the requests' keys. The node that the operator asked decides which keys to
+// show, by the operator's permissions at the time of the answer.
 #pragma once
 
 #include <list>

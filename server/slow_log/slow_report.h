@@ -9,7 +9,7 @@
 
 namespace ashlar::slow_log {
 
-/// What the report needs to know at the moment when it is written.
+/// Callbacks that look up names and permissions at the moment when the report is written.
 struct Naming {
     std::function<std::string(NodeId)> node;
     /// Returns nullptr if the table has been dropped.
@@ -19,7 +19,7 @@ struct Naming {
 
 /// The cause that delayed the most requests, whatever their table, call and client.
 struct MainCause {
-    wire::Wait wait;  ///< `from` is set only if all of them used the same link.
+    wire::Wait wait;  ///< `from` is set only if all these requests used the same link.
     std::uint64_t count = 0;
 };
 std::optional<MainCause> main_cause(const std::vector<wire::SlowEntry>& groups);

@@ -1,4 +1,5 @@
-// What operators can read of this node without a step of it: for the admin API, the console and monitoring.
+// The information about this node that the admin API, the console and monitoring can read without sending the node an
+// event.
 #pragma once
 
 #include <functional>
@@ -26,28 +27,28 @@ namespace ashlar::host {
 struct NodeStatus {
     wire::RosterEntry entry;
     PeerState state = PeerState::alive;
-    std::string refusal;  ///< it runs, and is refused for this: how its plugins or protocols differ from this node's
-    std::string lacks;    ///< a conflict resolver that a table uses and the node has not
+    std::string refusal;  ///< If the node runs but is refused, how its plugins or protocols differ from ours.
+    std::string lacks;    ///< A conflict resolver that some table uses and the node lacks.
     std::vector<Channel> against;
     std::vector<std::string> accusers;
-    std::int64_t heard_ms_ago = 0;   ///< -1: never since this node started
-    std::int64_t state_for_ms = -1;  ///< how long this node has found it so; -1: not known
+    std::int64_t heard_ms_ago = 0;   ///< -1 if there has been no contact since this node started.
+    std::int64_t state_for_ms = -1;  ///< How long the node has been in `state`, or -1 if not known.
     std::uint64_t owed = 0;
     std::uint64_t owed_bytes = 0;
-    std::uint64_t partitions_missed = 0;  ///< partitions with missed writes whose hints found no room
+    std::uint64_t partitions_missed = 0;  ///< Partitions for which hints were dropped for lack of space.
     bool member = false;
-    Duration clock_lead{0};          ///< how far its clock is ahead of this node's
-    std::uint32_t ring_machine = 0;  ///< Member::machine, if it is a member
-    bool is_force_removed = false;   ///< it stays a member only until its replicas have been rebuilt elsewhere
+    Duration clock_lead{0};          ///< How far the node's clock is ahead of ours.
+    std::uint32_t ring_machine = 0;  ///< Member::machine, if the node is a member.
+    bool is_force_removed = false;   ///< It remains a member only until its replicas are rebuilt elsewhere.
 };
 
-/// What an operator wants to know first (server/status/cluster_health.h).
+/// The overall health of the cluster (see server/status/cluster_health.h).
 enum class Health : std::uint8_t { good = 1, warning, refusing };
 struct Verdict {
     Health health = Health::good;
     std::string sentence;
     std::vector<std::string> warnings;
-    std::vector<std::string> about;  ///< the node that each warning is about; empty: this one
+    std::vector<std::string> about;  ///< The node that each warning concerns, or "" for this node.
 
     void warn(std::string text, std::string node = {}) {
         warnings.push_back(std::move(text));
@@ -62,31 +63,31 @@ struct ConvergenceFacts {
 
 /// How clients, operators, monitoring and other nodes connect to this node.
 struct SecurityStatus {
-    std::string mode = "off";      ///< security.mode
-    WallTime certificate_ends{0};  ///< of this node; 0: it has none
+    std::string mode = "off";      ///< The value of security.mode.
+    WallTime certificate_ends{0};  ///< When this node's certificate expires, or 0 without TLS.
     std::size_t plain_connections = 0;
     std::size_t tls_connections = 0;
-    std::vector<std::string> plain_nodes{};  ///< nodes that are up and not connected with TLS
+    std::vector<std::string> plain_nodes{};  ///< Nodes that are up but not connected with TLS.
 };
 
-/// By which a client is or was connected.
+/// A certificate with which a client is or was connected.
 struct ClientCertificate {
     std::string name;
     std::string serial;
     std::string issuer;
     WallTime ends{0};
-    Duration seen_ago{0};  ///< 0: it is connected
+    Duration seen_ago{0};  ///< 0 while a client is connected with it.
 };
 
 struct StatusFacts {
     std::string cluster;
-    std::uint64_t origin = 0;  ///< ledger::Agreed::origin; 0: there is no ring yet
+    std::uint64_t origin = 0;  ///< ledger::Agreed::origin, or 0 if there is no ring yet.
     std::string name;
     NodeId node;
     std::uint32_t incarnation = 0;
     std::int64_t uptime_s = 0;
     std::string state;
-    Epoch epoch;  ///< of the agreed state
+    Epoch epoch;  ///< The epoch of the cluster metadata.
     const Ring* ring = nullptr;
     std::vector<std::string> addresses;
     EngineStats engine;
@@ -95,14 +96,14 @@ struct StatusFacts {
     std::vector<NodeStatus> nodes;
     std::string problem;
     Duration convergence_target{0};
-    std::vector<ConvergenceFacts> convergence;     ///< sorted by name
-    std::vector<std::string> tombstones_wait_for;  ///< node names
+    std::vector<ConvergenceFacts> convergence;     ///< Sorted by table name.
+    std::vector<std::string> tombstones_wait_for;  ///< The nodes that tombstone purging waits for.
     Verdict verdict;
     SecurityStatus security;
-    std::vector<port::CapacityAdvice> capacity;               ///< one for each data centre
-    std::optional<std::vector<ClientCertificate>> clients{};  ///< if they were asked for
-    // Only for monitoring:
-    std::vector<std::string> refused_tables;  ///< they refuse requests at their own levels, for some keys at least
+    std::vector<port::CapacityAdvice> capacity;               ///< One for each data centre.
+    std::optional<std::vector<ClientCertificate>> clients{};  ///< Set only on request.
+    // The remaining members are used only for monitoring.
+    std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.
     std::size_t requests_in_flight = 0;
     bool serves_requests = true;
 };
@@ -119,14 +120,14 @@ struct OwnershipFacts {
     const Ring* ring = nullptr;
     std::string partitioner;
     const port::Table* table = nullptr;
-    std::vector<ring::Share> shares;  ///< in the order of the ring's members, like the next two
+    std::vector<ring::Share> shares;  ///< In the order of the ring's members, like `names` and `addresses`.
     std::vector<std::string> names;
     std::vector<std::string> addresses;
 };
 
-/// Where people see the console, and what lets them change the cluster there.
+/// The console's address, and a ticket that authorises changes there.
 struct ConsoleLink {
-    std::string address;  ///< host:port
+    std::string address;  ///< In the form host:port.
     std::string ticket;
     bool needs_tls = false;
 };
@@ -136,9 +137,10 @@ struct PluginStatus {
     bool used = false;
 };
 
-/// Called on the loop; references are valid until the node's next step.
+/// Accessors for the node's state. They are called on the event loop, and the references that they return are valid
+/// until the node's next step.
 struct AdminInfo {
-    /// access::Guard::admit
+    /// Checks a user's permission; see access::Guard::admit.
     std::function<Result<void>(const port::User&, const port::Need&)> admit;
     std::function<const ledger::State&()> state;
     std::function<StatusFacts(bool counters)> status;

@@ -18,7 +18,7 @@ std::string levels(const char* what, const std::vector<Level>& refused) {
     return kit::text(what, names.size() == 1 ? " at level " : " at levels ", kit::joined(names));
 }
 
-/// The consistency levels that are refused for at least some keys.
+/// Describes the consistency levels that are unavailable for at least some keys.
 std::string refusals(const request::RefusedRequests& refused) {
     const std::string reads = levels("reads", refused.reads);
     const std::string writes = levels("writes", refused.writes);
@@ -29,14 +29,14 @@ std::string megabytes(std::uint64_t bytes) {
     return kit::text(bytes / 1'000'000, " MB");
 }
 
-/// "n1, n2, n3 and 7 more"
+/// Abbreviates a list of names, as in "n1, n2, n3 and 7 more".
 std::string first_few(const std::vector<std::string>& names) {
     constexpr std::size_t named_max = 3;
     if (names.size() <= named_max) return kit::joined(names);
     return kit::text(kit::joined(std::span(names).first(named_max)), " and ", names.size() - named_max, " more");
 }
 
-/// Of a node that is up, but badly reached; empty: it is well.
+/// Returns a warning about a node that is up but impaired, or an empty string if the node is healthy.
 std::string doubt_about(const NodeStatus& node) {
     const std::string& name = node.entry.name;
     if (!node.refusal.empty())
@@ -59,16 +59,15 @@ std::string doubt_about(const NodeStatus& node) {
     return {};
 }
 
-/// Why requests are refused, or may be soon: nodes that are down or being refilled, and full disks. Behind them come
-/// the nodes that some do not reach.
+/// The reasons why requests fail or may soon fail, as lists of node names.
 struct Causes {
     std::vector<std::string> down;
     std::vector<std::string> removed;
     std::vector<std::string> hung;
-    std::vector<std::string> refused;  ///< they run, with other plugins or protocols
+    std::vector<std::string> refused;  ///< Running, but with incompatible plugins or protocols.
     std::vector<std::string> full;
     std::vector<std::string> refilling;
-    std::string filling;  ///< who is being sent what it will own, which takes nothing from anybody
+    std::string filling;  ///< A note on nodes that are receiving new partitions, which is not a fault.
 };
 
 /// Replacing a member takes a majority. Without one, nodes that have come back with empty disks would wait forever.
@@ -112,7 +111,7 @@ Causes causes_of(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
         if (!node.member || node.is_force_removed || machines.contains(node.entry.machine)) continue;
         if (!node.refusal.empty()) {
             out.refused.push_back(name);
-            continue;  // what else is known of it is old
+            continue;  // Everything else that is known about the node is out of date.
         }
         if (node.state != PeerState::down && node.entry.refilling_milli > 0) {
             out.refilling.push_back(name);

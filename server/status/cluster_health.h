@@ -1,4 +1,5 @@
-// The health of the cluster as this node sees it: a value for scripts, a sentence and warnings for operators. Pure.
+// Assesses the cluster's health as this node sees it, giving a value for scripts and a summary with warnings for
+// operators. The functions are pure.
 #pragma once
 
 #include "node/node.h"
@@ -6,12 +7,12 @@
 
 namespace ashlar::host {
 
-/// `nodes`: all known nodes, with their names and whether they are members of the ring. `own`: what else an operator
-/// must do about this node; empty: nothing.
+/// `nodes` lists all known nodes, with their names and whether they are members of the ring. `own` is an additional
+/// warning about this node, and may be empty.
 Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& refused,
                    const std::vector<NodeStatus>& nodes, const std::string& own);
 
-/// Whether `ashlar status` on this node names something to mend.
+/// Whether `ashlar status` on this node reports a problem.
 bool names_problem(const StatusFacts& status);
 
 }  // namespace ashlar::host

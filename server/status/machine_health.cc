@@ -29,18 +29,18 @@ std::map<std::string, std::vector<std::string>> machines_down(const std::vector<
 }
 
 std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vector<NodeStatus>& nodes) {
-    std::map<View, std::size_t> members;  // by machine
+    std::map<View, std::size_t> members;  // The number of members on each machine.
     for (const NodeStatus& node : nodes)
         if (node.member && !node.entry.machine.empty()) ++members[node.entry.machine];
     std::vector<std::pair<std::string, std::string>> out;
-    std::set<View> told;
+    std::set<View> warned;
     for (const NodeStatus& node : nodes) {
         const std::string& machine = node.entry.machine;
         if (!node.member || node.is_force_removed || machine.empty() ||
             node.ring_machine == port::machine_number(machine))
             continue;
         const bool is_alone = node.ring_machine == 0 && members[machine] == 1;
-        if (is_alone || !told.insert(machine).second) continue;
+        if (is_alone || !warned.insert(machine).second) continue;
         out.emplace_back(kit::text(node.entry.name, " runs on machine ", machine,
                                    ", but the ring does not record that, so replicas of a key may share a machine. To "
                                    "fix this, run: ashlar cluster plan --join ",

@@ -1,4 +1,4 @@
-// What the status says of machines that run several nodes. Pure.
+// Helpers for the status of machines that run several nodes. The functions are pure.
 #pragma once
 
 #include <map>
@@ -10,14 +10,15 @@
 
 namespace ashlar::host {
 
-/// Fills in what the ring knows of their machines: a node that is down may never have been heard here.
+/// Fills in each node's machine from the ring, because this node may never have received gossip from a node that is
+/// down.
 void add_ring_machines(const ledger::Agreed& agreed, std::vector<NodeStatus>& nodes);
 
-/// Machines on which no member is up, each with the names of its members.
+/// Returns the machines on which no member is up, each with the names of its members.
 std::map<std::string, std::vector<std::string>> machines_down(const std::vector<NodeStatus>& nodes);
 
-/// For each machine on which the ring may put two replicas of a key without knowing it: a warning, and the node that it
-/// is about.
+/// Finds the machines that the ring does not record, and on which it may therefore place two replicas of a key. Returns
+/// a warning for each, with the name of a node on that machine.
 std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vector<NodeStatus>& nodes);
 
 }  // namespace ashlar::host

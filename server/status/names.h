@@ -1,4 +1,4 @@
-// What people, scripts and monitoring read where the kernel has an enum.
+// The names under which the kernel's enums appear in messages, JSON and metrics.
 #pragma once
 
 #include <array>
@@ -11,17 +11,17 @@
 
 namespace ashlar::host {
 
-/// In the order of Level.
+/// The names are in the order of Level.
 inline constexpr std::array<View, 11> level_names{"table_default", "count",       "one", "two",
                                                   "three",         "quorum",      "all", "local_one",
                                                   "local_quorum",  "each_quorum", "any"};
 static_assert(level_names.size() == static_cast<std::size_t>(Level::any) + 1);
 
-/// In the order of Channel.
+/// The names are in the order of Channel.
 inline constexpr std::array<View, 5> channel_names{"gossip", "probe", "indirect", "data_path", "word"};
 static_assert(channel_names.size() == static_cast<std::size_t>(Channel::word) + 1);
 
-/// In the order of port::CapacityAdvice::State.
+/// The names are in the order of port::CapacityAdvice::State.
 inline constexpr std::array<View, 10> advice_names{"steady", "quiet",   "ample",     "rising", "short",
                                                    "moving", "blocked", "no-relief", "uneven", "slow"};
 static_assert(advice_names.size() == static_cast<std::size_t>(port::CapacityAdvice::State::slow) + 1);

@@ -26,7 +26,7 @@ std::string name_of(const node::Facts& facts, NodeId node) {
     return kit::hex16(node.value);
 }
 
-/// Requests avoid a node that is refused, but it runs.
+/// Shows a refused node as suspect rather than down, because it runs although requests avoid it.
 void add_refusal(const node::Facts& facts, NodeStatus& node) {
     const auto refused = facts.refused.find(node.entry.node);
     if (refused == facts.refused.end()) return;
@@ -42,7 +42,7 @@ void add_pending_hints(const node::Facts& facts, NodeStatus& node) {
     node.partitions_missed = owed->second.missed_partitions;
 }
 
-/// A member of the ring that this node has heard nothing of since its start.
+/// Returns the status of a ring member that this node has had no contact with since its start.
 NodeStatus silent_member(const node::Facts& facts, const Ring& ring, const ledger::Address& address) {
     NodeStatus out;
     out.entry.node = address.node;
@@ -103,7 +103,8 @@ std::string state_of(const node::Facts& facts) {
     return facts.engine.writable ? "serving" : "reads only: " + facts.engine.why_not;
 }
 
-/// The seeds, if no other node has been heard yet. Empty if the only seed is this node under another address.
+/// Lists the seeds if no other node has responded yet. The result is empty if the only seed is this node under another
+/// address.
 std::string silent_seeds(const NodeInfo& at, const node::Facts& facts) {
     if (facts.standings.size() != 1) return {};
     std::string out;
@@ -118,7 +119,8 @@ std::string silent_seeds(const NodeInfo& at, const node::Facts& facts) {
     return others == 1 && at.transports.reaches_itself() ? std::string() : out;
 }
 
-/// Nodes that count as up, but take nothing from this one at the address that they name; for `least` by now.
+/// Returns a warning for each node that counts as up, but whose advertised address has been unreachable from this node
+/// for at least `least`.
 std::vector<std::string> unreached(const NodeInfo& at, const node::Facts& facts, Duration least) {
     std::vector<std::string> out;
     const Instant now = at.clock.now().steady;
@@ -136,7 +138,7 @@ std::vector<std::string> unreached(const NodeInfo& at, const node::Facts& facts,
     return out;
 }
 
-/// What the first ring waits for.
+/// Explains why the first ring has not been formed yet. Returns an empty string once there is a ring.
 std::string waiting_for(const NodeInfo& at, const node::Facts& facts) {
     if (facts.epoch.value != 0) return {};
     std::vector<View> here;
@@ -164,8 +166,8 @@ std::string waiting_for(const NodeInfo& at, const node::Facts& facts) {
     return out;
 }
 
-/// To what extent the replicas of this node's partitions are proven equal.
-void tell_convergence(const NodeInfo& at, const node::Facts& facts, StatusFacts& out) {
+/// Adds how recently the replicas of this node's partitions were verified in sync.
+void add_convergence(const NodeInfo& at, const node::Facts& facts, StatusFacts& out) {
     out.convergence_target = at.setup.config.section("repair").duration("convergence_target");
     for (const repair::Convergence::Table& figures : facts.convergence.tables)
         for (const port::Table& table : at.node->tables())
@@ -175,7 +177,7 @@ void tell_convergence(const NodeInfo& at, const node::Facts& facts, StatusFacts&
     for (NodeId node : facts.convergence.waiting_for) out.tombstones_wait_for.push_back(name_of(facts, node));
 }
 
-/// Adds the figures of repair, which are states rather than counts of events.
+/// Adds the repair figures, which describe a state and so are not kept as counters.
 void add_repair_figures(const repair::Convergence& from, StatusFacts& out) {
     auto add = [&](std::string name, auto figure, View metric = {}, View help = {}) {
         out.counters.push_back({std::move(name), static_cast<std::int64_t>(figure), metric, help});
@@ -221,7 +223,7 @@ void add_security_warnings(const NodeInfo& at, Verdict& verdict) {
     for (auto& [node, text] : guard.warnings().current(at.clock.now().steady)) warn(std::move(text), std::move(node));
 }
 
-/// The alerts and the restore read these facts, which an engine does not have to list itself.
+/// Adds the disk statistics that the alerts and the restore read, unless the engine has reported them itself.
 void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, EngineStats& stats) {
     if (figures.disk_free_bytes == 0 && !health.is_disk_full) return;
     const auto add = [&](const std::string& name, std::uint64_t value) {
@@ -251,7 +253,8 @@ private:
     const member::Members& members_;
 };
 
-/// Returns the tables that no node stores any more. While a rebalancing runs, one may still have its former replicas.
+/// Returns the tables that no node stores any more. During a rebalancing, an unplaced table may still have its former
+/// replicas.
 std::vector<std::string> tables_without_replicas(const node::Services& node) {
     std::vector<std::string> out = balance::unplaced_tables(node.changes.state().agreed, node.replicators);
     std::erase_if(out, [&](const std::string& name) {
@@ -303,7 +306,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
     for (const auto* sentences : {&groups.large, &groups.hot})
         for (const std::string& one : *sentences) out.verdict.warn(one);
-    // A node that has just ended still counts as up.
+    // Warn only about a lasting failure, because a node that has just stopped still counts as up.
     constexpr Duration lasting = seconds(30);
     if (facts.epoch.value != 0)
         for (std::string& one : unreached(at, facts, lasting)) out.verdict.warn(std::move(one));
@@ -316,7 +319,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     const StorageEngine& engine = at.node->services().engine;
     engine.health(out.engine_health);
     add_disk_facts(engine.figures(), out.engine_health, out.engine);
-    tell_convergence(at, facts, out);
+    add_convergence(at, facts, out);
     if (counters) {
         out.counters = at.meter.figures();
         add_repair_figures(facts.convergence, out);

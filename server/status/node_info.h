@@ -1,4 +1,5 @@
-// What the admin API, the console and monitoring may report about a running node. Loop only.
+// Collects the information that the admin API, the console and monitoring report about a running node. Use it only on
+// the event loop.
 #pragma once
 
 #include <memory>
@@ -15,7 +16,7 @@
 
 namespace ashlar::host {
 
-/// All references must outlive the handlers. The node may be made after them.
+/// All references must outlive the handlers. The node itself may be created after them.
 struct NodeInfo {
     const Setup& setup;
     const ledger::Ledger& ledger;
@@ -31,7 +32,7 @@ struct NodeInfo {
 };
 
 AdminInfo admin_info(const NodeInfo& at);
-/// The first line of `ashlar status`, and what the node waits for.
+/// Returns the first line of `ashlar status`, followed by the node's current problem if it has one.
 std::string health_line(const NodeInfo& at);
 
 }  // namespace ashlar::host

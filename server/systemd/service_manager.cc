@@ -21,10 +21,10 @@ constexpr std::size_t waiting_most = 64;
 constexpr std::size_t sentence_bytes_most = 1000;
 constexpr Duration work_checked_every = seconds(1);
 constexpr Duration more_time = seconds(60);
-/// More than the checks themselves use.
+/// The CPU time per check that counts as progress. It exceeds what the checks themselves use.
 constexpr std::int64_t work_us_least = 2000;
 
-/// A message has one line for each variable.
+/// Formats the STATUS variable, which must fit on one line of the notification.
 std::string status_line(View text) {
     std::string sentence = without_controls(text);
     if (sentence.size() > sentence_bytes_most) sentence = sentence.substr(0, sentence_bytes_most) + "...";
@@ -35,7 +35,7 @@ std::string status_line(View text) {
 
 struct ServiceManager::SharedState {
     void serve();
-    /// `starting`: the new value of is_starting, if it changes.
+    /// Queues a message. `starting`, if given, is the new value of is_starting.
     void send(std::string message, std::optional<bool> starting = std::nullopt) {
         const std::lock_guard held(lock);
         if (starting) is_starting = *starting;
@@ -51,10 +51,11 @@ struct ServiceManager::SharedState {
     bool is_starting = false;
     bool is_sending = false;
     bool is_closing = false;
-    std::int64_t worked_us = 0;  ///< at the last check
+    std::int64_t worked_us = 0;  ///< The process's CPU time at the last check.
 };
 
-/// A start that waits for something that never comes must still end at its time-out.
+/// Extends the start timeout only if the process has used CPU time, so that a start that is stuck waiting still times
+/// out.
 void ServiceManager::SharedState::ask_for_time() {
     const std::int64_t now = clock_us(CLOCK_PROCESS_CPUTIME_ID);
     if (now - worked_us >= work_us_least) waiting.push_back(kit::text("EXTEND_TIMEOUT_USEC=", more_time.us));

@@ -1,8 +1,8 @@
-// Tells systemd how the node is: at work on its start, ready, reloading, alive, stopping. Each comes with a sentence
-// for `systemctl status`.
+// Notifies systemd of the node's state (starting, ready, reloading, alive or stopping), with a status line for
+// `systemctl status`.
 //
-// Does nothing unless a service manager started the process. Messages leave on a thread of their own, since systemd may
-// stall, and the node must not wait for it. Any thread.
+// The class does nothing unless a service manager started the process. Messages are sent on a separate thread, because
+// systemd may stall and the node must not wait for it. The methods may be called on any thread.
 #pragma once
 
 #include <memory>
@@ -16,18 +16,19 @@ namespace ashlar::host {
 class ServiceManager {
 public:
     ServiceManager();
-    /// Waits up to a second for messages to leave.
+    /// Waits up to a second for queued messages to be sent.
     ~ServiceManager();
     ServiceManager(const ServiceManager&) = delete;
     ServiceManager& operator=(const ServiceManager&) = delete;
 
-    /// A service manager listens.
+    /// Whether the process was started by a service manager that accepts notifications.
     bool is_present() const { return shared_ != nullptr; }
-    /// The process is ended if alive() is not called for this long; 0: it is not watched.
+    /// The time without a call of alive() after which the process is killed, or 0 if there is no watchdog.
     Duration watchdog() const { return watchdog_; }
 
     void status(const std::string& sentence);
-    /// The start goes on. Until ready(), more time is asked for while the process works, as when it replays a long log.
+    /// Reports the progress of startup. Until ready(), the start timeout is extended for as long as the process uses
+    /// CPU time, as when it replays a long log.
     void starting(const std::string& sentence);
     void ready(const std::string& sentence);
     void reloading();

@@ -5,7 +5,7 @@
 namespace ashlar::host {
 namespace {
 
-constexpr Duration health_told_every = seconds(10);
+constexpr Duration health_report_interval = seconds(10);
 
 }  // namespace
 
@@ -14,8 +14,8 @@ ServiceReport::ServiceReport(Reactor& reactor, ServiceManager& manager, std::fun
 
 void ServiceReport::ready() {
     if (!manager_.is_present() || is_stopping_) return;
-    told_ = health_();
-    manager_.ready(told_);
+    last_status_ = health_();
+    manager_.ready(last_status_);
     if (!is_ticking_) tick();
     is_ticking_ = true;
 }
@@ -27,13 +27,14 @@ void ServiceReport::stopping() {
 
 void ServiceReport::tick() {
     if (manager_.watchdog().us != 0) manager_.alive();
-    // Two of three signs of life may come late.
-    const std::int64_t pause =
-        manager_.watchdog().us == 0 ? health_told_every.us : std::min(health_told_every.us, manager_.watchdog().us / 3);
+    // Send three keepalives per watchdog period, so that two may be late.
+    const std::int64_t pause = manager_.watchdog().us == 0
+                                   ? health_report_interval.us
+                                   : std::min(health_report_interval.us, manager_.watchdog().us / 3);
     timer_.after(microseconds(pause), [this] {
-        if (std::string now = is_stopping_ ? told_ : health_(); now != told_) {
-            told_ = std::move(now);
-            manager_.status(told_);
+        if (std::string now = is_stopping_ ? last_status_ : health_(); now != last_status_) {
+            last_status_ = std::move(now);
+            manager_.status(last_status_);
         }
         tick();
     });

@@ -1,5 +1,5 @@
-// Reports the node to the service manager from the event loop: signs of life for the watchdog, and its health for
-// `systemctl status`. A loop that is stuck reports nothing, and systemd starts the node again. Loop only.
+// Sends watchdog keepalives and the node's health to the service manager. It runs on the event loop, so a stuck loop
+// sends nothing and systemd restarts the node.
 #pragma once
 
 #include <functional>
@@ -12,9 +12,9 @@ namespace ashlar::host {
 
 class ServiceReport {
 public:
-    /// `health` makes the sentence.
+    /// `health` returns the status line.
     ServiceReport(Reactor& reactor, ServiceManager& manager, std::function<std::string()> health);
-    /// The node serves: at first, and again after each reload.
+    /// Reports that the node is ready. Call it after startup and after each reload.
     void ready();
     void stopping();
 
@@ -24,7 +24,7 @@ private:
     ServiceManager& manager_;
     std::function<std::string()> health_;
     Timer timer_;
-    std::string told_;
+    std::string last_status_;
     bool is_ticking_ = false;
     bool is_stopping_ = false;
 };

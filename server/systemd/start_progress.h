@@ -1,4 +1,4 @@
-// What a start is doing, for `/ready` and `systemctl status`. Any thread.
+// Tracks the current stage of startup, for `/ready` and `systemctl status`. It may be used on any thread.
 #pragma once
 
 #include <mutex>
@@ -11,16 +11,16 @@ namespace ashlar::host {
 
 class StartProgress {
 public:
-    /// Both must outlive it.
+    /// Both arguments must outlive this object.
     StartProgress(Metrics& meter, ServiceManager& service);
 
-    /// The start goes on with this, such as "reading the commit log".
+    /// Begins a new stage, such as "reading the commit log".
     void enter(std::string stage);
-    /// Such as "starting: opening the data: 312 of 900 MB of the log".
+    /// Describes the progress, as in "starting: loading the data: 312 of 900 MB of the commit log replayed".
     std::string sentence() const;
 
 private:
-    Meter::Counter& log_bytes_;  ///< what a storage engine has to read at its start, and has read
+    Meter::Counter& log_bytes_;  ///< The size of the log to replay. read_bytes_ is the part that is done.
     Meter::Counter& read_bytes_;
     ServiceManager& service_;
     mutable std::mutex lock_;
