@@ -1,4 +1,4 @@
-// What a node uses of its machine: data directory, log, ready file and ports.
+// Tests the node's use of its machine: the data directory, the log, the ready file and the ports.
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -47,7 +47,7 @@ ino_t inode_of(const std::string& path) {
     return ::stat(path.c_str(), &facts) == 0 ? facts.st_ino : 0;
 }
 
-TEST(DataDirectory, ItsOwnNameIsDurableBeforeAnythingIsStored) {
+TEST(DataDirectory, OpeningSyncsTheDirectoryAndItsParent) {
     Scratch scratch;
     for (const char* start : {"first", "second"}) {
         SCOPED_TRACE(start);
@@ -58,7 +58,7 @@ TEST(DataDirectory, ItsOwnNameIsDurableBeforeAnythingIsStored) {
     }
 }
 
-TEST(DataDirectory, TheEngineMayStandOnAnotherDisk) {
+TEST(DataDirectory, TheEngineDirectoryMayBeALinkToAnotherDisk) {
     Scratch scratch;
     std::filesystem::create_directories(scratch / "disk2/engine");
     std::filesystem::create_directory(scratch / "data");
@@ -107,13 +107,13 @@ std::size_t lines_in(const std::string& text) {
     return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
 }
 
-TEST(LogWriter, AStalledReaderCostsLinesAndNoTime) {
+TEST(LogWriter, AStalledReaderLosesLinesButNeverBlocksTheWriter) {
     SmallPipe pipe;
     auto meter = std::make_shared<Metrics>();
     LogWriter lines(pipe.writer.get(), meter, lost_note);
     const std::string line = std::string(99, 'x') + "\n";
     const std::size_t written = 2 * LogWriter::room_bytes / line.size();
-    for (std::size_t i = 0; i < written; ++i) lines.write(line);  // must not block
+    for (std::size_t i = 0; i < written; ++i) lines.write(line);  // This must not block.
     const auto lost = static_cast<std::size_t>(meter->counter("log_lines_lost").value.load());
     EXPECT_GT(lost, written / 3);
     const std::string said = pipe.read_until("lost ") + pipe.read_until("\n");
@@ -124,14 +124,14 @@ TEST(LogWriter, AStalledReaderCostsLinesAndNoTime) {
     EXPECT_EQ(pipe.read_until("again\n"), "again\n");
 }
 
-TEST(LogWriter, EndsAlthoughNobodyReads) {
+TEST(LogWriter, ShutsDownEvenIfNobodyReads) {
     SmallPipe pipe;
     auto meter = std::make_shared<Metrics>();
     {
         LogWriter lines(pipe.writer.get(), meter, lost_note);
         for (int i = 0; i < 1000; ++i) lines.write(std::string(99, 'x') + "\n");
     }
-    pipe.close_reader();  // lets the log thread end
+    pipe.close_reader();  // Let the log thread end.
     ::signal(SIGPIPE, SIG_IGN);
     LogWriter lines(pipe.writer.get(), meter, lost_note);
     lines.write("to nobody\n");
@@ -139,7 +139,7 @@ TEST(LogWriter, EndsAlthoughNobodyReads) {
     EXPECT_GE(meter->counter("log_lines_lost").value.load(), 1);
 }
 
-TEST(ConsoleLog, WhatWasSaidBeforeACrashAppears) {
+TEST(ConsoleLog, QueuedLinesAreFlushedAtACrash) {
     constexpr int lines = 3000;
     for (int number : {SIGABRT, SIGSEGV}) {
         SmallPipe pipe;
@@ -161,7 +161,7 @@ TEST(ConsoleLog, WhatWasSaidBeforeACrashAppears) {
     }
 }
 
-TEST(ReadyFile, IsThereWhileItsProcessServes) {
+TEST(ReadyFile, ExistsOnlyWhileItsProcessServes) {
     Scratch scratch;
     const std::string path = scratch / "ready";
     std::ofstream(path) << "of a process that was killed\n";
@@ -180,7 +180,7 @@ TEST(ReadyFile, IsThereWhileItsProcessServes) {
     EXPECT_FALSE(std::filesystem::exists(path));
 }
 
-TEST(BoundPort, IsNobodyElsesBeforeItListens) {
+TEST(BoundPort, IsExclusiveEvenBeforeItListens) {
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor first(io);
     auto at = bind_port(first, *parse_address("127.0.0.1:0"), "clients");
@@ -191,11 +191,11 @@ TEST(BoundPort, IsNobodyElsesBeforeItListens) {
     EXPECT_NE(refused.error().detail.find(*at), std::string::npos) << refused.error().detail;
 }
 
-TEST(BoundPort, IsTakenAgainWhileOldConnectionsDie) {
+TEST(BoundPort, CanBeBoundAgainWhileOldConnectionsAreInTimeWait) {
     boost::asio::io_context io;
     std::string at = "127.0.0.1:0";
-    for (int life = 0; life < 3; ++life) {
-        SCOPED_TRACE(life);
+    for (int start = 0; start < 3; ++start) {
+        SCOPED_TRACE(start);
         boost::asio::ip::tcp::acceptor acceptor(io);
         auto bound = bind_port(acceptor, *parse_address(at), "clients");
         ASSERT_TRUE(bound.has_value()) << bound.error().detail;

@@ -1,4 +1,5 @@
-// One thread for sockets, with the test in the place of the loop: how much it reads and holds while nobody takes it.
+// Tests one I/O thread, with the test acting as the event loop: how much the thread reads and buffers while nothing is
+// consumed.
 #include "host/api/io_thread.h"
 
 #include <gtest/gtest.h>
@@ -35,7 +36,7 @@ protected:
     static void write(Pair& pair, View bytes) {
         ASSERT_EQ(::send(pair.client.get(), bytes.data(), bytes.size(), 0), static_cast<ssize_t>(bytes.size()));
     }
-    /// Gives the bytes of this batch.
+    /// Fetches one batch from the thread and returns its size in bytes.
     std::size_t fetch() {
         IoBatch news;
         thread_->fetch(news);
@@ -48,7 +49,7 @@ protected:
         std::this_thread::yield();
         return news.bytes.size();
     }
-    /// Until the thread has gone round twice, and so has done what it could.
+    /// Waits for two iterations of the thread's loop, after which the thread has done all that it can.
     void let_it_work() {
         Pair& idle = open();
         for (int round = 0; round < 2; ++round) {
@@ -71,7 +72,7 @@ Bytes numbered_bytes(std::size_t size) {
     return out.substr(0, size);
 }
 
-TEST_F(IoThreadTest, ReadsNoMoreOfASocketThanItHasCreditFor) {
+TEST_F(IoThreadTest, ReadsOnlyAsManyBytesAsItHasCreditFor) {
     Pair& pair = open();
     const Bytes sent = numbered_bytes(io_receive_window + 5000);
     write(pair, sent);
@@ -92,7 +93,7 @@ TEST_F(IoThreadTest, StopsReadingWhileTheLoopFetchesNothing) {
     constexpr std::size_t sockets = 3 * io_batch_bytes / io_receive_window;
     const Bytes sent = numbered_bytes(io_receive_window);
     for (std::size_t i = 0; i < sockets; ++i) write(open(), sent);
-    // It goes on sending meanwhile, which shows that it has been through all of them.
+    // The thread still sends, and three round trips show that it has visited all sockets.
     Pair& last = open();
     for (int round = 0; round < 3; ++round) {
         char got = 0;
@@ -107,7 +108,7 @@ TEST_F(IoThreadTest, StopsReadingWhileTheLoopFetchesNothing) {
     EXPECT_GT(woken_, 0);
 }
 
-TEST_F(IoThreadTest, HoldsWhatAClientDoesNotReadAndSaysWhenItHasLeft) {
+TEST_F(IoThreadTest, BuffersUnreadRepliesAndReportsWhenDrained) {
     Pair& pair = open();
     const Bytes reply = numbered_bytes(4 << 20);
     order(pair, Kind::send, View(reply).substr(0, 3 << 20));
@@ -123,7 +124,7 @@ TEST_F(IoThreadTest, HoldsWhatAClientDoesNotReadAndSaysWhenItHasLeft) {
     EXPECT_EQ(pair.served.written, reply.size());
 }
 
-TEST_F(IoThreadTest, SendsWhatWasHandedOverBeforeItEnds) {
+TEST_F(IoThreadTest, SendsQueuedRepliesBeforeItStops) {
     Pair& pair = open();
     order(pair, Kind::send, "last words");
     order(pair, Kind::close);
@@ -133,7 +134,7 @@ TEST_F(IoThreadTest, SendsWhatWasHandedOverBeforeItEnds) {
     EXPECT_STREQ(got, "last words");
 }
 
-TEST_F(IoThreadTest, AClientThatIsGoneFailsTheSendAndNotTheThread) {
+TEST_F(IoThreadTest, ASendToAClosedClientReportsOneFailure) {
     Pair& pair = open();
     pair.client = FileDescriptor();
     order(pair, Kind::send, "to nobody");

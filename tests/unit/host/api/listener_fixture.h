@@ -1,4 +1,4 @@
-// A listener on a real loopback port, and its clients. Tests wait for what must happen and measure no time.
+// A test fixture with a listener on a real loopback port, and its clients. Tests wait for events and measure no time.
 #pragma once
 
 #include <arpa/inet.h>
@@ -20,7 +20,7 @@ namespace ashlar::host::listener_test {
 
 inline constexpr const char* head = "\x80\x01";
 
-/// Echoes each frame, but answers "hold" only at the next "free", and refuses "bad".
+/// Echoes each frame, except that "hold" is answered only at the next "free", and "bad" is rejected.
 class Echo final : public FrameHandler {
 public:
     bool take(Connection& from, View payload) override {
@@ -48,7 +48,7 @@ public:
         ++forgotten_;
         std::erase_if(held_, [&](const Held& held) { return held.ticket == ticket; });
     }
-    /// Loop only.
+    /// Call this only on the event loop.
     std::size_t held() const { return held_.size(); }
     std::size_t most_held() const { return most_held_; }
     int forgotten() const { return forgotten_; }
@@ -68,7 +68,7 @@ private:
         out += payload;
         to.finish_slot(slot);
     }
-    /// In reverse order: the replies must still leave in the order of the requests.
+    /// Answers the held calls in reverse order, to check that the replies are still sent in the order of the requests.
     void release() {
         std::vector<Held> all;
         all.swap(held_);
@@ -88,7 +88,7 @@ public:
     std::atomic<int> lines = 0;
 };
 
-/// A blocking client with a time-out of 10 s, which no passing test needs.
+/// A blocking client. Its timeout of 10 s is never reached in a passing test.
 class Peer {
 public:
     explicit Peer(std::uint16_t port) : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -109,7 +109,7 @@ public:
         std::uint32_t length = __builtin_bswap32(static_cast<std::uint32_t>(word.size() + 2));
         return send(Bytes(reinterpret_cast<const char*>(&length), 4) + Bytes(head, 2) + Bytes(word));
     }
-    /// The next reply without its header, or "closed".
+    /// Returns the next reply without its header, or "closed".
     Bytes reply() {
         std::uint32_t length = 0;
         if (!read_all(reinterpret_cast<char*>(&length), 4)) return "closed";
@@ -118,7 +118,7 @@ public:
         return payload.substr(0, 2) == Bytes(head, 2) ? payload.substr(2) : payload;
     }
     Bytes ask(View word) { return frame(word) ? reply() : "closed"; }
-    /// Waits until the server's system has received all that was sent.
+    /// Waits until the server's TCP stack has acknowledged everything that was sent.
     void wait_arrived() {
         for (int left = 1; left != 0; std::this_thread::yield()) ::ioctl(socket_.get(), SIOCOUTQ, &left);
     }
@@ -187,11 +187,12 @@ protected:
     std::int64_t counted(const std::string& what) {
         return on_loop([&] { return meter_.counter("front_test_" + what).value.load(); });
     }
-    /// Requests of two peers may be taken in any order, so whoever says "free" waits for this first.
+    /// Waits until `calls` calls are held. Do this before sending "free", because requests from two peers may be
+    /// handled in any order.
     void wait_held(std::size_t calls) {
         while (on_loop([this] { return echo_.held(); }) < calls) std::this_thread::yield();
     }
-    /// Puts limits_ into effect. A time limit is set short only while no peer that must stay can be late for it.
+    /// Applies limits_. Shorten a timeout only while it cannot affect a peer that must stay connected.
     void apply_limits() {
         on_loop([this] {
             front_->limit(limits_);
@@ -221,7 +222,7 @@ protected:
     std::vector<std::function<void()>> asked_;
 };
 
-/// The same with and without threads.io.
+/// Runs each test with and without threads.io.
 class ListenerTest : public LoopListenerTest, public ::testing::WithParamInterface<std::size_t> {
     std::size_t io_threads() const override { return GetParam(); }
 };

@@ -1,4 +1,4 @@
-// The limits of a listener: of time, memory and connections.
+// Tests a listener's limits on time, memory and connections.
 #include "listener_fixture.h"
 
 namespace ashlar::host::listener_test {
@@ -6,12 +6,12 @@ namespace ashlar::host::listener_test {
 class ListenerLimitsTest : public ListenerTest {};
 INSTANTIATE_TEST_SUITE_P(Threads, ListenerLimitsTest, ::testing::Values(std::size_t{0}, std::size_t{2}));
 
-TEST_P(ListenerLimitsTest, ARequestThatIsTooLongIsAnsweredAndPassedOver) {
+TEST_P(ListenerLimitsTest, AnOversizedRequestGetsAnErrorAndIsSkipped) {
     limits_.frame_bytes = 1000;
     serve();
     Peer client(port_);
     ASSERT_TRUE(client.frame("before"));
-    // Longer than what the loop reads at a time; what follows is taken as usual.
+    // This frame is longer than one read of the loop. The frame after it must be served as usual.
     ASSERT_TRUE(client.frame(Bytes(1 << 20, 'x')));
     ASSERT_TRUE(client.frame("after"));
     EXPECT_EQ(client.reply(), "before");
@@ -24,7 +24,7 @@ TEST_P(ListenerLimitsTest, ARequestThatIsTooLongIsAnsweredAndPassedOver) {
     EXPECT_TRUE(client.closes());
 }
 
-TEST_P(ListenerLimitsTest, DepthIsBoundedAndTheRestWaitsUnread) {
+TEST_P(ListenerLimitsTest, RequestsBeyondThePipelineDepthAreNotRead) {
     serve();
     Peer p = peer();
     Peer other = peer();
@@ -32,32 +32,32 @@ TEST_P(ListenerLimitsTest, DepthIsBoundedAndTheRestWaitsUnread) {
     int answered = 0;
     for (const std::size_t held : {16u, 16u, 16u, 2u}) {
         wait_held(held);
-        // "free" answers the calls held by then. Only after that are the next ones read.
+        // "free" answers the calls that are held, and only then are the next ones read.
         ASSERT_EQ(other.ask("free"), "free");
         for (std::size_t i = 0; i < held; ++i) ASSERT_EQ(p.reply(), "hold" + std::to_string(answered++));
     }
     EXPECT_EQ(echo_.most_held(), 16u);
 }
 
-TEST_P(ListenerLimitsTest, AClaimTakesNoMemory) {
+TEST_P(ListenerLimitsTest, AnAnnouncedFrameLengthAllocatesNoMemory) {
     limits_.frame_bytes = 1 << 30;
     serve();
     std::vector<Peer> peers;
     for (int i = 0; i < 20; ++i) {
         peers.push_back(peer());
-        // A frame that claims 2^30 bytes, of which sixteen arrive.
+        // Send the first 16 bytes of a frame that announces 2^30.
         ASSERT_TRUE(
             peers.back().send(Bytes("\x40\x00\x00\x00\x80\x01\x00\x01\x00\x00\x00\x03get\x00\x00\x00\x00\x0c", 20)));
     }
     EXPECT_EQ(peer().ask("others are served"), "others are served");
-    // Waits until the 20 bytes of every client were read.
+    // Wait until the 20 bytes of every client have been read.
     while (on_loop([this] { return budget_.used; }) < 20u * 20u) {
     }
     EXPECT_LT(on_loop([this] { return budget_.used; }), 64u * 1024);
     EXPECT_EQ(counted("closed_malformed"), 0);
 }
 
-TEST_P(ListenerLimitsTest, WhoeverBeginsToSpeakMustGoOnAndWhoeverIsSilentMayStay) {
+TEST_P(ListenerLimitsTest, APartialFirstRequestTimesOutButAnUnusedConnectionStays) {
     limits_.handshake = milliseconds(50);
     limits_.frame = milliseconds(60'000);
     serve();
@@ -69,14 +69,14 @@ TEST_P(ListenerLimitsTest, WhoeverBeginsToSpeakMustGoOnAndWhoeverIsSilentMayStay
     EXPECT_EQ(mute.ask("at last"), "at last");
 }
 
-TEST_P(ListenerLimitsTest, PeersThatNeverSpeakAreIdle) {
+TEST_P(ListenerLimitsTest, AnUnusedConnectionIsClosedByTheIdleTimeout) {
     limits_.idle = milliseconds(50);
     serve();
     EXPECT_TRUE(peer().closes());
     EXPECT_EQ(counted("closed_idle"), 1);
 }
 
-TEST_P(ListenerLimitsTest, WhoeverWasSilentLongestMakesRoom) {
+TEST_P(ListenerLimitsTest, TheLongestIdleConnectionIsEvictedAtTheLimit) {
     limits_.connections = 2;
     limits_.handshake = milliseconds(20);
     serve();
@@ -86,7 +86,7 @@ TEST_P(ListenerLimitsTest, WhoeverWasSilentLongestMakesRoom) {
     Peer silent = peer();
     EXPECT_EQ(silent.ask("one"), "one");
     Bytes answer;
-    // Only after it was idle for a while.
+    // Retry, because a connection is evicted only after it has been idle for the handshake timeout.
     for (int i = 0; i < 10'000 && answer != "free"; ++i) answer = peer().ask("free");
     EXPECT_EQ(answer, "free");
     EXPECT_TRUE(silent.closes());
@@ -94,7 +94,7 @@ TEST_P(ListenerLimitsTest, WhoeverWasSilentLongestMakesRoom) {
     EXPECT_EQ(waiting.reply(), "hold");
 }
 
-TEST_P(ListenerLimitsTest, AFrameMustBecomeWholeInTime) {
+TEST_P(ListenerLimitsTest, AnIncompleteFrameTimesOut) {
     limits_.frame = milliseconds(50);
     serve();
     Peer p = peer();
@@ -137,19 +137,19 @@ TEST_P(ListenerLimitsTest, ConnectionsAreCapped) {
     EXPECT_EQ(peer().ask("3"), "3");
 }
 
-TEST_P(ListenerLimitsTest, APeerThatTakesNoRepliesIsBoundedAndClosed) {
+TEST_P(ListenerLimitsTest, APeerThatReadsNoRepliesUsesBoundedMemoryAndIsClosed) {
     limits_.frame = milliseconds(100);
     serve();
     Peer greedy = peer();
     for (int i = 0; i < 2000; ++i)
-        if (!greedy.frame("much")) break;  // asks for 200 MB of replies and reads none
+        if (!greedy.frame("much")) break;  // Request 200 MB of replies and read none.
     while (counted("closed_reply_timeout") == 0) {
         ASSERT_LT(on_loop([this] { return budget_.used; }), 8u << 20);
         ASSERT_EQ(peer().ask("others are served"), "others are served");
     }
 }
 
-TEST_P(ListenerLimitsTest, OverTheBudgetNewPeersAreRefusedAndOldOnesGoOn) {
+TEST_P(ListenerLimitsTest, OverTheMemoryBudgetOnlyNewConnectionsAreRefused) {
     budget_.limit = 200'000;
     serve();
     Peer old = peer();

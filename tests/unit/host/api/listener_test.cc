@@ -1,4 +1,4 @@
-// How a listener cuts frames and answers them, with well-behaved and broken clients.
+// Tests how a listener splits and answers frames, with well-behaved and broken clients.
 #include <boost/asio/post.hpp>
 
 #include "listener_fixture.h"
@@ -16,7 +16,7 @@ TEST_P(ListenerTest, LargeRequestsAndRepliesOfManyPeersArriveWhole) {
             Peer p = peer();
             Bytes words;
             for (int i = 0; words.size() < 900'000; ++i) words += letter + std::to_string(i);
-            // The last reply is still on its way when the client has said that it sends no more.
+            // The client closes its sending side while the last reply is still being sent.
             const bool is_echoed = p.ask(words) == words && p.ask("short") == "short" && p.frame(words);
             p.end_output();
             return is_echoed && p.reply() == words && p.closes();
@@ -26,7 +26,7 @@ TEST_P(ListenerTest, LargeRequestsAndRepliesOfManyPeersArriveWhole) {
     EXPECT_EQ(counted("closed_by_peer"), 6);
 }
 
-TEST_P(ListenerTest, AnswersFramesHoweverTheyArrive) {
+TEST_P(ListenerTest, AnswersFragmentedAndLargeFrames) {
     serve();
     Peer p = peer();
     EXPECT_EQ(p.ask("hello"), "hello");
@@ -44,7 +44,7 @@ TEST_P(ListenerTest, PipelinedRepliesKeepTheOrderOfTheRequests) {
     for (const char* wanted : {"hold1", "now2", "hold3", "now4", "free"}) EXPECT_EQ(p.reply(), wanted);
 }
 
-TEST_F(LoopListenerTest, ManyRequestsOfOnePeerDoNotStandBeforeTheOneOfAnother) {
+TEST_F(LoopListenerTest, APipeliningClientDoesNotStarveAnother) {
     limits_.pipeline_depth = 1000;
     serve();
     Peer many = peer();
@@ -71,7 +71,7 @@ TEST_F(LoopListenerTest, ManyRequestsOfOnePeerDoNotStandBeforeTheOneOfAnother) {
     EXPECT_LT(on_loop([this] { return echo_.taken_before_other; }), 100u);
 }
 
-TEST(Reactor, ATurnEndsWhenItHasCarriedItsRequests) {
+TEST(Reactor, ATurnEndsWhenItsCostLimitIsReached) {
     Reactor reactor;
     std::vector<int> turns{0};
     for (int i = 0; i < 10; ++i) {
@@ -88,14 +88,14 @@ TEST(Reactor, ATurnEndsWhenItHasCarriedItsRequests) {
     EXPECT_EQ(turns, (std::vector<int>{3, 3, 3, 1, 0}));
 }
 
-TEST_P(ListenerTest, WhatIsNoFramedCallIsClosed) {
+TEST_P(ListenerTest, InputThatIsNotAFramedCallClosesTheConnection) {
     serve();
     const Bytes noise[] = {"GET / HTTP/1.1\r\n\r\n",
-                           Bytes("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11),         // a TLS hello
-                           Bytes("\x80\x01\x00\x01\x00\x00\x00\x03get\x00\x00\x00\x00", 15),  // unframed binary
-                           Bytes("\x00\x00\x00\x00", 4),                                      // an empty frame
-                           Bytes("\xff\xff\xff\xff\x80\x01", 6),                              // a length of -1
-                           Bytes("\x00\x00\x00\x20\x00\x00\x00\x03get", 11),                  // non-strict
+                           Bytes("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11),         // A TLS ClientHello.
+                           Bytes("\x80\x01\x00\x01\x00\x00\x00\x03get\x00\x00\x00\x00", 15),  // An unframed call.
+                           Bytes("\x00\x00\x00\x00", 4),                                      // An empty frame.
+                           Bytes("\xff\xff\xff\xff\x80\x01", 6),                              // A length of -1.
+                           Bytes("\x00\x00\x00\x20\x00\x00\x00\x03get", 11),  // The non-strict protocol.
                            Bytes("\x00\x00\x00\x05\x80\x01"
                                  "bad",
                                  9)};
@@ -121,7 +121,7 @@ TEST_P(ListenerTest, AHalfClosedPeerStillGetsItsAnswers) {
     EXPECT_TRUE(p.closes());
 }
 
-TEST_P(ListenerTest, AnAnswerForAGoneConnectionHasNowhereToGo) {
+TEST_P(ListenerTest, ClosingAConnectionForgetsItsPendingCalls) {
     serve();
     {
         Peer p = peer();
@@ -132,7 +132,7 @@ TEST_P(ListenerTest, AnAnswerForAGoneConnectionHasNowhereToGo) {
     EXPECT_EQ(peer().ask("free"), "free");
 }
 
-TEST(ListenAddress, ReadsAndRefuses) {
+TEST(ListenAddress, ParsesValidAddressesAndRejectsOthers) {
     EXPECT_TRUE(parse_address("127.0.0.1:7311")->loopback);
     EXPECT_TRUE(parse_address("localhost:1")->loopback);
     EXPECT_TRUE(parse_address("[::1]:7311")->loopback);

@@ -31,7 +31,7 @@ std::string mistake(const std::string& text) {
     return config ? "" : config.error().detail;
 }
 
-TEST(Config, DefaultsStandWithTheirOrigin) {
+TEST(Config, UnsetSettingsHaveTheirDefaults) {
     auto config = configured("");
     ASSERT_TRUE(config.has_value()) << config.error().detail;
     EXPECT_EQ(config->section("limits").integer("entry_bytes"), 10 * 1024);
@@ -51,8 +51,8 @@ TEST(Config, ReadsSectionsDottedNamesAndLists) {
     EXPECT_EQ(config->entry("limits.entry_bytes").text, "64 KiB");
 }
 
-/// A write that arrives after the tombstone of its key was purged would bring deleted data back.
-TEST(Config, TombstonesOutliveWhatIsUnderWayWhateverIsSet) {
+/// A write that arrived after its key's tombstone was purged would resurrect deleted data.
+TEST(Config, TheTombstoneGraceAlwaysOutlastsWritesInFlight) {
     auto grace = [](const std::string& text) { return node_limits(*configured(text)).tombstone_grace; };
     EXPECT_EQ(grace(""), seconds(600));
     EXPECT_EQ(grace("limits.tombstone_grace: 1 s\n"), seconds(120));
@@ -68,7 +68,7 @@ bool covers(const std::string& window, int hour, int minute) {
     return parsed && parsed->covers(WallTime{((some_day * 24 + hour) * 60 + minute) * 60'000'000});
 }
 
-TEST(DayWindow, CoversItsHoursAlsoOverMidnight) {
+TEST(DayWindow, CoversItsHoursEvenAcrossMidnight) {
     EXPECT_TRUE(covers("", 3, 0) && covers("00:00-24:00", 23, 59));
     EXPECT_TRUE(covers("22:00-06:00", 22, 0) && covers("22:00-06:00", 0, 0) && covers("22:00-06:00", 5, 59));
     EXPECT_FALSE(covers("22:00-06:00", 6, 0) || covers("22:00-06:00", 21, 59));
@@ -76,13 +76,13 @@ TEST(DayWindow, CoversItsHoursAlsoOverMidnight) {
     EXPECT_FALSE(covers("01:30-02:00", 2, 0) || covers("01:30-02:00", 1, 29) || covers("22:00-24:00", 0, 0));
 }
 
-TEST(DayWindow, RefusesWhatCouldMeanSomethingElse) {
+TEST(DayWindow, RejectsMalformedAndAmbiguousWindows) {
     for (const char* text : {"22-06", "22:00", "22:00-", "24:01-06:00", "22:60-06:00", "6:00-07:00", "22:00 06:00",
                              "22:00-06:00 ", "-2:00-06:00", "05:00-05:00", "24:00-00:00"})
         EXPECT_FALSE(parse_window(text).has_value()) << text;
 }
 
-TEST(Config, MistakesSayFileAndLine) {
+TEST(Config, ErrorsNameTheFileAndTheLine) {
     EXPECT_EQ(mistake("sync:\n  mood: always\n"), "a.yaml:2: unknown setting sync.mood (did you mean sync.mode?)");
     EXPECT_EQ(mistake("colour: red\n"),
               "a.yaml:1: unknown setting colour (remove it; `ashlard --explain` "
@@ -112,7 +112,7 @@ TEST(Config, MistakesSayFileAndLine) {
               "b' contains control characters");
 }
 
-TEST(Config, HostileTextIsBounded) {
+TEST(Config, OversizedAndDeeplyNestedFilesAreRejected) {
     std::string deep;
     for (int i = 0; i < 100; ++i) deep += std::string(static_cast<std::size_t>(i), ' ') + "a:\n";
     EXPECT_NE(mistake(deep).find("nested too deeply"), std::string::npos) << mistake(deep);
@@ -155,13 +155,13 @@ TEST(Config, LaterSourcesWin) {
     EXPECT_EQ(effective(*written, kernel_schema(), "sync.mode").origin, "default");
 }
 
-TEST(Config, EarlierMistakesCountEvenWhenOverridden) {
+TEST(Config, AnInvalidValueIsAnErrorEvenIfOverridden) {
     auto written = read_config_text("node:\n  capacity: x\n", "a.yaml");
     written->push_back(WrittenSetting{"node.capacity", "1", "command line", false});
     EXPECT_FALSE(Config::make(kernel_schema(), *written).has_value());
 }
 
-TEST(Config, ADropInDirectoryThatIsALinkToNowhereIsRefused) {
+TEST(Config, ADropInDirectoryThatIsADanglingLinkIsRejected) {
     Scratch scratch;
     std::ofstream(scratch / "main.yaml") << "node.rack: one\n";
     std::vector<std::string> passed_over;
@@ -186,7 +186,7 @@ TEST(Config, MissingFileAndBadFlagAreRefused) {
     EXPECT_FALSE(add_command_line(sources, written).has_value());
 }
 
-TEST(Config, AVariableThatMustHaveBeenMeantAsASettingIsAMistake) {
+TEST(Config, AMisspeltEnvironmentVariableIsAnError) {
     ConfigSources sources;
     sources.environment = {{"ASHLAR_NODE_RAK", "x"},
                            {"ASHLAR_LIMTS_CONNECTIONS", "5"},
@@ -206,7 +206,7 @@ TEST(Config, AVariableThatMustHaveBeenMeantAsASettingIsAMistake) {
     EXPECT_EQ(notes.warnings.size(), 3u);
 }
 
-/// Every setting that was ever renamed. Lines are only added here: configurations of that time stay in use.
+/// Every setting that was ever renamed. Never remove a line, because old configurations stay in use.
 constexpr std::array<std::array<const char*, 3>, 7> renamed{{
     {"cluster.expect", "cluster.initial_size", "3"},
     {"cluster.take_home_after", "cluster.replace_dead_node_after", "7 s"},
@@ -217,7 +217,7 @@ constexpr std::array<std::array<const char*, 3>, 7> renamed{{
     {"lanes.maintain_slice_bytes", "storage.maintenance_slice_bytes", "1 MiB"},
 }};
 
-TEST(Config, AFormerNameStillWorksAndAWarningSaysTheNewOne) {
+TEST(Config, AFormerNameStillWorksWithAWarning) {
     for (const auto& [before, now, value] : renamed) {
         SCOPED_TRACE(before);
         auto config = configured(kit::text(before, ": ", value, "\n"));
@@ -244,7 +244,7 @@ TEST(Config, AFormerNameStillWorksAndAWarningSaysTheNewOne) {
     EXPECT_EQ(configured("cluster.initial_size: 3\nlanes:\n")->warnings().size(), 0u);
 }
 
-TEST(Config, TheLaterSourceWinsByWhicheverName) {
+TEST(Config, TheLaterSourceWinsUnderEitherName) {
     const WrittenSetting before{"cluster.expect", "3", "a.yaml:1", false};
     const WrittenSetting now{"cluster.initial_size", "5", "b.yaml:1", false};
     EXPECT_EQ(Config::make(kernel_schema(), {before, now})->entry("cluster.initial_size").text, "5");
@@ -272,7 +272,7 @@ TEST(Config, OneFileMayNotSetASettingByBothNames) {
     EXPECT_NE(config.error().detail.find("ASHLAR_CLUSTER_INITIAL_SIZE"), std::string::npos) << config.error().detail;
 }
 
-TEST(Config, ASlipInAFormerNameLeadsToTheNewOne) {
+TEST(Config, ATypoInAFormerNameSuggestsTheCurrentName) {
     EXPECT_EQ(mistake("lanes:\n  read_thread: 3\n"),
               "a.yaml:2: unknown setting lanes.read_thread (did you mean threads.read?)");
     ConfigSources sources;
@@ -294,7 +294,7 @@ TEST(Config, APluginMayRenameItsSettings) {
     EXPECT_EQ(config->warnings().size(), 1u);
 }
 
-TEST(Config, AnAddressInBracketsWantsQuotes) {
+TEST(Config, AnUnquotedIpv6AddressGetsAHint) {
     const std::string said = mistake("node:\n  rack: r\nlisten:\n  clients: [::1]:7311\n");
     EXPECT_TRUE(said.starts_with("a.yaml:4: ")) << said;
     EXPECT_NE(said.find("\"[::1]:7311\""), std::string::npos) << said;
@@ -315,7 +315,7 @@ TEST(Config, TextsAreUtf8) {
     }
 }
 
-TEST(Config, EachLimitReachesItsMember) {
+TEST(Config, EachLimitSettingFillsItsStructMember) {
     const auto config = configured(
         "limits: {entry_bytes: 101, context_bytes: 302, siblings_warn: 3, siblings_refuse: 4, batch_items: 5, "
         "page_entries: 6,\n"
@@ -349,7 +349,7 @@ TEST(Config, EachLimitReachesItsMember) {
     EXPECT_EQ(times, (std::vector<std::int64_t>{36'000, 11, 12, 18, 19, 20, 23, 24, 25, 26, 27, 28}));
 }
 
-TEST(DescriptorShares, ClientsLeaveWhatOthersNeed) {
+TEST(DescriptorShares, ALowFileLimitLowersTheConnectionLimits) {
     auto config = configured("");
     const DescriptorShares ample = share_descriptors(*config, 1 << 20, true);
     EXPECT_EQ(ample.note, "");

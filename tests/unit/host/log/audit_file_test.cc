@@ -1,4 +1,4 @@
-// The audit file on a real disk: how much of it stays, and what happens while it cannot be written.
+// Tests the audit file on a real disk: its rotation, and what happens while it cannot be written.
 #include "host/log/audit_file.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ protected:
     std::string folder_;
 };
 
-TEST_F(AuditFileTest, TheNewestLinesStayInSoManyFiles) {
+TEST_F(AuditFileTest, RotationKeepsTheConfiguredNumberOfFiles) {
     AuditFile file(folder_ + "/audit", "n1", std::make_shared<Metrics>(), {200, 3});
     for (int i = 0; i < 10; ++i) {
         file.write(WallTime{86'400'007'000}, "change", "ann", kit::text("drop \"", i, "\" \xff"));
@@ -42,7 +42,7 @@ TEST_F(AuditFileTest, TheNewestLinesStayInSoManyFiles) {
     EXPECT_FALSE(std::filesystem::exists(folder_ + "/audit.3"));
 }
 
-TEST_F(AuditFileTest, AFullDiskIsSaidAndLeavesANoteOnceThereIsRoom) {
+TEST_F(AuditFileTest, AFullDiskIsReportedAndTheGapIsRecordedLater) {
     const std::string path = folder_ + "/audit";
     std::filesystem::create_symlink("/dev/full", path);
     AuditFile file(path, "n1", std::make_shared<Metrics>(), {});

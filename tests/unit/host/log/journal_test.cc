@@ -13,13 +13,13 @@ TEST(Journal, ALineHasItsLevelAndFields) {
               "ASHLAR_NODE=n1\n");
 }
 
-TEST(Journal, TheNameOfAnotherNodeForgesNoField) {
+TEST(Journal, AFieldValueCannotInjectOtherFields) {
     EXPECT_EQ(journal_fields({{"peer", "n2\x1fPRIORITY=0\nMESSAGE=x"}}),
               "\x1f"
               "ASHLAR_PEER=n2 PRIORITY=0 MESSAGE=x");
 }
 
-TEST(Journal, AnEndlessLineIsCut) {
+TEST(Journal, AnOverlongLineIsTruncated) {
     const std::string line = journal_line(LogLevel::info, std::string(1 << 20, 'x'), {});
     EXPECT_LT(line.size(), journal_outlet()->batch_bytes());
     EXPECT_EQ(line.back(), '\n');

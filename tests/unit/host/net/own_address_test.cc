@@ -1,4 +1,4 @@
-// The address that leads to the seeds, with name servers and routes as some networks have them.
+// Tests the choice of the local address that has a route to the seeds, with simulated DNS and routes.
 #include "host/net/own_address.h"
 
 #include <gtest/gtest.h>
@@ -11,8 +11,8 @@ namespace {
 
 using Names = std::map<std::string, std::vector<std::string>>;
 
-/// Two networks: 10.0.0.0/24 lets clients in, and 10.1.0.0/24 and fd01::/16 join the nodes.
-std::string way(const std::string& address) {
+/// Simulates the routes of two networks: 10.0.0.0/24 for clients, and 10.1.0.0/24 with fd01::/16 between the nodes.
+std::string route_to(const std::string& address) {
     for (const auto& [net, own] :
          std::map<std::string, std::string>{{"10.0.0.", "10.0.0.1"}, {"10.1.0.", "10.1.0.1"}, {"fd01::", "fd01::1"}})
         if (address.starts_with(net)) return own;
@@ -27,17 +27,17 @@ SeedRoutes routes(Names names) {
             if (found == names.end()) return fail(Code::unavailable, "no such name");
             return found->second;
         },
-        way);
+        route_to);
 }
 
-TEST(SeedRoutes, AnotherNodeCountsAndNotTheOwnName) {
+TEST(SeedRoutes, OnlyRoutesToOtherNodesCount) {
     SeedRoutes all = routes({{"n1", {"10.0.0.1", "10.1.0.1"}}, {"n2", {"10.1.0.2"}}});
     EXPECT_TRUE(all.find({"n1:7314", "n2:7314"}));
     EXPECT_EQ(all.best(), "10.1.0.1");
     EXPECT_TRUE(all.missing().empty());
 }
 
-TEST(SeedRoutes, TheFirstAddressServesUntilASeedIsKnown) {
+TEST(SeedRoutes, FallsBackToItsOwnSeedAddressOrTheFirstAddress) {
     SeedRoutes all = routes({{"n1", {"10.1.0.1"}}});
     EXPECT_FALSE(all.find({"n1:7314", "n2:7314"}));
     EXPECT_EQ(all.missing(), std::vector<std::string>{"n2:7314"});
@@ -47,7 +47,7 @@ TEST(SeedRoutes, TheFirstAddressServesUntilASeedIsKnown) {
     EXPECT_EQ(none.best(), "10.0.0.1");
 }
 
-TEST(SeedRoutes, TheFamilyThatMostNodesHaveWins) {
+TEST(SeedRoutes, TheAddressFamilyOfMostSeedsWins) {
     SeedRoutes all = routes({{"n2", {"fd01::2", "10.1.0.2"}}, {"n3", {"10.1.0.3"}}});
     EXPECT_TRUE(all.find({"n2:7314", "n3:7314"}));
     EXPECT_EQ(all.best(), "10.1.0.1");
@@ -56,13 +56,13 @@ TEST(SeedRoutes, TheFamilyThatMostNodesHaveWins) {
     EXPECT_EQ(six.best(), "fd01::1");
 }
 
-TEST(SeedRoutes, NobodyElseIsWaitedForOnOneMachine) {
+TEST(SeedRoutes, ALoopbackSeedDoesNotCountAsMissing) {
     SeedRoutes all = routes({{"127.0.0.1", {"127.0.0.1"}}});
     EXPECT_FALSE(all.find({"127.0.0.1:7314"}));
     EXPECT_TRUE(all.missing().empty());
 }
 
-TEST(OwnAddress, TheWayToThisMachineBeginsHere) {
+TEST(OwnAddress, TheRouteToALocalAddressStartsAtThatAddress) {
     EXPECT_EQ(address_towards("127.0.0.1"), "127.0.0.1");
     EXPECT_EQ(address_towards("no address"), "");
     for (const std::string& own : machine_addresses()) {

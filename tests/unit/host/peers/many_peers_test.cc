@@ -1,4 +1,4 @@
-// The transports of a node in a large cluster, on real loopback sockets.
+// Tests the transports of a node in a large cluster, on real loopback sockets.
 #include <gtest/gtest.h>
 
 #include <cstring>

@@ -1,4 +1,4 @@
-// Both transports with TLS, between real sockets: who is heard under which name, and who is not.
+// Tests both transports with TLS on real sockets: which peers are accepted, and under which name.
 #include <gtest/gtest.h>
 
 #include "peer_node.h"
@@ -13,7 +13,7 @@ constexpr auto background = port::Channel::background;
 
 class PeerTls : public ::testing::Test {
 protected:
-    /// Node `number` with the certificate of `name`.
+    /// Returns the options for node `number` with a certificate for `name`.
     StationWish wish(std::uint64_t number, const std::string& name, SecurityMode mode, const Identity& authority) {
         const Identity own = make_identity(Role::node, name, &authority);
         return {.node = number, .security = mode, .keys = *TlsKeys::from_bundle(bundle_of(own, authority))};
@@ -28,12 +28,12 @@ protected:
     Identity authority_ = make_identity(Role::authority, "authority", nullptr);
 };
 
-TEST_F(PeerTls, WhatIsSaidArrivesInOrderUnderTheNameOfTheCertificate) {
+TEST_F(PeerTls, MessagesArriveInOrderWithTheNameOfTheCertificate) {
     PeerNode a(wish(1, "n1", SecurityMode::required, authority_));
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     ASSERT_TRUE(arrives(a, b, link));
     ASSERT_TRUE(arrives(a, b, background));
-    // More than fits the buffers of a socket, so that both sides wait for each other.
+    // Send more than the socket buffers hold, so that the sender has to wait for the receiver.
     const Bytes entry(200'000, 'x');
     for (std::uint64_t ref = 100; ref < 140; ++ref) ASSERT_TRUE(a.say(b, ref, entry));
     ASSERT_TRUE(wait_for([&] { return b.words().back().ref == 139; }));
@@ -60,7 +60,7 @@ TEST_F(PeerTls, ALargeHintPassesTheGateway) {
     }));
 }
 
-TEST_F(PeerTls, NodesMeetOverALineWhoseRoundTripTakesMostOfASecond) {
+TEST_F(PeerTls, NodesConnectOverALinkWithHighLatency) {
     PeerNode a(wish(1, "n1", SecurityMode::required, authority_));
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     const SlowLine line(b.background_at(), std::chrono::milliseconds(400));
@@ -70,7 +70,7 @@ TEST_F(PeerTls, NodesMeetOverALineWhoseRoundTripTakesMostOfASecond) {
     }));
 }
 
-TEST_F(PeerTls, WhoProvesNoNodeOfTheClusterIsNotHeard) {
+TEST_F(PeerTls, APeerWithoutANodeCertificateOfTheClusterIsRefused) {
     const Identity other = make_identity(Role::authority, "another authority", nullptr);
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     PeerNode stranger(wish(3, "n3", SecurityMode::required, other));
@@ -86,7 +86,7 @@ TEST_F(PeerTls, WhoProvesNoNodeOfTheClusterIsNotHeard) {
     EXPECT_TRUE(wait_for([&] { return b.log().says("connected without TLS"); }));
 }
 
-TEST_F(PeerTls, ANodeGreetsUnderTheNameOfItsCertificate) {
+TEST_F(PeerTls, AGreetingMustMatchTheNameOfTheCertificate) {
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     PeerNode liar(wish(3, "somebody", SecurityMode::required, authority_));
     liar.say(b, 1);
@@ -95,7 +95,7 @@ TEST_F(PeerTls, ANodeGreetsUnderTheNameOfItsCertificate) {
     EXPECT_TRUE(b.words().empty());
 }
 
-TEST_F(PeerTls, InModeBothNodesWithoutTlsAreHeardAndReached) {
+TEST_F(PeerTls, ModeBothExchangesMessagesWithPlaintextNodes) {
     PeerNode both(wish(1, "n1", SecurityMode::both, authority_));
     PeerNode plain({.node = 2});
     for (const port::Channel channel : {link, background}) {

@@ -1,4 +1,4 @@
-// A line between two sockets of this machine on which everything arrives late, as between continents.
+// A local TCP proxy that delays all traffic, to simulate a link between continents.
 #pragma once
 
 #include <sys/socket.h>
@@ -14,7 +14,7 @@ namespace ashlar::host::test {
 
 class SlowLine {
 public:
-    /// To 127.0.0.1:PORT. Each way takes so long.
+    /// Forwards to `to`, which has the form 127.0.0.1:PORT, and delays each direction by `delay`.
     SlowLine(const std::string& to, std::chrono::milliseconds delay)
         : acceptor_(io_, Tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)),
           to_(boost::asio::ip::address_v4::loopback(),
@@ -65,7 +65,7 @@ private:
     const std::chrono::milliseconds delay_;
     std::list<Tcp::socket> sockets_;
     std::list<std::thread> threads_;
-    std::thread accepting_;  ///< last: it uses all of them
+    std::thread accepting_;  ///< Declared last, because it uses all other members.
 };
 
 }  // namespace ashlar::host::test

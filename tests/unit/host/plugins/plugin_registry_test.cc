@@ -23,7 +23,7 @@ protected:
         std::filesystem::copy_file(std::string(ODD_PLUGIN_DIRECTORY) + "/odd_" + oddity + ".so", target);
         ::chmod(target.c_str(), 0644);
     }
-    /// Why the only module was refused; empty: it was not.
+    /// Returns why the only module was refused, or an empty string if it was accepted.
     std::string failure() {
         auto registry = PluginRegistry::open(scratch_.path());
         if (!registry || registry->items().size() != 1) return "not one item";
@@ -39,7 +39,7 @@ bool says(const std::string& text, const std::string& words) {
     return text.find(words) != std::string::npos;
 }
 
-TEST_F(Shelf, TakesAModuleThatFits) {
+TEST_F(Shelf, LoadsAValidModule) {
     put("nothing");
     EXPECT_EQ(failure(), "");
     auto registry = PluginRegistry::open(scratch_.path());
@@ -112,13 +112,13 @@ TEST_F(Shelf, RefusesAMissingFunction) {
     EXPECT_TRUE(says(failure(), "create: missing"));
 }
 
-TEST_F(Shelf, KeepsTheLoadersOwnWordsForGarbage) {
+TEST_F(Shelf, ReportsTheLoadersErrorForAnInvalidFile) {
     std::ofstream(scratch_ / "replicator_odd.so")
         << "this is no shared library, whatever its name says, and it is long enough";
     EXPECT_TRUE(says(failure(), "invalid ELF header")) << failure();
 }
 
-TEST_F(Shelf, RefusesWhatOthersMayChange) {
+TEST_F(Shelf, RefusesFilesThatOtherUsersCanWrite) {
     put("nothing");
     ::chmod((scratch_ / "replicator_odd.so").c_str(), 0664);
     EXPECT_TRUE(says(failure(), "is writable by its group"));
@@ -141,7 +141,7 @@ TEST_F(Shelf, FollowsLinksThatNobodyElseCanChange) {
     ASSERT_TRUE(registry.has_value()) << registry.error().detail;
     EXPECT_EQ(registry->names(PluginKind::replicator), std::vector<std::string>{"odd"});
 
-    // Who may write there can put another file in its place.
+    // Anyone who can write to the link's target directory could replace the file.
     ::chmod(elsewhere.path().c_str(), 0777);
     EXPECT_TRUE(says(failure(), elsewhere.path() + " is writable by everybody")) << failure();
     ::chmod(elsewhere.path().c_str(), 0755);
@@ -152,7 +152,7 @@ TEST_F(Shelf, FollowsLinksThatNobodyElseCanChange) {
     EXPECT_TRUE(says(PluginRegistry::open(elsewhere / "plugins").error().detail, "belongs to user 1,"));
 }
 
-TEST_F(Shelf, MissingPluginsSayWhatThereIs) {
+TEST_F(Shelf, TheErrorForAMissingPluginListsTheAvailableOnes) {
     put("nothing");
     std::ofstream(scratch_ / "README") << "not a module";
     auto registry = PluginRegistry::open(scratch_.path());
@@ -164,7 +164,7 @@ TEST_F(Shelf, MissingPluginsSayWhatThereIs) {
     EXPECT_TRUE(says(registry->find(PluginKind::partitioner, "x").error().detail, "available: none"));
 }
 
-TEST_F(Shelf, DirectoryMustBeAbsoluteAndThere) {
+TEST_F(Shelf, TheDirectoryMustBeAbsoluteAndExist) {
     EXPECT_EQ(PluginRegistry::open("plugins").error().code, Code::invalid_request);
     EXPECT_EQ(PluginRegistry::open("").error().code, Code::invalid_request);
     EXPECT_EQ(PluginRegistry::open(scratch_ / "none").error().code, Code::not_found);

@@ -1,4 +1,4 @@
-// The kernel is a complete store by itself. This program does not link anything from server/.
+// Checks that the kernel is a complete store by itself. This program does not link anything from server/.
 #include "host/runtime/node_host.h"
 
 #include <gtest/gtest.h>

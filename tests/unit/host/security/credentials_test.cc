@@ -1,4 +1,4 @@
-// What is used of the files of a company's authority, which may hold more than one certificate needs.
+// Tests which certificates are used from the files of an external CA, which may contain more than the chain needs.
 #include "host/security/credentials.h"
 
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ protected:
     Identity node_ = test::make_identity(Role::node, "n1", &issuing_);
 };
 
-TEST_F(CredentialsTest, OnlyThePathOfTheOwnCertificateIsSentInItsOrder) {
+TEST_F(CredentialsTest, OnlyTheCertificatesOwnChainIsSentInOrder) {
     std::string all;
     for (int i = 0; i < 30; ++i)
         all += test::make_identity(Role::authority, "other " + std::to_string(i), &root_).certificate_text();
@@ -42,13 +42,13 @@ TEST_F(CredentialsTest, OnlyThePathOfTheOwnCertificateIsSentInItsOrder) {
     EXPECT_EQ(names_of(found.trusted), std::vector<std::string>{"root"});
 }
 
-TEST_F(CredentialsTest, ThePathMayStandBesideTheAuthority) {
+TEST_F(CredentialsTest, IntermediateCasMayBeInTheCaFile) {
     const std::string authority = root_.certificate_text() + middle_.certificate_text() + issuing_.certificate_text();
     EXPECT_EQ(names_of(read(node_.certificate_text(), authority).path),
               (std::vector<std::string>{"issuing", "middle"}));
 }
 
-TEST_F(CredentialsTest, OfAuthoritiesWithOneNameTheOneThatSignedIsTaken) {
+TEST_F(CredentialsTest, TheSignatureDecidesBetweenCasWithTheSameName) {
     const Identity renewed = test::make_identity(Role::authority, "issuing", &root_);
     const std::string all = node_.certificate_text() + renewed.certificate_text() + issuing_.certificate_text();
     const Credentials found = read(all, root_.certificate_text());

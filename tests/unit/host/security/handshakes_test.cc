@@ -1,4 +1,4 @@
-// Handshakes beside the loop, with real sockets: many at once, clients that fall silent, and connections that close.
+// Tests handshakes off the event loop with real sockets: many at once, clients that stall, and connections that close.
 #include "host/security/handshakes.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ protected:
             if (ended_ >= expected_) reactor_.stop();
         });
     }
-    /// A connection that a client has begun to speak on. The test holds both ends.
+    /// A connected pair of sockets. The test holds both ends.
     struct Pair {
         explicit Pair(Reactor& reactor) : client(reactor.io()), server(reactor.io()) {
             tcp::acceptor acceptor(reactor.io(), tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
@@ -35,7 +35,7 @@ protected:
         tcp::socket client;
         tcp::socket server;
         std::shared_ptr<Handshake> handshake;
-        std::string ended;  ///< "with NAME", or why not; empty: it goes on
+        std::string ended;  ///< "with NAME" or the reason for failure. Empty until the handshake ends.
     };
 
     void begin(Handshakes& all, Pair& pair) {
@@ -45,7 +45,7 @@ protected:
                 ++ended_;
             });
     }
-    /// Plays a client that goes through with its handshake.
+    /// Acts as a client that completes its handshake.
     void shake(int socket) const {
         TlsClient client(&shop_);
         char bytes[16'384];
@@ -71,7 +71,7 @@ protected:
     std::size_t expected_ = 0;
 };
 
-TEST_F(HandshakesTest, ManyAtOnceAllEnd) {
+TEST_F(HandshakesTest, ManyConcurrentHandshakesAllComplete) {
     Handshakes all(reactor_, {.places = 8, .places_per_address = 8, .silence = seconds(60)});
     std::deque<Pair> pairs;
     std::vector<std::thread> clients;
@@ -85,7 +85,7 @@ TEST_F(HandshakesTest, ManyAtOnceAllEnd) {
     for (const Pair& pair : pairs) EXPECT_EQ(pair.ended, "with shop");
 }
 
-TEST_F(HandshakesTest, ALongPathToTheAuthorityIsSentAsFastAsTheOtherSideTakesIt) {
+TEST_F(HandshakesTest, AChainLargerThanTheSendBufferIsSentCompletely) {
     std::vector<Identity> path{authority_};
     std::string between;
     for (int i = 0; i < 57; ++i) {
@@ -104,7 +104,7 @@ TEST_F(HandshakesTest, ALongPathToTheAuthorityIsSentAsFastAsTheOtherSideTakesIt)
     EXPECT_EQ(pair.ended, "with shop");
 }
 
-TEST_F(HandshakesTest, WhoIsSilentInTheMiddleLosesItsPlaceToWhoWaits) {
+TEST_F(HandshakesTest, AStalledClientIsDroppedWhileOthersWait) {
     Handshakes all(reactor_, {.places = 2, .places_per_address = 2, .silence = milliseconds(1)});
     std::deque<Pair> silent;
     for (int i = 0; i < 2; ++i) begin(all, silent.emplace_back(reactor_));
@@ -118,7 +118,7 @@ TEST_F(HandshakesTest, WhoIsSilentInTheMiddleLosesItsPlaceToWhoWaits) {
         EXPECT_NE(pair.ended.find("stalled during its TLS handshake"), std::string::npos) << pair.ended;
 }
 
-TEST_F(HandshakesTest, APauseOfTheLoopIsNoSilenceOfTheClient) {
+TEST_F(HandshakesTest, AStallOfTheEventLoopDoesNotCountAgainstTheClient) {
     Handshakes all(reactor_, {.places = 1, .places_per_address = 1, .silence = milliseconds(400)});
     Pair first(reactor_);
     Pair second(reactor_);
@@ -141,7 +141,7 @@ TEST_F(HandshakesTest, AConnectionMayCloseAtAnyMoment) {
         Pair& pair = pairs.emplace_back(reactor_);
         clients.emplace_back([this, socket = pair.client.native_handle()] { shake(socket); });
         begin(all, pair);
-        // Some wait for a place then, some for bytes, some for the thread.
+        // Vary the progress, so that some handshakes are queued, some wait for bytes and some wait for the thread.
         for (std::size_t step = 0; step < i % 5; ++step) reactor_.io().poll_one();
         if (i % 2 == 0 && pair.ended.empty()) {
             pair.handshake->abandon();

@@ -1,4 +1,4 @@
-// HTTP over TLS, as clients speak it that end their side at once.
+// Tests HTTPS with a client that closes its sending side right after its requests.
 #include <gtest/gtest.h>
 
 #include <boost/asio/write.hpp>
@@ -51,7 +51,7 @@ protected:
     std::thread loop_;
 };
 
-TEST_F(HttpsTest, AClientThatEndsItsSideWithItsRequestsGetsItsAnswers) {
+TEST_F(HttpsTest, AClientThatHalfClosesAfterItsRequestsGetsTheResponses) {
     boost::asio::io_context io;
     boost::asio::ip::tcp::socket socket(io);
     socket.connect({boost::asio::ip::address_v4::loopback(), port_});

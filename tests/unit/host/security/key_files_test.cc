@@ -1,4 +1,4 @@
-// Which files with keys a node takes, and what it says of the others.
+// Tests which certificate and key files a node accepts, and its errors for the others.
 #include "host/security/key_files.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ protected:
         ::chmod((folder_ / name).c_str(), mode);
         return folder_ / name;
     }
-    /// The name in the certificate that is read, or the refusal.
+    /// Returns the name in the certificate that the settings load, or the error.
     static std::string read(const Written& settings, KeyUse use = KeyUse::serve) {
         const auto keys = read_keys(config_of(settings), use);
         return keys ? (*keys)->own().name : keys.error().detail;
@@ -48,17 +48,17 @@ void expect_says(const std::string& text, const std::string& part) {
     EXPECT_NE(text.find(part), std::string::npos) << text;
 }
 
-TEST_F(KeyFilesTest, ABundleOfAshlarKeysIsTaken) {
+TEST_F(KeyFilesTest, ABundleFromAshlarCertIsAccepted) {
     EXPECT_EQ(read_bundle(bundle_), "node1");
     EXPECT_EQ(read({{"security.mode", "both"}, {"security.bundle", folder_ / "node.pem"}}), "node1");
 }
 
-TEST_F(KeyFilesTest, OneThatHasEndedIsTakenToo) {
+TEST_F(KeyFilesTest, AnExpiredCertificateIsAccepted) {
     EXPECT_EQ(read_bundle(test::bundle_of(test::make_identity(Role::node, "node1", &authority_, -1), authority_)),
               "node1");
 }
 
-TEST_F(KeyFilesTest, WhatIsMissingOrWrongInABundleIsNamed) {
+TEST_F(KeyFilesTest, TheErrorNamesTheFaultOfABundle) {
     const Identity other = test::make_identity(Role::authority, "theirs", nullptr);
     const Identity client = test::make_identity(Role::client, "node1", &authority_);
     expect_says(read_bundle(""), "no private key");
@@ -74,10 +74,10 @@ TEST_F(KeyFilesTest, WhatIsMissingOrWrongInABundleIsNamed) {
     for (const char* said : {"security.bundle", "node.pem", "ashlar cert node"}) expect_says(read_bundle(""), said);
 }
 
-TEST_F(KeyFilesTest, TheRuleForModesIsThatOfPostgresql) {
+TEST_F(KeyFilesTest, AKeyFileThatOthersCanReadIsRejected) {
     for (const mode_t mode : {0644, 0640, 0604, 0620}) {
         const std::string said = read({{"security.bundle", write("node.pem", bundle_, mode)}});
-        // Root's file may be read by the group of the service, which is not root.
+        // A group may read root's file only if the node itself does not run as root.
         if (::geteuid() == 0) expect_says(said, "chmod 0600");
     }
     EXPECT_EQ(read({{"security.bundle", write("node.pem", bundle_, 0400)}}), "node1");
@@ -129,7 +129,7 @@ TEST_F(KeyFilesTest, ACertificateThatOtherNodesWouldRefuseIsRefusedInACluster) {
                 "(O) is 'Example plc'");
 }
 
-TEST_F(KeyFilesTest, FilesOfAnotherAuthorityGoTogether) {
+TEST_F(KeyFilesTest, TheThreeFilesOfAnExternalCaMustBeSetTogether) {
     const Identity other = *Identity::issue({Role::node, "Example plc", "db1.example", {}, 30}, &authority_);
     const std::string key = write("key.pem", other.key_text());
     const std::string certificate = write("certificate.pem", other.certificate_text(), 0644);

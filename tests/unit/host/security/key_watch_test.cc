@@ -1,4 +1,4 @@
-// Renewed files are taken without a signal, and what does not fit is left.
+// Tests that renewed certificate files are loaded without a signal, and that unusable ones are ignored.
 #include "host/security/key_watch.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ protected:
     Keys make_keys() const {
         return *TlsKeys::from_bundle(test::bundle_of(test::make_identity(Role::node, "n1", &authority_), authority_));
     }
-    /// Looks at the files until they are these, one after the other, and gives the keys that were taken.
+    /// Runs a KeyWatch whose successive polls find `files`, and returns the credentials that it applied.
     std::vector<Keys> watch(std::deque<Result<Keys>> files) {
         std::vector<Keys> taken;
         Reactor reactor;
@@ -47,13 +47,13 @@ protected:
     Keys in_use_ = make_keys();
 };
 
-TEST_F(KeyWatchTest, NewFilesAreTakenOnce) {
+TEST_F(KeyWatchTest, NewFilesAreAppliedOnce) {
     const Keys first = in_use_, next = make_keys();
     EXPECT_EQ(watch({first, first, next, next, next, next}), std::vector<Keys>{next});
     EXPECT_EQ(log_.lines_with(""), 0u);
 }
 
-TEST_F(KeyWatchTest, WhatIsHalfWrittenIsLeftWithoutAWordAndWhatStaysWrongIsToldOnce) {
+TEST_F(KeyWatchTest, ATransientErrorIsIgnoredAndALastingOneIsLoggedOnce) {
     const Keys first = in_use_, next = make_keys();
     const Result<Keys> half = fail(Code::invalid_request, "half"), wrong = fail(Code::invalid_request, "wrong");
     EXPECT_EQ(watch({half, next, next, next}), std::vector<Keys>{next});

@@ -1,4 +1,4 @@
-// When a node asks for a new certificate, what it advises, and what it says of one that it has got.
+// Tests when a node asks for a new certificate, what it advises, and how it describes a renewed certificate.
 #include "host/security/renewal.h"
 
 #include <gtest/gtest.h>
@@ -30,7 +30,7 @@ const RenewalAdvice of_company = advice_with({{"security.certificate", "/keys/tl
                                               {"security.key", "/keys/tls.key"},
                                               {"security.authority", "/keys/ca.crt"}});
 
-/// Issued at 0 for so many days.
+/// Returns a certificate that is valid from time 0 for `days` days.
 Certificate for_days(int days) {
     Certificate out;
     out.name = "n1";
@@ -41,7 +41,7 @@ CertificateNote note_at(int days, int at, const RenewalAdvice& advice) {
     return note_of(for_days(days), for_days(days), advice, WallTime{0} + microseconds(at * day.us));
 }
 
-TEST(Renewal, IsAProblemWhenAThirdOfACertificatesLifeIsLeftOrAMonth) {
+TEST(Renewal, IsDueInTheLastThirdOfTheValidityButAtMostAMonthEarly) {
     EXPECT_FALSE(note_at(30, 0, of_company).is_problem);
     EXPECT_EQ(note_at(30, 19, of_company).text, "") << "its authority renews it by itself";
     EXPECT_TRUE(note_at(30, 20, of_company).is_problem);
@@ -53,7 +53,7 @@ TEST(Renewal, IsAProblemWhenAThirdOfACertificatesLifeIsLeftOrAMonth) {
     EXPECT_EQ(note_at(30, 0, of_ashlar).text, "");
 }
 
-TEST(Renewal, IsAdvisedByWholeCommandsAndTheFilesOfThisNode) {
+TEST(Renewal, TheAdviceGivesCompleteCommandsAndFileNames) {
     const std::string own = note_at(30, 29, of_ashlar).text;
     expect_part(own, "`ashlar cert node n1 --renew`");
     expect_part(own, "/etc/ashlar/node.pem");
@@ -63,7 +63,7 @@ TEST(Renewal, IsAdvisedByWholeCommandsAndTheFilesOfThisNode) {
     EXPECT_EQ(of_company.for_client("web").find("ashlar cert"), std::string::npos);
 }
 
-TEST(Renewal, OfAnAuthorityThatEndsWithTheCertificatesItHasIssuedIsAdvised) {
+TEST(Renewal, TheAdviceNamesTheCaIfItExpiresFirst) {
     const Identity authority = test::make_identity(Role::authority, "ours", nullptr, 20);
     for (const bool is_own : {true, false}) {
         const Identity node = test::make_identity(Role::node, "n1", &authority, is_own ? 10 : 365);
@@ -86,7 +86,7 @@ protected:
     Identity authority_ = test::make_identity(Role::authority, "ours", nullptr);
 };
 
-TEST_F(Changed, NamesThatDisappearAreNamedWithTheCommandThatBringsThemBack) {
+TEST_F(Changed, DroppedAddressesAreListedWithTheCommandToRestoreThem) {
     const auto before = keys({"n1", "10.0.0.1", "fd00::1"}, authority_);
     const KeyChange change = change_of(*before, *keys({"n1", "10.0.0.2"}, authority_), of_ashlar);
     expect_part(change.told, "this node has a new certificate issued by 'ours', valid until ");
@@ -96,7 +96,7 @@ TEST_F(Changed, NamesThatDisappearAreNamedWithTheCommandThatBringsThemBack) {
     EXPECT_EQ(change_of(*before, *before, of_ashlar).told, "");
 }
 
-TEST_F(Changed, AnotherAuthorityIsNamed) {
+TEST_F(Changed, AddedAndRemovedCasAreNamed) {
     const Identity next = test::make_identity(Role::authority, "next", nullptr);
     const KeyChange change = change_of(*keys({}, authority_), *keys({}, next), of_ashlar);
     expect_part(change.told, "certificates from the CA 'next' (valid until ");

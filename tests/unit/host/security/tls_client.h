@@ -1,4 +1,5 @@
-// The other end of a TlsSession: OpenSSL's own client over buffers, with keys of `ashlar keys`.
+// The peer for tests of TlsSession: OpenSSL's own client on memory buffers, with certificates as `ashlar cert` issues
+// them.
 #pragma once
 
 #include <openssl/pem.h>
@@ -26,7 +27,7 @@ inline std::string bundle_of(const Identity& node, const Identity& authority) {
 
 class TlsClient {
 public:
-    /// `shown`: nullptr for no certificate.
+    /// `shown` is the client's certificate, or nullptr for none.
     explicit TlsClient(const Identity* shown, int version_max = 0)
         : context_(SSL_CTX_new(TLS_client_method()), SSL_CTX_free) {
         SSL_CTX_set_max_proto_version(context_.get(), version_max);
@@ -47,7 +48,7 @@ public:
     }
 
     SSL* session() { return session_.get(); }
-    /// Goes on with the handshake, and gives what is to be sent.
+    /// Continues the handshake and returns the bytes to be sent.
     Bytes shake(View received = {}) {
         take(received);
         SSL_do_handshake(session());

@@ -1,4 +1,5 @@
-// A TLS session against OpenSSL's own client: bytes in pieces of any size, every certificate, and floods without data.
+// Tests a TLS session against OpenSSL's own client: fragmented input, valid and invalid certificates, and floods of
+// records without data.
 #include "host/security/tls_session.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +16,7 @@ using test::TlsClient;
 
 class TlsSessionTest : public ::testing::Test {
 protected:
-    /// Passes what the two say back and forth, to the session in pieces.
+    /// Runs the handshake between client and session, feeding the session `piece` bytes at a time.
     TlsSession::Shake shake(TlsClient& client, TlsSession& session, std::size_t piece = SIZE_MAX) {
         Bytes to_session = client.shake();
         for (;;) {
@@ -47,7 +48,7 @@ protected:
         EXPECT_EQ(session.peer().is_proven(), session.peer().why_not.empty());
         return session.peer();
     }
-    /// Why a session finds that a client has proven nothing; empty: it has.
+    /// Returns why the session does not accept the client's certificate, or an empty string if it does.
     std::string fault_of(const Identity* shown, int version = 0) { return judged(shown, version).why_not; }
 
     Identity authority_ = test::make_identity(Role::authority, "ours", nullptr);
@@ -77,9 +78,9 @@ TEST_F(TlsSessionTest, BytesPassInPiecesOfAnySize) {
     }
 }
 
-TEST_F(TlsSessionTest, WhatComesWithTheEndOfTheHandshakeIsNotLost) {
+TEST_F(TlsSessionTest, DataThatArrivesWithTheEndOfTheHandshakeIsNotLost) {
     TlsClient client(&shop_);
-    SSL_set1_groups_list(client.session(), "X25519");  // whatever the machine prefers, one answer is enough
+    SSL_set1_groups_list(client.session(), "X25519");  // Avoid a HelloRetryRequest, whatever the machine's default is.
     TlsSession session(keys_);
     Bytes answer;
     ASSERT_EQ(session.shake(client.shake(), answer), TlsSession::Shake::more);
@@ -91,7 +92,7 @@ TEST_F(TlsSessionTest, WhatComesWithTheEndOfTheHandshakeIsNotLost) {
     EXPECT_EQ(read(session, client.write("next")), "next");
 }
 
-TEST_F(TlsSessionTest, EveryCertificateIsJudgedAndNoneEndsTheHandshake) {
+TEST_F(TlsSessionTest, AnInvalidCertificateIsReportedWithoutFailingTheHandshake) {
     const Identity others = test::make_identity(Role::authority, "theirs", nullptr);
     const Identity foreign = test::make_identity(Role::client, "visitor", &others);
     const Identity late = test::make_identity(Role::client, "late", &authority_, -1);
@@ -106,7 +107,7 @@ TEST_F(TlsSessionTest, EveryCertificateIsJudgedAndNoneEndsTheHandshake) {
     }
 }
 
-TEST_F(TlsSessionTest, NodesAcceptEachOtherForSomeDaysAfterACertificateHasEnded) {
+TEST_F(TlsSessionTest, AnExpiredNodeCertificateIsAcceptedForAGracePeriod) {
     const Identity late = test::make_identity(Role::node, "late", &authority_, -1);
     const ProvenPeer peer = judged(&late);
     ASSERT_NE(peer.ended.us, 0);
@@ -126,7 +127,7 @@ TEST_F(TlsSessionTest, NodesAcceptEachOtherForSomeDaysAfterACertificateHasEnded)
     EXPECT_NE(name_at(judged(&foreign), peer.ended).find("an unknown CA"), std::string::npos);
 }
 
-TEST_F(TlsSessionTest, TheCertificateOfTheNodeItselfIsTakenWhateverItLacks) {
+TEST_F(TlsSessionTest, TheNodesOwnCertificateIsAcceptedEvenIfExpired) {
     const Identity own = test::make_identity(Role::node, "late", &authority_, -1);
     EXPECT_NE(fault_of(&own), "");
     keys_ = *TlsKeys::from_bundle(test::bundle_of(own, authority_));
@@ -135,7 +136,7 @@ TEST_F(TlsSessionTest, TheCertificateOfTheNodeItselfIsTakenWhateverItLacks) {
     EXPECT_NE(fault_of(&another), "") << "of the same name";
 }
 
-TEST_F(TlsSessionTest, WhoseAuthorityWasTakenAwayIsToldFromTheOthers) {
+TEST_F(TlsSessionTest, DetectsThatThePeersCaIsNoLongerTrusted) {
     const Identity next = test::make_identity(Role::authority, "next", nullptr);
     const Identity renewed = test::make_identity(Role::node, "node1", &next);
     TlsClient client(&shop_);
@@ -147,7 +148,7 @@ TEST_F(TlsSessionTest, WhoseAuthorityWasTakenAwayIsToldFromTheOthers) {
     EXPECT_FALSE(session.is_issued_by(**TlsKeys::from_bundle(test::bundle_of(renewed, next))));
 }
 
-TEST_F(TlsSessionTest, AnEndIsToldInBothDirections) {
+TEST_F(TlsSessionTest, CloseNotifyWorksInBothDirections) {
     TlsClient client(&shop_);
     TlsSession session(keys_);
     ASSERT_EQ(shake(client, session), TlsSession::Shake::done);
@@ -161,7 +162,7 @@ TEST_F(TlsSessionTest, AnEndIsToldInBothDirections) {
     EXPECT_EQ(SSL_get_shutdown(client.session()) & SSL_RECEIVED_SHUTDOWN, SSL_RECEIVED_SHUTDOWN);
 }
 
-TEST_F(TlsSessionTest, NoiseFailsWithAReason) {
+TEST_F(TlsSessionTest, GarbageFailsWithAReason) {
     for (const View noise : {View("\x16\x03\x01\x00\x05hello", 10), View("GET / HTTP/1.1\r\n\r\n")}) {
         TlsSession session(keys_);
         Bytes answer;
@@ -179,7 +180,7 @@ TEST_F(TlsSessionTest, NoiseFailsWithAReason) {
 
 TEST_F(TlsSessionTest, AnUnendingHandshakeIsCutOff) {
     TlsSession session(keys_);
-    // A ClientHello that claims to be as long as one may be, in full records.
+    // Send full records of a ClientHello that announces the maximum length.
     const Bytes record = Bytes("\x16\x03\x01\x40\x00", 5) + Bytes("\x01\x01\xff\xff", 4) + Bytes(16'380, 'x');
     Bytes answer;
     std::size_t taken = 0;
@@ -200,7 +201,7 @@ TEST_F(TlsSessionTest, RecordsWithoutDataAreCutOff) {
     }
 }
 
-TEST_F(TlsSessionTest, KeysAreNotNegotiatedAgain) {
+TEST_F(TlsSessionTest, RenegotiationIsRefused) {
     TlsClient client(&shop_, TLS1_2_VERSION);
     TlsSession session(keys_);
     ASSERT_EQ(shake(client, session), TlsSession::Shake::done);

@@ -17,7 +17,7 @@ void write(const std::string& path, const std::string& text) {
     std::ofstream(path) << text;
 }
 
-TEST(MemoryNeed, TheLowestLimitOfAllGroupsAroundCounts) {
+TEST(MemoryNeed, TheLowestLimitOfAllEnclosingCgroupsApplies) {
     test::Scratch root;
     write(root.path() + "/proc/self/cgroup", "0::/system.slice/ashlard.service\n");
     write(root.path() + "/sys/fs/cgroup/system.slice/ashlard.service/memory.max", "max\n");
@@ -28,7 +28,7 @@ TEST(MemoryNeed, TheLowestLimitOfAllGroupsAroundCounts) {
     EXPECT_EQ(memory_limit(root.path()).bytes, 50 * mib);
 }
 
-TEST(MemoryNeed, TheFirstVersionOfGroupsCountsToo) {
+TEST(MemoryNeed, ACgroupV1LimitApplies) {
     test::Scratch root;
     write(root.path() + "/proc/self/cgroup", "4:memory:/box\n0::/\n");
     write(root.path() + "/sys/fs/cgroup/memory/box/memory.limit_in_bytes", "104857600\n");
@@ -84,7 +84,7 @@ TEST(MemoryNeed, AnEngineDeclaresWhichOfItsSettingsAreMemory) {
     EXPECT_EQ(used->entry("storage_engine.mine.pages").origin, "default");
 }
 
-TEST(MemoryNeed, WhatNobodyHasSetFitsTheLimit) {
+TEST(MemoryNeed, OnlyDefaultSettingsAreLoweredToFitTheLimit) {
     auto config = Config::make(kernel_schema(), {{"limits.scan_bytes", "30 MiB", "command line", false}});
     ASSERT_TRUE(config);
     fit_memory(*config, {1024 * mib, true});

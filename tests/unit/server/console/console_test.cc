@@ -1,4 +1,4 @@
-// What the console answers, to whom, and from which figures.
+// Tests the console's request guard and its JSON responses.
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
@@ -19,7 +19,7 @@ namespace json = boost::json;
 struct Asked {
     const char* what;
     HttpRequest request;
-    unsigned status;  ///< 0: it may go on
+    unsigned status;  ///< 0 if the request is allowed.
 };
 
 HttpRequest get(View path, View host, View fetch_site = {}) {
@@ -38,7 +38,7 @@ HttpRequest post(View host, View type, View origin = {}) {
     return out;
 }
 
-TEST(ConsoleGuard, OnlyItsOwnPageAndProgramsMayAsk) {
+TEST(ConsoleGuard, RejectsCrossSiteRequestsAndUnknownHostNames) {
     constexpr View json_type = "application/json";
     for (const Asked& asked : std::initializer_list<Asked>{
              {"by address", get("/", "127.0.0.1:7315"), 0},
@@ -70,7 +70,7 @@ TEST(ConsoleGuard, OnlyItsOwnPageAndProgramsMayAsk) {
     }
 }
 
-TEST(ConsolePages, AreThereByTheirPaths) {
+TEST(ConsolePages, AreFoundByTheirPaths) {
     ASSERT_NE(console_file("/"), nullptr);
     EXPECT_EQ(console_file("/")->type, "text/html; charset=utf-8");
     EXPECT_EQ(console_file("/js/app.js")->type, "text/javascript; charset=utf-8");
@@ -78,7 +78,7 @@ TEST(ConsolePages, AreThereByTheirPaths) {
     EXPECT_EQ(console_file("/../console.h"), nullptr);
 }
 
-/// A cluster of so many nodes, as node n1 sees it; every tenth is down.
+/// A cluster of `size` nodes as node n1 sees it. Every tenth node is down.
 struct Cluster {
     explicit Cluster(std::size_t size) {
         status.cluster = "shop";
@@ -124,7 +124,7 @@ json::value at(const json::object& list, std::size_t row, View column) {
     return {};
 }
 
-TEST(ConsoleRoutes, ClustersOfAnySizeAreToldInBoundedAnswers) {
+TEST(ConsoleRoutes, ResponsesAreBoundedForClustersOfAnySize) {
     for (const std::size_t size : {0u, 1u, 3u, 300u, 1'000u}) {
         Cluster cluster(size);
         const ConsoleFacts facts = cluster.facts();
@@ -138,7 +138,7 @@ TEST(ConsoleRoutes, ClustersOfAnySizeAreToldInBoundedAnswers) {
     }
 }
 
-TEST(ConsoleRoutes, ThoseInTroubleComeFirstAndCanBeFound) {
+TEST(ConsoleRoutes, UnhealthyNodesAreListedFirstAndCanBeFiltered) {
     Cluster cluster(30);
     const ConsoleFacts facts = cluster.facts();
     const json::object all = nodes_json(facts, {});
@@ -166,7 +166,7 @@ TEST(ConsoleRoutes, ThoseInTroubleComeFirstAndCanBeFound) {
     EXPECT_TRUE(seen.at("move").is_null());
 }
 
-TEST(ConsoleRoutes, OtherNodesAreLinkedOnlyWhereABrowserGetsToThem) {
+TEST(ConsoleRoutes, OtherConsolesAreLinkedOnlyIfTheBrowserCanReachThem) {
     Cluster cluster(3);
     const auto linked = [&](const char* asked_at, std::initializer_list<const char*> at, bool tls = false) {
         for (std::size_t i = 0; i < 3; ++i) cluster.status.nodes[i].entry.http_at = at.begin()[i];
@@ -190,7 +190,7 @@ TEST(ConsoleRoutes, OtherNodesAreLinkedOnlyWhereABrowserGetsToThem) {
     EXPECT_EQ(linked("localhost:5000", on_other_ports), "") << "through a tunnel";
 }
 
-TEST(ConsoleRoutes, ATableIsAsLargeAsThisNodesPartOfItSays) {
+TEST(ConsoleRoutes, TableSizesAreExtrapolatedFromThisNodesShare) {
     Cluster cluster(4);
     port::Table table;
     table.id = TableId{7};
@@ -207,7 +207,7 @@ TEST(ConsoleRoutes, ATableIsAsLargeAsThisNodesPartOfItSays) {
     EXPECT_EQ(tables_json(cluster.facts(), parse_query("find=orders")).at("total").to_number<int>(), 0);
 }
 
-TEST(ConsoleRoutes, AChangeIsReadAsItIsMeant) {
+TEST(ConsoleRoutes, ChangeRequestsAreParsedAndValidated) {
     const auto parse = [](const char* text) { return parse_change(json::parse(text).as_object()); };
     const auto plan = parse(R"({"action": "plan", "join": ["n4"], "dead": ["n2"]})");
     ASSERT_TRUE(plan);
@@ -220,7 +220,7 @@ TEST(ConsoleRoutes, AChangeIsReadAsItIsMeant) {
         EXPECT_FALSE(parse(bad)) << bad;
 }
 
-TEST(ConsoleKey, EachVersionHasItsValueAndThoseWhoHoldIt) {
+TEST(ConsoleKey, EachVersionShowsItsValueAndItsReplicas) {
     port::Explanation found;
     found.table_name = "carts";
     found.owners = 2;
@@ -247,7 +247,7 @@ TEST(ConsoleKey, EachVersionHasItsValueAndThoseWhoHoldIt) {
     EXPECT_EQ(told.at("replicas").as_array().size(), 2u) << "a stand-in that has nothing tells nothing";
 }
 
-TEST(ConsoleTraffic, StepsWithoutRequestsAreEmptyAndTheOthersHaveTheirOwn) {
+TEST(ConsoleTraffic, EachStepCountsOnlyItsOwnRequests) {
     RequestMetrics requests;
     TrafficHistory history;
     Instant now{seconds(1'000).us};
@@ -275,7 +275,7 @@ TEST(ConsoleTraffic, StepsWithoutRequestsAreEmptyAndTheOthersHaveTheirOwn) {
     EXPECT_EQ(history.points_until(Instant{seconds(2'000).us}, requests).back().reads, 0u);
 }
 
-TEST(ConsoleTimes, FitIntoGossipAndCanBeAdded) {
+TEST(ConsoleTimes, PackedLatenciesTakeOneBytePerBucketAndStayAccurate) {
     LatencyCounts counts{};
     counts[0] = 100'000;
     counts[3] = 900;

@@ -1,5 +1,5 @@
-// The HTTP server on a real loopback port, with well-behaved and broken clients. Limits that must take effect are set
-// short; no test measures time.
+// Tests the HTTP server on a real loopback port, with well-behaved and broken clients. Timeouts that must expire are
+// set short, and no test measures time.
 #include "server/http/http_server.h"
 
 #include <arpa/inet.h>
@@ -55,7 +55,7 @@ protected:
     static void send(const FileDescriptor& to, View text) {
         (void)::send(to.get(), text.data(), text.size(), MSG_NOSIGNAL);
     }
-    /// Until it ends with `end`, or the server closes.
+    /// Reads until the input ends with `end`, or until the server closes the connection.
     static std::string read(const FileDescriptor& from, View end) {
         std::string out;
         for (char c = 0; !out.ends_with(end) && ::recv(from.get(), &c, 1, 0) == 1;) out.push_back(c);
@@ -69,7 +69,7 @@ protected:
     std::thread loop_;
 };
 
-TEST_F(HttpServerTest, AnswersOneRequestAfterTheOtherHoweverTheyArrive) {
+TEST_F(HttpServerTest, AnswersPipelinedAndFragmentedRequestsInOrder) {
     serve();
     const FileDescriptor client = connect();
     send(client, "GET /a?b HTTP/1.1\r\nHost: h\r\n\r\nGET /c HTTP/1.1\r\nHo");
@@ -82,7 +82,7 @@ TEST_F(HttpServerTest, AnswersOneRequestAfterTheOtherHoweverTheyArrive) {
     EXPECT_TRUE(read(client, "until it is closed").ends_with("Connection: close\r\n\r\n/last"));
 }
 
-TEST_F(HttpServerTest, RefusesWhatIsNoSmallRequestAndCloses) {
+TEST_F(HttpServerTest, RejectsMalformedAndOversizedRequestsAndCloses) {
     serve();
     const std::string endless = "GET / HTTP/1.1\r\nA: " + std::string(70'000, 'a');
     for (const auto& [sent, status] : std::initializer_list<std::pair<View, View>>{
@@ -110,7 +110,7 @@ TEST_F(HttpServerTest, CookiesOfOtherProgramsOnTheSameHostDoNoHarm) {
         send(client, kit::text(begins, "Cookie: ", std::string(size, 'c'), ends));
         EXPECT_TRUE(read(client, "\r\n\r\n/a").starts_with("HTTP/1.1 200 ")) << size;
     }
-    // All that a header may have, in one field.
+    // A header of the maximum size, in a single field.
     const std::string most(http_header_bytes - View("GET / HTTP/1.0\r\nA:").size() - ends.size(), 'a');
     send(client, kit::text("GET / HTTP/1.0\r\nA:", most, ends));
     EXPECT_TRUE(read(client, "until it is closed").starts_with("HTTP/1.1 200 "));
@@ -144,7 +144,7 @@ TEST_F(HttpServerTest, EachResponseHasItsDate) {
     }
 }
 
-TEST_F(HttpServerTest, AnAddressMayBeWhole) {
+TEST_F(HttpServerTest, TheTargetMayBeAnAbsoluteUrl) {
     serve({}, [](const HttpRequest& request, const HttpServer::Answer& answer) {
         answer({200, kit::text(request.host, " ", request.path, " ", request.query, ".")});
         return true;
@@ -161,7 +161,7 @@ TEST_F(HttpServerTest, AnAddressMayBeWhole) {
     }
 }
 
-TEST_F(HttpServerTest, OlderClientsAreToldThatTheirConnectionStays) {
+TEST_F(HttpServerTest, Http10ClientsGetAKeepAliveHeader) {
     serve();
     const FileDescriptor client = connect();
     for (int i = 0; i < 2; ++i) {
@@ -170,7 +170,7 @@ TEST_F(HttpServerTest, OlderClientsAreToldThatTheirConnectionStays) {
     }
 }
 
-TEST_F(HttpServerTest, ABodyIsAwaitedByThoseWhoAskFirstAndByThoseWhoEndItWithALine) {
+TEST_F(HttpServerTest, HandlesExpectContinueAndALineBreakAfterTheBody) {
     serve({}, [](const HttpRequest& request, const HttpServer::Answer& answer) {
         answer({200, kit::text(request.body, ".")});
         return true;
@@ -186,7 +186,7 @@ TEST_F(HttpServerTest, ABodyIsAwaitedByThoseWhoAskFirstAndByThoseWhoEndItWithALi
     }
 }
 
-TEST_F(HttpServerTest, ASiteAnswersWhatItKnowsNowOrLater) {
+TEST_F(HttpServerTest, ASiteAnswersItsOwnRoutesAtOnceOrLater) {
     std::vector<HttpServer::Answer> waiting;
     serve({}, [&](const HttpRequest& request, const HttpServer::Answer& answer) {
         if (request.path == "/api/now") {
@@ -228,14 +228,14 @@ TEST_F(HttpServerTest, ARequestMustBeCompleteInTimeAndIdleConnectionsEnd) {
     EXPECT_EQ(read(connect(), "until it is closed"), "");
 }
 
-TEST_F(HttpServerTest, TheIdleConnectionMakesRoomAndABusyOneDoesNot) {
+TEST_F(HttpServerTest, AnIdleConnectionIsEvictedButABusyOneIsNot) {
     HttpLimits limits;
     limits.connections = 2;
     serve(limits);
     const FileDescriptor busy = connect();
     send(busy, "GET /busy");
     const FileDescriptor idle = connect();
-    // Its answer comes after the server has read what the other one began.
+    // This response also shows that the server has read the partial request of `busy`.
     send(idle, "GET /idle HTTP/1.1\r\nHost: h\r\n\r\n");
     EXPECT_TRUE(read(idle, "/idle").ends_with("/idle"));
     const FileDescriptor next = connect();
@@ -247,7 +247,7 @@ TEST_F(HttpServerTest, TheIdleConnectionMakesRoomAndABusyOneDoesNot) {
     EXPECT_TRUE(read(busy, "/busy").ends_with("/busy"));
 }
 
-TEST_F(HttpServerTest, ANewConnectionKeepsItsPlaceUntilItsFirstRequestAndOthersWait) {
+TEST_F(HttpServerTest, ANewConnectionIsNotEvictedBeforeItsFirstRequest) {
     HttpLimits limits;
     limits.connections = 2;
     limits.first_request = limits.reply = limits.request = seconds(600);
@@ -272,7 +272,7 @@ TEST_F(HttpServerTest, SilentConnectionsDoNotKeepOthersOutForGood) {
     EXPECT_EQ(read(silent, "until it is closed"), "");
 }
 
-TEST_F(HttpServerTest, APortPassesFromTheStartToTheLoopWithEveryoneWhoIsConnected) {
+TEST_F(HttpServerTest, ThePortMovesFromStartupToTheLoopWithoutDroppingConnections) {
     ServiceManager service;
     StartProgress progress(meter_, service);
     NoLog log;
@@ -295,7 +295,7 @@ TEST_F(HttpServerTest, APortPassesFromTheStartToTheLoopWithEveryoneWhoIsConnecte
 
     const FileDescriptor early = connect();
     send(early, "GET /hea");
-    // One that is still on its way belongs to the loop.
+    // Wait until the connection has been accepted, because otherwise it would go to the new server.
     while (meter_.counter("front_http_accepted").value.load() < 4) std::this_thread::yield();
     server_.emplace(reactor_, meter_, [](View path) { return HttpResponse{200, "new" + std::string(path)}; });
     ASSERT_TRUE(server_->take(starting->hand_over()).has_value());

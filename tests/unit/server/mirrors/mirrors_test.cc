@@ -1,4 +1,4 @@
-// Who may write to a mirror's target, and how its lag follows from the records of its shares.
+// Tests who may write to a mirror's target table, and how its lag is computed from the records of its shares.
 #include <gtest/gtest.h>
 
 #include "clients/cli/mirror/context.h"
@@ -93,7 +93,7 @@ TEST(MirrorLag, GrowsEvenIfTheRecordIsFromTheFuture) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 2000, 1, ",\"lag_us\":2000000")}, 30), 32);
 }
 
-TEST(MirrorLag, IncludesThatOfTheMirrorsBeforeIt) {
+TEST(MirrorLag, IncludesTheLagOfUpstreamMirrors) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"upstream_lag_us\":15000000")}), 17);
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 2000, 1, ",\"upstream_lag_us\":15000000")}, 30), 45);
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"upstream_unknown\":true")}), -1);

@@ -1,4 +1,4 @@
-// How requests are counted, and how figures become Prometheus' text.
+// Tests how requests are counted, and how figures are written in Prometheus' text format.
 #include "host/api/request_metrics.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ bool has(const std::string& page, const std::string& line) {
     return ("\n" + page).find("\n" + line + "\n") != std::string::npos;
 }
 
-TEST(RequestMetrics, TimesEndWithTheTurnAndFallIntoTheirBuckets) {
+TEST(RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
     RequestMetrics metrics;
     metrics.answered(port::Call::get, Level::quorum, result_ok, Instant{1000});
     metrics.answered(port::Call::get, Level::quorum, result_of(Code::timed_out), Instant{0});
@@ -44,7 +44,7 @@ TEST(RequestMetrics, TimesEndWithTheTurnAndFallIntoTheirBuckets) {
     EXPECT_EQ(metrics.latency(port::Call::put).sum_us, 0u);
 }
 
-TEST(SyncTimes, OnlyTheThreadOfTheLogIsMeasured) {
+TEST(SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
     const test::Scratch scratch;
     SyncTimes times;
     const auto write = [&](const char* name) {
@@ -65,7 +65,7 @@ TEST(SyncTimes, OnlyTheThreadOfTheLogIsMeasured) {
     EXPECT_EQ(times.so_far().sum_us, found.sum_us + 2'000);
 }
 
-TEST(DescriptorCount, KnowsHowManyAreOpenWhateverTheSystemTells) {
+TEST(DescriptorCount, BothMethodsCountTheOpenDescriptors) {
     DescriptorCount count;
     const std::uint64_t before = count.now();
     EXPECT_EQ(count.counted(), before);
@@ -86,7 +86,7 @@ TEST(MetricText, WritesSecondsAndEscapesLabels) {
     EXPECT_EQ(text.text(), "# HELP m_total Help.\n# TYPE m_total counter\nm_total{a=\"b\"} 3\nm_total 4\n");
 }
 
-TEST(CounterMetrics, ValuesOfOneMetricStandTogetherAndOthersKeepTheirNames) {
+TEST(CounterMetrics, ValuesOfAMetricAreAdjacentAndUndescribedCountersKeepTheirNames) {
     Metrics meter;
     PortCounters(meter, "clients").closed("idle").add(2);
     meter.metric("ashlar_connections_closed_total_later", "Sorts between the two, if labels count.", "front_b");
@@ -173,7 +173,7 @@ protected:
     StatusFacts status_;
 };
 
-TEST_F(ReadinessTest, OthersMustBeAbleToDoBetter) {
+TEST_F(ReadinessTest, IsNotReadyOnlyIfCutOffFromTheMajorityAndRefusingRequests) {
     nodes(1, 0);
     EXPECT_TRUE(readiness_of(status_, false).ready);
     status_.refused_tables = {"default"};
@@ -187,7 +187,7 @@ TEST_F(ReadinessTest, OthersMustBeAbleToDoBetter) {
     EXPECT_TRUE(readiness_of(status_, false).ready) << "cut off, but one node is enough for its tables";
 }
 
-TEST_F(ReadinessTest, NotWhileItStopsNorWithoutARingNorAsACopy) {
+TEST_F(ReadinessTest, IsNotReadyWhileStoppingWithoutARingOrAsADuplicate) {
     nodes(1, 0);
     EXPECT_FALSE(readiness_of(status_, true).ready);
     status_.serves_requests = false;

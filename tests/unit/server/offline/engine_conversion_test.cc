@@ -1,4 +1,4 @@
-// Conversions between two real engines on a disk that fails, fills up and loses power.
+// Tests conversions between two real engines on a disk that fails, fills up and loses power.
 #include "server/offline/engine_conversion.h"
 
 #include <gtest/gtest.h>
@@ -55,8 +55,8 @@ private:
     bool omits_;
 };
 
-/// The disk as a process sees it that is killed before a certain call. Unlike a sync that fails, one that never
-/// happens can be made up for later.
+/// The disk as seen by a process that is killed before call number `killed_at`. Later directory syncs never reach the
+/// disk, which matters because a sync that never happened, unlike a failed one, can be made up for later.
 class KilledDisk final : public Disk {
 public:
     KilledDisk(sim::FaultyDisk& disk, std::uint64_t killed_at) : disk_(disk), killed_at_(killed_at) {
@@ -189,7 +189,7 @@ public:
     }
 
     std::unique_ptr<sim::FaultyDisk> disk;
-    Entries expected;  ///< after a conversion
+    Entries expected;  ///< The entries that a conversion must preserve.
     std::uint64_t reserve_bytes = 0;
     std::optional<bool> careless_omits;
     std::map<Stage, std::uint64_t> reached;
@@ -236,7 +236,8 @@ protected:
     const std::string source_ = GetParam();
     const std::string target_ = source_ == "lsm" ? "plain_log" : "lsm";
 
-    /// The node starts with all its data or refuses to, and another run completes the conversion in either case.
+    /// Checks that after a crash the node either starts with all its data or refuses to start, and that another run
+    /// then completes the conversion.
     void expect_recovery(const StoppedNode& interrupted, std::uint64_t seed, sim::Loss loss) {
         StoppedNode node = interrupted.after_crash(seed, loss);
         if (!ledger::StoredEngine::parse(node.state().engine).is_converting()) node.after_crash().expect_complete();
@@ -381,7 +382,7 @@ TEST_P(EngineConversion, RejectsACopyThatDiffers) {
     }
 }
 
-TEST_P(EngineConversion, AnUnfinishedOneMustBeFinishedFirst) {
+TEST_P(EngineConversion, AnInterruptedConversionMustBeFinishedFirst) {
     StoppedNode node(source_, 10);
     node.disk->judge([&node](const sim::Call& call) -> std::optional<Code> {
         const bool is_replacing = node.reached.contains(ConversionHost::Stage::replacing);
@@ -417,7 +418,7 @@ TEST(EngineConversions, TheNewEngineMustBePersistent) {
     node.expect_complete();
 }
 
-TEST(EngineConversions, AMemberThatKeptNothingIsRebuilt) {
+TEST(EngineConversions, AMemberWithAVolatileEngineIsRebuilt) {
     for (const std::uint64_t members : {1u, 3u}) {
         StoppedNode node("memory", 10, members);
         EXPECT_EQ(node.convert("lsm")->outcome, Outcome::nothing_stored);

@@ -1,4 +1,4 @@
-// What root gives to the user of the node. Only root can.
+// Tests which files `ashlard --give-to` transfers to the node's user. The tests need root.
 #include "server/offline/hand_over.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ protected:
     test::Scratch root_;
 };
 
-TEST_F(HandOver, ADirectoryIsMadeAndGivenWithAllThatIsInIt) {
+TEST_F(HandOver, TheDirectoryIsCreatedAndItsContentsChangeOwner) {
     const std::string data = root_ / "parent/data";
     ASSERT_TRUE(give_directory(data, node));
     EXPECT_EQ(owner(data), node);
@@ -49,7 +49,7 @@ TEST_F(HandOver, ADirectoryIsMadeAndGivenWithAllThatIsInIt) {
     EXPECT_EQ(owner(other), 0U) << "what the node has laid there leads to nothing of others";
 }
 
-TEST_F(HandOver, TheDirectoryMayBeALinkThatLeadsSomewhere) {
+TEST_F(HandOver, TheDirectoryMayBeALinkButNotADanglingOne) {
     std::filesystem::create_directory(root_ / "disk");
     std::filesystem::create_directory_symlink(root_ / "disk", root_ / "data");
     ASSERT_TRUE(give_directory(root_ / "data", node));
@@ -59,7 +59,7 @@ TEST_F(HandOver, TheDirectoryMayBeALinkThatLeadsSomewhere) {
     EXPECT_FALSE(std::filesystem::exists(root_ / "disk"));
 }
 
-TEST_F(HandOver, OnlySecretsOfTheFolderAreGiven) {
+TEST_F(HandOver, OnlyPrivateFilesInTheFolderChangeOwner) {
     std::filesystem::create_directory(root_ / "etc");
     const std::string key = file(root_ / "etc/node.pem", 0600);
     const std::string open = file(root_ / "etc/ca.crt", 0644);

@@ -1,5 +1,5 @@
-// The parts of the slow log that are plain values: its bounded history, the names of clients, and the detection of
-// stalls.
+// Tests the parts of the slow log that are plain values: its bounded history, the names of clients, and the detection
+// of stalls.
 #include <gtest/gtest.h>
 
 #include "host/event_loop/stall_watch.h"
@@ -93,7 +93,7 @@ std::pair<std::int64_t, std::int64_t> turn(host::StallWatch& watch, std::int64_t
     return {(found[0].ended - found[0].began).us / 1000, (found[1].ended - found[1].began).us / 1000};
 }
 
-TEST(StallWatch, TellsIdleTimeFromALongTurnAndALateWakeUp) {
+TEST(StallWatch, DistinguishesIdleTimeFromALongTurnAndALateWakeUp) {
     using Lengths = std::pair<std::int64_t, std::int64_t>;
     host::StallWatch watch;
     EXPECT_EQ(turn(watch, 0), Lengths(0, 0));

@@ -1,4 +1,4 @@
-// What an operator is told first: whether all is well, and about which nodes it is not.
+// Tests the health verdict, and which nodes its warnings concern.
 #include "server/status/cluster_health.h"
 
 #include <gtest/gtest.h>
@@ -46,7 +46,7 @@ TEST(ClusterHealth, IsGoodOnlyWhileEveryNodeReachesEveryOther) {
 
 TEST(ClusterHealth, ANodeWithAnotherPluginIsNamedWithTheDifferenceAndNotCalledDown) {
     std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
-    nodes[1].state = PeerState::suspect;  // requests avoid it
+    nodes[1].state = PeerState::suspect;  // A refused node is shown as suspect.
     nodes[1].refusal = "partitioner is ordered 1.0.0 here and ordered 2.0.0 there";
     nodes[2].lacks = "mine";
     const Verdict out = verdict(nodes);
@@ -59,7 +59,7 @@ TEST(ClusterHealth, ANodeWithAnotherPluginIsNamedWithTheDifferenceAndNotCalledDo
                   "conflict_resolver_mine.so in its plugins.directory and restart the node"}));
 }
 
-TEST(ClusterHealth, NobodyIsToldToStartAForceRemovedNode) {
+TEST(ClusterHealth, NoWarningAdvisesStartingAForceRemovedNode) {
     std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
     for (NodeStatus* node : {&nodes[1], &nodes[2]}) {
         node->state = PeerState::down;
@@ -72,7 +72,7 @@ TEST(ClusterHealth, NobodyIsToldToStartAForceRemovedNode) {
     EXPECT_TRUE(out.warnings.back().starts_with("n2, n3 were force-removed and must stay stopped"));
 }
 
-TEST(ClusterHealth, NodesThatAreDownComeBeforeThoseInDoubt) {
+TEST(ClusterHealth, DownNodesAreListedBeforeSuspectedOnes) {
     std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
     nodes[1].accusers = {"n1"};
     nodes[2].state = PeerState::down;

@@ -1,4 +1,4 @@
-// The messages that systemd gets, on a socket of the test's own.
+// Tests the notifications to systemd, which the test receives on its own socket.
 #include "server/systemd/service_manager.h"
 
 #include <gtest/gtest.h>
@@ -39,7 +39,7 @@ public:
         pollfd ready{socket_, POLLIN, 0};
         return ::poll(&ready, 1, patience_ms) == 1;
     }
-    /// Empty: none came within a minute.
+    /// Returns the next message, or an empty string if none arrives within a minute.
     std::string next() const {
         std::array<char, 4096> message{};
         if (!has_next(60'000)) return {};
@@ -52,14 +52,14 @@ private:
     int socket_ = -1;
 };
 
-TEST(ServiceManager, IsSilentWhereNobodyListens) {
+TEST(ServiceManager, DoesNothingWithoutANotifySocket) {
     ServiceManager none;
     EXPECT_FALSE(none.is_present());
     none.ready("serving");
     none.alive();
 }
 
-TEST(ServiceManager, TellsEachStateWithASentence) {
+TEST(ServiceManager, ReportsEachStateWithAStatusLine) {
     const NotifySocket systemd;
     ::setenv("WATCHDOG_USEC", "3000000", 1);
     {
@@ -76,7 +76,7 @@ TEST(ServiceManager, TellsEachStateWithASentence) {
     EXPECT_EQ(systemd.next(), "STOPPING=1\nSTATUS=stopping");
 }
 
-TEST(ServiceManager, AsksForMoreTimeWhileAStartWorks) {
+TEST(ServiceManager, ExtendsTheTimeoutWhileStartupUsesCpuTime) {
     const NotifySocket systemd;
     ServiceManager manager;
     manager.starting("reading the log");
