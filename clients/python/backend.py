@@ -1,4 +1,4 @@
-"""Makes the package for pip (PEP 517, PEP 660), without setuptools or anything else that would have to be fetched."""
+"""A build backend for pip (PEP 517 and PEP 660). It does not use setuptools, so installing the library downloads nothing."""
 from __future__ import annotations
 
 import base64
@@ -11,7 +11,7 @@ import zipfile
 from typing import Any, Dict, Iterator, Optional, Tuple
 
 HERE = pathlib.Path(__file__).resolve().parent
-NAME = "ashlar_client"  # `ashlar` on PyPI is another program
+NAME = "ashlar_client"  # `ashlar` on PyPI is an unrelated project.
 VERSION, = re.findall(r'^VERSION = "(.+)"$', (HERE / "ashlar/_version.py").read_text(encoding="utf-8"), re.MULTILINE)
 INFO = f"{NAME}-{VERSION}.dist-info"
 METADATA = f"""\
@@ -49,7 +49,7 @@ def write(folder: str, files: Iterator[Tuple[str, bytes]]) -> str:
     record = ""
     with zipfile.ZipFile(pathlib.Path(folder, name), "w", zipfile.ZIP_DEFLATED) as wheel:
         def add(path: str, data: bytes) -> None:
-            one = zipfile.ZipInfo(path)  # of 1980: the same sources make the same bytes
+            one = zipfile.ZipInfo(path)  # The default timestamp is fixed, which makes the wheel reproducible.
             one.external_attr, one.compress_type = 0o100644 << 16, zipfile.ZIP_DEFLATED
             wheel.writestr(one, data)
         for path, data in (*files, *information()):

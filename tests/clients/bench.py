@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Processor time of the Python library for a call, beside the bare code that Thrift generates, in turns in one run.
+"""Measures the Python library's CPU time per call, alternating with Thrift's generated code in one run.
 
-    . DIR/env; tests/clients/bench.py [build/interfaces/thrift]        DIR: of `ashlar playground --keep DIR`
+    . DIR/env; tests/clients/bench.py [build/interfaces/thrift]        after `ashlar playground --keep DIR`
 
-Then 1,000 calls at once from asyncio. Values have 1,000 bytes. The library also routes, keeps deadlines and repeats; the generated code
-only calls one node. Needs Debian's python3-thrift.
+It then makes 1,000 concurrent calls with asyncio. Values have 1,000 bytes. The library also handles routing, deadlines and retries, while
+the generated code only calls one node. The script needs Debian's python3-thrift.
 """
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ t: Any = importlib.import_module("ashlar_thrift.ttypes")
 
 
 def generated(kind: Any) -> tuple[Callable[[], Any], Callable[[], Any]]:
-    """A get, and a put as the library makes it: with the context of a get before it."""
+    """Returns a get and a put that use the generated code. Like the library's, the put first reads the causal context."""
     host, port = os.environ["ASHLAR_ENDPOINTS"].split(",")[0].rsplit(":", 1)
     transport = transports.TFramedTransport(sockets.TSocket(host, int(port)))
     transport.open()

@@ -1,4 +1,7 @@
-"""Where nodes are: names, addresses that nobody reaches, and rings that lack some."""
+"""Where nodes are: names, addresses that nobody reaches, and rings that lack some.
+
+These cases cover host names with several addresses, unreachable advertised addresses, and rings with missing addresses.
+"""
 import contextlib
 import socket
 import time
@@ -13,14 +16,14 @@ TWO = "127.0.0.1 localhost\n127.0.0.1 ashlar.test\n127.0.0.2 ashlar.test\n"
 
 
 def silent_address() -> tuple[socket.socket, str]:
-    """It takes connections, and nobody answers there."""
+    """Returns a socket that accepts connections but never responds, and its address."""
     kept = socket.create_server(("127.0.0.1", 0), backlog=1024)
     return kept, f"127.0.0.1:{kept.getsockname()[1]}"
 
 
 @contextlib.contextmanager
 def full(host: str, port: int) -> Iterator[None]:
-    """No connection comes about there: as many as the system keeps wait to be taken."""
+    """Makes connection attempts to this address hang, by filling its listen backlog."""
     with socket.create_server((host, port), backlog=0), contextlib.ExitStack() as waiting:
         for _ in range(4):
             one = waiting.enter_context(socket.socket())
@@ -45,7 +48,7 @@ def has_failed(event: dict[str, Any]) -> bool:
 
 @case(may_skip=True, hosts=TWO, timeout_ms=8000)
 def each_address_of_a_name_is_a_node(t: Trial) -> None:
-    """As with the name of a headless service. Whichever address comes first, it hangs once."""
+    """The name resolves like a headless service. The case runs twice, so that the address that hangs comes first in one of the runs."""
     port = int(t.nodes[0].address.rpartition(":")[2])
     t.nodes[0].close()
     for well, hangs in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1")):
@@ -58,21 +61,21 @@ def each_address_of_a_name_is_a_node(t: Trial) -> None:
 
 
 @case(may_skip=True, hosts=TWO)
-def ends_though_an_address_refused(t: Trial) -> None:
+def program_exits_although_an_address_refused_connections(t: Trial) -> None:
     port = int(t.nodes[0].address.rpartition(":")[2])
     connect(t, f"ashlar.test:{port}")
     t.ask("get", key="a")
 
 
 @case(may_skip=True, hosts=TWO, timeout_ms=8000)
-def one_of_the_addresses_of_a_node_is_off(t: Trial) -> None:
-    """The ring has its name. It may have an address of each kind, of which one leads nowhere."""
+def node_is_reached_although_one_of_its_addresses_is_dead(t: Trial) -> None:
+    """The ring lists the node by a host name with two addresses, of which one is unreachable."""
     for well, off in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1")):
         node = Node(well)
         port = int(node.address.rpartition(":")[2])
         t.nodes[0].ring = node.ring = scripted_node.ring([f"ashlar.test:{port}"])
         with full(off, port):
-            for _ in attempts(1, stall_s=0.5):  # A node that responds late is left alone for a long time.
+            for _ in attempts(1, stall_s=0.5):  # A node that responds late is avoided for a long time, so each attempt uses a new store.
                 connect(t, t.nodes[0].address)
                 said = [t.told({"do": "get", "key": "a"}) for _ in range(4)]
                 if node.calls("get") and all("ok" in one for one in said):
@@ -84,7 +87,8 @@ def one_of_the_addresses_of_a_node_is_off(t: Trial) -> None:
 
 @case(nodes=2)
 def ring_that_lacks_an_address(t: Trial) -> None:
-    """A node tells none of a member that it has not heard since its start. It is asked again, until the ring is whole."""
+    """A node reports no address for a member that it has not heard from since it started. The library refetches the ring until it is
+    complete."""
     first, second = (node.address for node in t.nodes)
     claims = [(0, 1), (1 << 63, 0)]
     for strange in ("", "nowhere", "127.0.0.1:", "127.0.0.1:0x50", "127.0.0.1:70000"):
@@ -107,7 +111,7 @@ def ring_that_lacks_an_address(t: Trial) -> None:
 
 @case(nodes=2)
 def ring_without_any_address(t: Trial) -> None:
-    """The nodes that the program named serve all calls meanwhile."""
+    """While the ring has no addresses, the seeds serve all calls."""
     for node in t.nodes:
         node.ring = scripted_node.ring(["", ""], [(0, 0), (1 << 63, 1)])
     for at in range(10):
@@ -115,8 +119,8 @@ def ring_without_any_address(t: Trial) -> None:
 
 
 @case(timeout_ms=4000)
-def addresses_out_of_reach(t: Trial) -> None:
-    """Behind published ports or a load balancer the nodes' own addresses lead nowhere: they are not tried again and again."""
+def unreachable_advertised_addresses_are_avoided(t: Trial) -> None:
+    """Behind published ports or a load balancer, the advertised addresses are unreachable. The library must not keep trying them."""
     kept, silent = zip(*(silent_address() for _ in range(3)))
     t.nodes[0].ring = scripted_node.ring(list(silent), [(at << 62, at) for at in range(3)])
     said, end = [], time.monotonic() + 12
@@ -139,8 +143,9 @@ def addresses_out_of_reach(t: Trial) -> None:
 
 
 @case(timeout_ms=16000)
-def one_silent_address_is_enough(t: Trial) -> None:
-    """A call waits a quarter of its time for an answer. The second and the third address, which never answered either, cost no such time."""
+def only_the_first_unreachable_address_costs_a_full_attempt(t: Trial) -> None:
+    """The first unreachable address costs a quarter of the call's timeout. The second and third, which never responded either, must cost
+    far less."""
     kept, silent = zip(*(silent_address() for _ in range(3)))
     t.nodes[0].ring = scripted_node.ring(list(silent), [(at << 62, at) for at in range(3)])
     for _ in attempts(1, stall_s=0.25):
@@ -156,7 +161,7 @@ def one_silent_address_is_enough(t: Trial) -> None:
 
 
 @case()
-def addresses_as_the_program_reaches_them(t: Trial) -> None:
+def address_map_replaces_advertised_addresses(t: Trial) -> None:
     kept, dead = dead_address()
     t.nodes[0].ring = scripted_node.ring([dead])
     t.ask("connect", **t.options, addresses={dead: t.nodes[0].address})

@@ -33,7 +33,7 @@ def answer_to_another_call(t: Trial) -> None:
 
 @case()
 def late_answer_is_dropped(t: Trial) -> None:
-    """It has several rounds, because on a busy machine a call may time out before it is sent."""
+    """The case has several rounds, because on a busy machine a call may time out before it is sent."""
     for _ in range(5):
         t.nodes[0].does(get=[answer()])
         t.ask("get", key="first")
@@ -43,7 +43,7 @@ def late_answer_is_dropped(t: Trial) -> None:
 
 
 @case()
-def nothing_there(t: Trial) -> None:
+def missing_key_has_no_value(t: Trial) -> None:
     t.nodes[0].does(get=[answer(values=[])])
     entry = t.ask("get", key="a")
     expect(entry["exists"] is False and entry["value"] is None, f"it says {entry}")
@@ -64,7 +64,7 @@ def equal_siblings_are_one_value(t: Trial) -> None:
 @case()
 def answers_in_pieces(t: Trial) -> None:
     t.nodes[0].does(get=[in_pieces])
-    for _ in range(5):  # a library that looks late sees one piece
+    for _ in range(5):  # A library that reads late gets all pieces at once, so try several times.
         expect(t.ask("get", key="a")["value"] == "tea", "an answer that came in pieces is another value")
     t.nodes[0].does(get=[together])
     keys = [f"key-{at}" for at in range(10)]
@@ -73,8 +73,8 @@ def answers_in_pieces(t: Trial) -> None:
 
 
 @case(nodes=3, timeout_ms=30000)
-def whatever_nodes_do(t: Trial) -> None:
-    """Some answers are late, lost, damaged or that of another call. On a shared connection each fault costs many calls a repeat."""
+def random_faults_never_mix_up_responses(t: Trial) -> None:
+    """Some responses are late, lost, corrupt or meant for another call. On a shared connection, each fault makes many calls retry."""
     chance = random.Random(4711)
     faults = [cut, garbage, half, spoiled, error("UNAVAILABLE"), answer(after=0.3, values=["late"]), *[of_another_call] * 6]
 
@@ -91,7 +91,7 @@ def whatever_nodes_do(t: Trial) -> None:
 
 
 @case()
-def call_of_a_newer_library(t: Trial) -> None:
+def call_unknown_to_the_node_is_rejected(t: Trial) -> None:
     t.ask("get", key="a")
     t.nodes[0].does(put_if=[unknown_method])
     t.ask("save_if_unchanged", key="a", value="new", fails="rejected")
@@ -130,7 +130,7 @@ def values_that_merge(t: Trial) -> None:
 
 
 @case(nodes=2)
-def scan_goes_on(t: Trial) -> None:
+def scan_survives_empty_and_lost_pages(t: Trial) -> None:
     def entries(*keys: str) -> list[dict[str, object]]:
         return [{"key": key, "values": [value(key)], "context": "c"} for key in keys]
     pages = {b"": answer(entries=entries("a", "b"), page="2"), b"2": answer(entries=[], page="3"), b"3": answer(entries=entries("c"))}

@@ -13,7 +13,7 @@ AUTHORITY = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign\n"
 
 
 def issue(folder: pathlib.Path, name: str, by: str = "", extensions: str = "") -> None:
-    """NAME.crt and NAME.key, from the authority `by` or from itself."""
+    """Creates NAME.crt and NAME.key, signed by the CA `by` or self-signed."""
     if not shutil.which("openssl"):
         raise Skipped("there is no openssl here, which makes the certificates")
     key, request, certificate, more = (str(folder / (name + end)) for end in (".key", ".csr", ".crt", ".ext"))
@@ -25,7 +25,7 @@ def issue(folder: pathlib.Path, name: str, by: str = "", extensions: str = "") -
 
 
 def give(folder: pathlib.Path, authority: str, client: str, keys: pathlib.Path) -> None:
-    """As tools do that renew: each file at once."""
+    """Installs a client's certificates in `keys`, replacing each file atomically as renewal tools do."""
     keys.mkdir(exist_ok=True)
     for source, name in ((authority + ".crt", "authority.crt"), (client + ".crt", "client.crt"), (client + ".key", "client.key")):
         shutil.copy(folder / source, keys / "new")
@@ -41,7 +41,7 @@ def serve(t: Trial, folder: pathlib.Path, name: str, trusts: str) -> None:
 
 @case(may_skip=True, timeout_ms=4000)
 def certificates_are_renewed(t: Trial) -> None:
-    """The program goes on, and only its files change."""
+    """The library must pick up the new files without a restart."""
     folder = pathlib.Path(t.folder)
     for authority in ("old", "new"):
         issue(folder, authority, extensions=AUTHORITY)
@@ -63,8 +63,8 @@ def certificates_are_renewed(t: Trial) -> None:
 
 
 @case(may_skip=True)
-def intermediate_authority(t: Trial) -> None:
-    """The program trusts the one that has signed the node's certificate, and has not the one above it."""
+def intermediate_ca_is_trusted(t: Trial) -> None:
+    """The client trusts the intermediate CA that signed the node's certificate, and does not have the root certificate."""
     folder = pathlib.Path(t.folder)
     issue(folder, "root", extensions=AUTHORITY)
     issue(folder, "middle", "root", AUTHORITY)

@@ -8,15 +8,15 @@ from trial import Trial, attempts, case, expect
 
 @case()
 def connecting_takes_longer_than_a_call(t: Trial) -> None:
-    """Over a long line. What one call has begun serves the next."""
+    """On a slow link, a connection that one call has begun to open must serve a later call."""
     t.nodes[0].does(hello=[answer(after=0.5)])
     expect(any("ok" in t.told({"do": "get", "key": "a", "timeout_ms": 200}) for _ in range(100)),
            "100 calls of 200 ms failed, since a connection takes 500 ms")
 
 
 @case()
-def answers_take_most_of_a_call(t: Trial) -> None:
-    """Over a long line, too. A connection whose answer came too late serves the next call."""
+def connection_is_reused_after_a_late_response(t: Trial) -> None:
+    """On a slow link, a connection whose response came too late must be reused, because a new one would take too long."""
     late = answer(after=0.3)
     t.nodes[0].does(hello=[late], ring=[late], get=[late])
     expect(any(all("ok" in t.told({"do": "get", "key": "a", "timeout_ms": 500}) for _ in range(3)) for _ in attempts(20, stall_s=0.04)),
@@ -25,8 +25,8 @@ def answers_take_most_of_a_call(t: Trial) -> None:
 
 @case(timeout_ms=20000)
 def many_calls_wait_their_turn(t: Trial) -> None:
-    """For longer than a node may be silent. The library's own queue is no failure, and uses up no repeats."""
-    t.told({"do": "connect", **t.options, "connections": 2})  # skipped where calls share connections: there are two anyway
+    """Calls queue in the library for longer than an attempt may take. That must neither count as a node failure nor cause retries."""
+    t.told({"do": "connect", **t.options, "connections": 2})  # A library that pipelines calls skips this, and has two connections by default.
     t.ask("get", key="a")
     # Two connections carry 256 calls at most. The last of the other 384 waits at least 5.7 s for its turn, and a node may be silent for 5.
     t.nodes[0].does(get=[answer(after=0.03)])
@@ -39,9 +39,9 @@ def many_calls_wait_their_turn(t: Trial) -> None:
 
 
 @case()
-def who_has_read_writes_before_others_begin(t: Trial) -> None:
-    """A put reads first. If all read first, all would end together, and none in time."""
-    t.told({"do": "connect", **t.options, "connections": 2})  # skipped where calls share connections: there are two anyway
+def started_puts_finish_before_new_ones_begin(t: Trial) -> None:
+    """A put reads before it writes. If all queued puts did their reads first, they would all finish late."""
+    t.told({"do": "connect", **t.options, "connections": 2})  # A library that pipelines calls skips this, and has two connections by default.
     t.ask("get", key="a")
     before, count = len(t.nodes[0].seen), 1000
     t.ask("many", calls=[{"do": "put", "key": "a", "value": "new", "timeout_ms": 60_000}] * count)
@@ -51,8 +51,8 @@ def who_has_read_writes_before_others_begin(t: Trial) -> None:
 
 
 @case(nodes=2)
-def one_call_asks_a_node_that_hangs(t: Trial) -> None:
-    """When the node's pause is over, one call may try it again, and the others go on without it."""
+def only_one_call_probes_a_hung_node(t: Trial) -> None:
+    """When the pause after a node's failure is over, one call may probe the node, while the others still avoid it."""
     def read(key: str) -> int:
         """Makes 40 calls at once, and returns how many of them went to the first node."""
         said = t.ask("many", calls=[{"do": "get", "key": key}] * 40)
@@ -70,18 +70,18 @@ def one_call_asks_a_node_that_hangs(t: Trial) -> None:
 
 
 @case()
-def given_up_at_any_moment(t: Trial) -> None:
-    """Each lost connection would be missing in the end."""
+def cancelled_calls_leak_no_connection(t: Trial) -> None:
+    """The store has only four connections, so later calls would fail if cancelled calls leaked them."""
     options: dict[str, Any] = {**t.options, "connections": 4}
     if "skipped" in t.told({"do": "connect", **options}):
-        t.ask("connect", **t.options)  # calls share connections
+        t.ask("connect", **t.options)  # This library pipelines calls, and does not support the option.
     t.ask("get", key="a")
     for at in range(300):
         said = t.told({"do": "get", "key": "a", "cancel_ms": 1 + at % 3})
         expect("ok" in said or said.get("error") == "cancelled", f"a call that was given up gave {said}")
         if at % 10 == 9:  # On a busy machine, abandoned connections would otherwise queue up faster than the node accepts them.
             t.ask("get", key="a")
-    # On a busy machine, few of those calls are given up while they wait for their answers. These are.
+    # On a busy machine, few of the calls above are cancelled while they wait for a response. The slow node ensures that these are.
     t.nodes[0].does(get=[answer(after=0.2)])
     for _ in range(10):
         t.told({"do": "get", "key": "a", "cancel_ms": 100})
@@ -92,7 +92,7 @@ def given_up_at_any_moment(t: Trial) -> None:
 
 @case(may_skip=True)
 def nothing_is_sent_too_late(t: Trial) -> None:
-    """The program does something else until the time of its write is over. Then nobody expects it any more."""
+    """The program is busy until after the write's deadline. The write must then not be sent, because its caller no longer expects it."""
     t.ask("get", key="a")
     for write in ("put", "save"):
         said = t.ask(write, key="a", value="new", timeout_ms=300, busy_ms=1500, fails="unavailable")

@@ -36,7 +36,7 @@ def feed_positions_are_safe_to_resume_from(t: Trial) -> None:
 
 @case(consistency="one", merge="join")
 def feed_ends_when_it_has_caught_up(t: Trial) -> None:
-    """Without `follow` it never waits at the node, so it must pause by itself while the feed is stalled."""
+    """Without `follow`, the library never waits at the node, so it must pause by itself while the feed is stalled."""
     first: list[float] = []
 
     def stalled(arrival: Arrival) -> object:
@@ -66,7 +66,7 @@ def feed_from_now_gets_its_position_at_once(t: Trial) -> None:
 
 @case(nodes=2, timeout_ms=1000)
 def feed_survives_failures(t: Trial) -> None:
-    """It retries with the same position, for longer than a call may take, and leaves a node that hangs."""
+    """The follower retries with the same position, for longer than a call's timeout, and leaves a node that hangs."""
     first: list[float] = []
 
     def unavailable(arrival: Arrival) -> object:
@@ -130,7 +130,7 @@ def feed_stays_in_its_data_centre(t: Trial) -> None:
 
 @case(timeout_ms=1000)
 def feed_waits_longer_than_the_timeout(t: Trial) -> None:
-    """The wait is added to the timeout, so a node that holds a request is not taken for one that hangs."""
+    """The wait is added to the timeout, so a node that holds a long poll is not mistaken for one that hangs."""
     def late(arrival: Arrival) -> None:
         time.sleep(min(arrival.request["wait_ms"] / 1000, 1.5))
         page("p1", {"a": "tea"} if arrival.request["wait_ms"] else {}, caught_up=True)(arrival)
@@ -151,7 +151,7 @@ def feed_over_a_slow_connection(t: Trial) -> None:
 
 @case()
 def feed_ends_with_a_permanent_error(t: Trial) -> None:
-    """It never turns into an empty feed or begins again without the position. The events before the error are delivered."""
+    """The error must not turn into an empty feed or a restart without the position. The events before the error are delivered."""
     for code in ("INVALID_REQUEST", "CONFLICT", "UNSUPPORTED", "NOT_FOUND", "NOT_AUTHORIZED"):
         t.nodes[0].does(changes=[page("p1", {"a": "tea"}), error(code, "the node's reason")])
         t.ask("changes", since="p0")

@@ -1,6 +1,6 @@
 """The bytes of each call, beside those of Thrift's own code.
 
-frames.json has them, made by frames.py.
+Each request must match the frame that Thrift's generated code produces. frames.py writes those frames to frames.json.
 """
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SAMPLES = [one for one in ALL if one not in BEFORE + INCREMENTS + WAITS]
 
 
 def comparable(arrival: Arrival) -> str:
-    """The whole frame, with zeros for what is different in each try."""
+    """Returns the frame in hex, with zeros in the fields that differ from one attempt to the next."""
     frame, options = arrival.frame, arrival.request.get("options", {})
     at = frame.index(arrival.number, 8)
     frame = frame[:at] + bytes(4) + frame[at + 4:]
@@ -29,7 +29,7 @@ def comparable(arrival: Arrival) -> str:
         frame = frame.replace(options["request_id"], bytes(16))
     if "client" in arrival.request:
         frame = frame.replace(contract.write("string", arrival.request["client"]), contract.write("string", "client"))
-    if "expires_us" in arrival.request:  # then the seconds are what is left until that time
+    if "expires_us" in arrival.request:  # ttl_s is then the time left until expires_us, which varies.
         field = b"\x0a\0" + (b"\5" if arrival.call == "put_if" else b"\6")
         frame = frame.replace(field + contract.write("i64", arrival.request.get("ttl_s", 0)), field + bytes(8))
     if "wait_ms" in arrival.request:
@@ -44,7 +44,7 @@ def frames_as_written(t: Trial) -> None:
     for sample in BEFORE:
         t.nodes[0].does(**{sample["call"]: [as_written(bytes.fromhex(sample["answer"]).replace(b":00000", b":" + port))]})
     for sample in SAMPLES:
-        for other in SAMPLES:  # also the get that comes before a put
+        for other in SAMPLES:  # Script every call, because a put is preceded by a get.
             t.nodes[0].does(**{other["call"]: [as_written(bytes.fromhex(other["answer"]))]})
         said = t.ask(**sample["do"])
         sent = comparable(t.calls(sample["call"])[-1])

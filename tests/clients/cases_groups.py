@@ -18,7 +18,7 @@ SIZE, GROUP = next((size, token_key(size)) for size in range(5, 241) if "/" not 
 
 
 def owned_by_the_last(t: Trial, tables: list[dict[str, Any]]) -> None:
-    """The last node owns the token of GROUP and no other, so nothing comes there by chance but what may go to any node."""
+    """Makes the last node own only the token of GROUP, so that it otherwise gets only requests that may go to any node."""
     token = TOKENS[SIZE - 1]
     for node in t.nodes:
         node.ring = {**scripted_node.ring([one.address for one in t.nodes], [(0, 0), (token, len(t.nodes) - 1), (token + 1, 0)]), "tables": tables}
@@ -26,7 +26,7 @@ def owned_by_the_last(t: Trial, tables: list[dict[str, Any]]) -> None:
 
 
 def at_the_owner(t: Trial, call: str, do: str, **fields: Any) -> bool:
-    """Of so many calls one would go elsewhere if any node were taken."""
+    """Whether a command is always sent to the last node. It is repeated often enough that a random choice would hit another node."""
     before = [len(node.calls(call)) for node in t.nodes]
     for _ in range(12):
         t.ask(do, **fields)
@@ -34,7 +34,8 @@ def at_the_owner(t: Trial, call: str, do: str, **fields: Any) -> bool:
 
 
 def lists(keys: list[str], ranges: bool = True, most: int = 3) -> Step:
-    """A node that has these keys, and gives `most` in a page. Every other page is empty. An older one knows no `ranges`."""
+    """Serves scans of `keys`, with at most `most` in a page and every second page empty. Without `ranges`, it ignores bounds like an older
+    node."""
     def step(arrival: Arrival) -> None:
         asked = {name: one.decode("latin-1") if isinstance(one, bytes) else one for name, one in arrival.request.items()}
         found = sorted((key for key in keys if key.startswith(asked.get("prefix", ""))), reverse=asked.get("reverse", False))
@@ -49,7 +50,7 @@ def lists(keys: list[str], ranges: bool = True, most: int = 3) -> Step:
 
 
 @case(nodes=3)
-def keys_of_a_group_are_at_its_owner(t: Trial) -> None:
+def keys_are_routed_by_their_key_group(t: Trial) -> None:
     owned_by_the_last(t, [{"name": "carts", "group_by": "/"}, {"name": "zeros", "group_by": "\0"}])
     for table, key in (("carts", GROUP + "/a/b"), ("carts", GROUP + "/"), ("carts", GROUP), ("carts", GROUP + "/" + "x" * 300), ("zeros", GROUP + "\0a")):
         expect(at_the_owner(t, "get", "get", table=table, key=key), f"a key of {len(key)} bytes in {table} is not asked of the owner of its group")
@@ -60,14 +61,14 @@ def keys_of_a_group_are_at_its_owner(t: Trial) -> None:
 
 @case(nodes=3)
 def key_that_begins_with_the_separator(t: Trial) -> None:
-    """It places itself, not the empty group."""
+    """Such a key is its own partition key, rather than a member of a group with an empty name."""
     owned_by_the_last(t, [{"name": "t", "group_by": GROUP[0]}])
     expect(at_the_owner(t, "get", "get", key=GROUP), "it is not asked of its own owner")
 
 
 @case(nodes=3)
-def lists_and_batches_of_a_group_go_to_its_owner(t: Trial) -> None:
-    """The table is made while the program runs."""
+def scans_and_batches_are_routed_by_their_key_group(t: Trial) -> None:
+    """The table is created while the program is running."""
     owned_by_the_last(t, [])
     for node in t.nodes:
         node.epoch, node.ring = 2, {**node.ring, "tables": [{"name": "t", "group_by": "/"}]}
@@ -80,8 +81,8 @@ def lists_and_batches_of_a_group_go_to_its_owner(t: Trial) -> None:
 
 
 @case(values="text")
-def ranges_whatever_the_node_knows(t: Trial) -> None:
-    """An older node sends all keys of the prefix."""
+def ranges_work_with_old_and_new_nodes(t: Trial) -> None:
+    """An older node ignores the bounds and returns all keys with the prefix, so the library must filter them."""
     for ranges in (True, False):
         t.nodes[0].does(scan=[lists(["ann", *DAYS, "bob/05"], ranges)])
         for asked, wanted in RANGES:
@@ -93,7 +94,7 @@ def ranges_whatever_the_node_knows(t: Trial) -> None:
 
 
 @case(values="text")
-def list_ends_at_its_limit(t: Trial) -> None:
+def scan_stops_at_its_limit(t: Trial) -> None:
     t.nodes[0].does(scan=[lists(DAYS, most=1000)])
     expect(t.ask("keys", prefix="ann/", limit=5, reverse=True) == DAYS[:-6:-1], "other keys")
     expect([one.request["limit"] for one in t.calls("scan")] == [5], "more was asked for than is wanted")
@@ -101,8 +102,8 @@ def list_ends_at_its_limit(t: Trial) -> None:
 
 
 @case(values="text")
-def pages_are_full_and_go_on(t: Trial) -> None:
-    """Whatever the node's own pages are. What leads to the next one is fit for a URL."""
+def pages_are_full_and_can_be_resumed(t: Trial) -> None:
+    """Pages have the requested size whatever the node's page size is, and the token for the next page is URL-safe."""
     for ranges in (True, False):
         t.nodes[0].does(scan=[lists(DAYS, ranges, 3 if ranges else 1000)])
         pages: list[list[str]] = []
@@ -122,8 +123,8 @@ def pages_are_full_and_go_on(t: Trial) -> None:
 
 
 @case()
-def list_is_removed_with_its_contexts(t: Trial) -> None:
-    """So what others write meanwhile stays. An older node sends keys outside the range, too."""
+def remove_all_uses_the_contexts_of_the_scan(t: Trial) -> None:
+    """Using the scan's contexts lets concurrent writes survive. Keys that an older node returns from outside the range must not be removed."""
     t.nodes[0].does(scan=[lists(DAYS, ranges=False)], remove=[answer(), answer(found=False), answer()])
     expect(t.ask("remove_all", prefix="ann/", from_key="ann/05", to_key="ann/10") == 4, "not the number of those that were there")
     removed = [(one.request["key"].decode(), one.request.get("context", b"").decode()) for one in t.calls("remove")]
@@ -136,7 +137,7 @@ def list_is_removed_with_its_contexts(t: Trial) -> None:
 
 
 @case()
-def table_with_groups_made_by_the_program(t: Trial) -> None:
+def create_table_with_key_groups(t: Trial) -> None:
     admin = Node()
     expect(t.ask("create_table", name="carts", group_by="/", ttl_s=60, admin=admin.address) is True, "the table is not new")
     asked = admin.calls("set_table")[0].request

@@ -8,7 +8,7 @@ from trial import Trial, case, expect, until
 
 @case(hooks="fail", values="text")
 def failing_hooks_change_no_result(t: Trial) -> None:
-    """on_call and trace always raise. around raises at the end of every call, and at the start of a release."""
+    """The hooks on_call and trace always raise. The hook around raises at the end of every call, and at the start of a release."""
     table = Serial(t.nodes)
     t.ask("put", key="a", value="tea")
     expect(t.ask("get", key="a")["value"] == "tea", "the value is not there")
@@ -20,8 +20,8 @@ def failing_hooks_change_no_result(t: Trial) -> None:
 
 
 @case(may_skip=True, values="text")
-def call_given_up_before_it_starts(t: Trial) -> None:
-    """A write is not sent, but a lock is still released."""
+def call_cancelled_before_it_starts(t: Trial) -> None:
+    """A cancelled write is not sent, but a cancelled release still releases the lock."""
     table = Serial(t.nodes)
     t.ask("lock", key="a", ttl_s=3600)
     for name in ("put", "create"):
@@ -33,8 +33,8 @@ def call_given_up_before_it_starts(t: Trial) -> None:
 
 
 @case()
-def lock_given_up_while_it_is_taken(t: Trial) -> None:
-    """Nobody would ever release it."""
+def lock_acquired_after_cancellation_is_released(t: Trial) -> None:
+    """The library must release a lock that was acquired after its caller had given up."""
     table = Serial(t.nodes)
 
     def applied_and_silent(arrival: Arrival) -> bool:
@@ -43,7 +43,7 @@ def lock_given_up_while_it_is_taken(t: Trial) -> None:
     t.ask("get", key="a")
     table.fates(put_if=[applied_and_silent])
     cancel_ms = 100
-    while not t.calls("put_if"):  # A busy machine may cancel it before it is sent.
+    while not t.calls("put_if"):  # On a busy machine, the call may be cancelled before it is sent.
         t.ask("lock", key="a", ttl_s=3600, cancel_ms=cancel_ms, fails="cancelled")
         cancel_ms *= 2
     until("the lock is left behind", lambda: t.calls("remove") and not table.values, t.options["timeout_ms"] / 1000)

@@ -17,7 +17,7 @@ UNSUPPORTED = contract.CONSTANTS["ERROR_UNSUPPORTED"]
 
 @case(values="text")
 def increment_is_one_call(t: Trial) -> None:
-    """Only the first one may read, to learn that the table is serial. All 64 bits arrive."""
+    """Only the first increment may read, to learn that the table is serial. Results keep all 64 bits."""
     Serial(t.nodes)
     said = [t.ask("increment", key="a"), *(t.ask("increment", key="a", by=str(by)) for by in (-3, 0, INT64_MAX))]
     expect(said == ["1", "-2", "-2", str(INT64_MAX - 2)], f"it returns {said}")
@@ -72,7 +72,7 @@ def increment_whose_answer_is_lost(t: Trial) -> None:
 
 @case(nodes=3)
 def increments_of_a_serial_table_count_once(t: Trial) -> None:
-    """Whatever becomes of requests and responses."""
+    """This holds however requests and responses are lost."""
     table, chance = Serial(t.nodes), random.Random(48)
     table.fates(increment=[*chance.choices([table.serves, table.made_and_cut, cut, error("UNAVAILABLE")], [4, 3, 1, 1], k=40), table.serves])
     told = t.ask("many", calls=[{"do": "increment", "key": "a"}] * 20)
@@ -82,7 +82,7 @@ def increments_of_a_serial_table_count_once(t: Trial) -> None:
 
 @case(nodes=2)
 def increment_is_settled_with_its_result(t: Trial) -> None:
-    """Also if the result is 0, and if the first attempt to settle fails."""
+    """This holds even if the result is 0, and if the first attempt to settle fails."""
     table = Serial(t.nodes)
     table.store(b"a", b"1")
     for first, result in ((table.made_and_cut, "0"), (cut, False)):

@@ -9,12 +9,12 @@ from scripted_serial import Serial
 from scripted_waits import waits_for
 from trial import Trial, case, expect, until
 
-TTL = 15  # seconds, of a lock that must stay: a busy machine has two thirds of that for a renewal
+TTL = 15  # The TTL in seconds of a lock that must not be lost. A busy machine has two thirds of it for a renewal.
 
 
 @case()
 def lock_is_created_renewed_and_removed(t: Trial) -> None:
-    """Its token is that of the create, whatever the renewals write."""
+    """The fencing token is the write time of the creation, and renewals do not change it."""
     table = Serial(t.nodes)
     token = t.ask("lock", key="a", ttl_s=TTL)
     first = table.values[b"a"]
@@ -50,7 +50,7 @@ def lock_is_waited_for(t: Trial) -> None:
 
 @case()
 def lock_whose_answer_is_lost(t: Trial) -> None:
-    """Its holder does not wait for itself."""
+    """The client must recognise its own lock instead of waiting for it."""
     table = Serial(t.nodes)
     table.fates(put_if=[table.made_and_forgotten, table.serves])
     expect(t.ask("lock", key="a", ttl_s=3600, wait_ms=20_000) == table.values[b"a"].written, "another token")
@@ -60,7 +60,7 @@ def lock_whose_answer_is_lost(t: Trial) -> None:
 
 @case()
 def lock_outlives_renewals_that_fail(t: Trial) -> None:
-    """One of them was made all the same."""
+    """One of the failed renewals was in fact applied."""
     table = Serial(t.nodes)
     table.fates(put_if=[table.serves, error("NO_SPACE"), table.made_and_forgotten, table.serves])
     token = t.ask("lock", key="a", ttl_s=2 * TTL)
@@ -72,7 +72,7 @@ def lock_outlives_renewals_that_fail(t: Trial) -> None:
 
 @case()
 def lock_is_released_during_a_renewal(t: Trial) -> None:
-    """The renewal is made, and the holder has not heard of it."""
+    """The renewal has been applied, but the holder has not received its response."""
     table, made = Serial(t.nodes), threading.Event()
 
     def unanswered(arrival: Arrival) -> None:
@@ -87,7 +87,7 @@ def lock_is_released_during_a_renewal(t: Trial) -> None:
 
 @case()
 def lock_that_another_has_taken(t: Trial) -> None:
-    """The holder hears of it at the next renewal, or at the release. The other one keeps it."""
+    """The former holder finds out at its next renewal or at the release, and leaves the new holder's lock alone."""
     table = Serial(t.nodes)
     t.ask("lock", key="a", ttl_s=TTL, name="renews")
     t.ask("lock", key="b", ttl_s=3600, name="releases")
@@ -100,7 +100,7 @@ def lock_that_another_has_taken(t: Trial) -> None:
 
 @case()
 def lock_that_cannot_be_renewed(t: Trial) -> None:
-    """It is lost at the end of its time, though no node says so."""
+    """The lock counts as lost when its TTL runs out, although no node has said so."""
     table = Serial(t.nodes)
     t.ask("lock", key="a", ttl_s=2, wait_ms=30_000)
     table.fates(put_if=[hang])
@@ -110,7 +110,7 @@ def lock_that_cannot_be_renewed(t: Trial) -> None:
 
 @case()
 def lock_that_cannot_be_removed(t: Trial) -> None:
-    """The work under it is done: that is no error. And a program that still holds one ends."""
+    """A failed release is only logged, because the protected work is done. A program that still holds a lock must be able to exit."""
     table = Serial(t.nodes)
     t.ask("lock", key="a", ttl_s=3600)
     table.fates(remove=[error("NO_SPACE")])
@@ -135,7 +135,7 @@ def lock_is_handed_over_without_polling(t: Trial) -> None:
 
 @case()
 def lock_waiter_wakes_when_the_lease_expires(t: Trial) -> None:
-    """Expiry ends no wait. A waiter whose waits are refused polls instead."""
+    """Expiry does not end a long poll, so the waiter must limit its wait. A waiter whose long polls are rejected polls instead."""
     table, end = Serial(t.nodes), time.time() + 1
     table.store(b"a", b"of another", expires_us=int(end * 1e6))
 

@@ -9,7 +9,7 @@ from trial import Program, Trial, case, expect
 
 @case(timeout_ms=24000)
 def slow_answers_on_a_shared_connection(t: Trial) -> None:
-    """An answer every 0.2 s: those behind it have waited for longer than a node may be silent, and nothing is wrong."""
+    """The node responds every 0.2 s, so pipelined calls wait longer than an attempt may take. They must not be retried."""
     t.ask("get", key="a")
     began = time.monotonic()
 
@@ -33,8 +33,8 @@ def fork(t: Trial) -> None:
 
 
 @case()
-def ends_by_itself(t: Trial) -> None:
-    """Nothing but the end of its input ends the program."""
+def program_exits_without_closing_the_store(t: Trial) -> None:
+    """The program must exit at the end of its input, without closing the store."""
     t.ask("many", calls=[{"do": "get", "key": "a"}] * 5)
 
 
@@ -51,40 +51,41 @@ def closed(t: Trial) -> None:
             {"do": "close", "after_ms": after_ms}])
         expect(time.monotonic() - began < after_ms / 1000 + 10, "close() did not end the calls that were open")
         if t.calls("put"):
-            break  # else the write was not sent yet
+            break  # Otherwise the store was closed before the write was sent, so try again with more time.
     expect(read.get("error") == "unavailable" and written.get("error") == "outcome_unknown", f"they ended as {read} and {written}")
     t.ask("get", key="a", fails="rejected")
 
 
 @case(timeout_ms=60000)
-def closed_ends_what_waits(t: Trial) -> None:
-    """For a connection, for the ring, for the time of the next try."""
+def closing_the_store_ends_waiting_calls(t: Trial) -> None:
+    """Closing the store ends calls that wait for a connection, for the ring, for a retry or for a response."""
     waits: list[dict[str, Any]] = [{"hello": [hang]}, {"ring": [hang]}, {"get": [error("OVERLOADED", after_ms=30000)]}, {"get": [hang]}]
     for wait in waits:
         for after_ms in (500, 5000):
             if "skipped" in t.told({"do": "connect", **t.options, "connections": 1}):
-                t.ask("connect", **t.options)  # calls share connections
+                t.ask("connect", **t.options)  # This library pipelines calls, and does not support the option.
             t.nodes[0].does(**{"hello": [answer()], "ring": [answer()], "get": [answer()], **wait})
             began = time.monotonic()
             *read, _ = t.ask("many", calls=[{"do": "get", "key": "a"}] * 3 + [{"do": "close", "after_ms": after_ms}])
             took = time.monotonic() - began
             expect(took < after_ms / 1000 + 10, f"close() did not end the calls that waited for an answer to {list(wait)}")
             if all(one.get("error") != "rejected" for one in read):
-                break  # else one of them had not begun yet
+                break  # Otherwise one of the calls had not begun yet, so try again with more time.
         expect(all("ok" in one or one["error"] == "unavailable" for one in read), f"they ended as {read}")
 
 
 @case(may_skip=True)
 def two_event_loops(t: Trial) -> None:
-    """A program may have one in each thread."""
+    """A program may run one event loop in each thread."""
     t.nodes[0].does(get=[echo])
     expect(t.ask("loops", keys=["a", "b"]) == [["a"] * 200, ["b"] * 200], "not every call got its answer")
     expect(t.nodes[0].accepted <= 6, f"{t.nodes[0].accepted} connections for two loops")
 
 
 @case(nodes=3)
-def programs_are_not_in_step(t: Trial) -> None:
-    """Each draws numbers of its own, or all come back as one wave after a failure. It shows where a call may go to any node."""
+def processes_have_different_random_seeds(t: Trial) -> None:
+    """Each process needs its own random seed, or all clients retry at the same moments after a failure. The choice of a node reveals the
+    seed."""
     def asked(program: Program) -> list[str]:
         program.ask("get", key="a")
         for _ in range(30):
@@ -99,7 +100,7 @@ def programs_are_not_in_step(t: Trial) -> None:
 
 
 @case(nodes=2)
-def events_without_data(t: Trial) -> None:
+def events_and_logs_contain_no_keys_or_values(t: Trial) -> None:
     t.ask("get", key="a")
     t.nodes[0].does(put=[cut])
     t.nodes[1].does(put=[error("INVALID_REQUEST")])

@@ -26,7 +26,7 @@ def hung_process_takes_connections(t: Trial) -> None:
 
 
 @case(nodes=2)
-def rejected_is_not_repeated(t: Trial) -> None:
+def rejected_call_is_not_retried(t: Trial) -> None:
     for node in t.nodes:
         node.does(get=[error("INVALID_REQUEST", "no such luck")])
     expect("no such luck" in t.ask("get", key="a", fails="rejected")["detail"], "the error lacks the node's sentence")
@@ -34,7 +34,7 @@ def rejected_is_not_repeated(t: Trial) -> None:
 
 
 @case()
-def overloaded_waits_as_told(t: Trial) -> None:
+def retry_waits_for_the_requested_pause(t: Trial) -> None:
     t.nodes[0].does(get=[error("OVERLOADED", after_ms=200), answer()])
     t.ask("get", key="a")
     first, second = t.calls("get")
@@ -42,17 +42,18 @@ def overloaded_waits_as_told(t: Trial) -> None:
 
 
 @case()
-def repeats_have_a_budget(t: Trial) -> None:
+def retries_have_a_budget(t: Trial) -> None:
     t.nodes[0].does(get=[error("UNAVAILABLE")])
     answers = t.ask("many", calls=[{"do": "get", "key": "a"}] * 300)
     expect(all(one.get("error") == "unavailable" for one in answers), "a get ended otherwise than `unavailable`")
-    # 1,000 repeats, and some more of calls that look at the same time whether there is one left.
+    # The budget is 1,000 retries. Calls that check it at the same moment may exceed it a little.
     expect(len(t.calls("get")) <= 1400, f"300 calls made {len(t.calls('get'))} tries")
 
 
 @case()
-def repeats_pause(t: Trial) -> None:
-    """Up to the deadline: a node that has trouble needs no thousand tries. One that makes them gets to some only, on a busy machine."""
+def retries_back_off(t: Trial) -> None:
+    """Retries back off, so a call makes few attempts before its deadline. The case has several rounds, because a busy machine limits the
+    attempts too."""
     t.nodes[0].does(get=[error("UNAVAILABLE")])
     tries = []
     for _ in range(8):
@@ -67,7 +68,7 @@ def newer_epoch_renews_the_ring_once(t: Trial) -> None:
     t.ask("get", key="a")
     before = len(t.calls("ring"))
     t.nodes[0].epoch = 9
-    t.nodes[0].does(ring=[answer(after=1)])  # meanwhile all others see the new epoch
+    t.nodes[0].does(ring=[answer(after=1)])  # The delay lets all other calls see the new epoch while the ring is being fetched.
     t.ask("many", calls=[{"do": "get", "key": "a"}] * 100)
     t.ask("get", key="a")
     expect(len(t.calls("ring")) - before == 1, f"100 calls saw a newer epoch and asked for the ring {len(t.calls('ring')) - before} times")
@@ -91,12 +92,12 @@ def deadline_goes_to_the_node(t: Trial) -> None:
     t.ask("get", key="a", fails="unavailable")
     told = [one.request["options"]["timeout_ms"] for one in t.calls("get")[1:]]
     expect(len(told) > 1 and min(told) > 0, f"tries were told {told} ms")
-    # Each try that nobody answers takes at least the time that the node was told.
+    # An attempt without a response lasts at least as long as the timeout that it sent to the node.
     expect(sum(told) <= 8000, f"the tries of a call of 8,000 ms were told {told} ms")
     t.nodes[0].does(get=[answer()])
     t.ask("get", key="a")
     before = len(t.calls("get"))
-    for _ in range(20):  # one that a busy machine holds up has less time left
+    for _ in range(20):  # A call that is delayed on a busy machine has less time left, so try several times.
         t.told({"do": "get", "key": "a", "timeout_ms": 200})
         most = max((one.request["options"]["timeout_ms"] for one in t.calls("get")[before:]), default=0)
         if most >= 130:
@@ -115,7 +116,7 @@ def one_node_is_slow(t: Trial) -> None:
         t.ask("get", key="a")
         if len(t.nodes[0].calls("get")) == before:
             break
-        # It failed after 2 s at the earliest, and may be asked again a second later.
+        # The node failed after 2 s at the earliest, and may be probed again a second later.
         expect(time.monotonic() - began > 3, "the node that failed is not asked last")
     else:
         expect(False, "the node that failed was asked first, 20 times")
@@ -144,28 +145,28 @@ def leaves_hanging_node(t: Trial, calls: int, pause_s: float, **hasty: int) -> b
 
 
 @case(nodes=2)
-def node_that_hangs_is_left_by_hasty_calls(t: Trial) -> None:
-    """Each of them ends before the node is late, by its own deadline or because it is given up."""
+def short_calls_detect_a_hung_node(t: Trial) -> None:
+    """Each call times out or is cancelled before the node counts as late."""
     for hasty in ({"timeout_ms": 100}, {"cancel_ms": 100}):
         t.ask("connect", **t.options)
         expect(leaves_hanging_node(t, 80, 0, **hasty), f"80 calls with {hasty} were all made to the node that hangs")
 
 
 @case(nodes=2)
-def node_that_hangs_is_left_by_rare_hasty_calls(t: Trial) -> None:
-    """Each finds no trace of the one before it: the connection of that is closed meanwhile."""
+def rare_short_calls_detect_a_hung_node(t: Trial) -> None:
+    """The calls are so far apart that each one's connection has been closed before the next call starts."""
     expect(leaves_hanging_node(t, 20, 0.7, timeout_ms=100), "20 short calls were all made to the node that hangs")
 
 
 @case(nodes=2, timeout_ms=2000)
-def node_that_hangs_is_left_by_rare_cancelled_calls(t: Trial) -> None:
-    """None of them is there when a new connection to it comes to nothing."""
+def rare_cancelled_calls_detect_a_hung_node(t: Trial) -> None:
+    """No call is still waiting when a new connection to the node times out."""
     expect(leaves_hanging_node(t, 20, 0.7, cancel_ms=100), "20 cancelled calls were all made to the node that hangs")
 
 
 @case()
-def hasty_call_on_a_shared_connection(t: Trial) -> None:
-    """It ends, and the others go on: the node is not late yet."""
+def short_timeout_does_not_affect_other_calls(t: Trial) -> None:
+    """The short call times out without affecting the others on its connection, because the node is not late yet."""
     t.ask("get", key="a")
     calls: list[dict[str, object]] = [{"do": "get", "key": "a", "timeout_ms": 50}] + [{"do": "get", "key": "a", "after_ms": 10}] * 10
     for _ in range(20):
@@ -178,7 +179,8 @@ def hasty_call_on_a_shared_connection(t: Trial) -> None:
         again = [one for one in t.ask("events")[before:] if one["call"] == "get" and one["try"] > 1]
         if not again:
             return
-        expect(took > 0.35, f"{len(again)} of them were sent again")  # after such a time the node is late for a call of 50 ms
+        # Retries are justified only after this time, when the node is late for a call of 50 ms.
+        expect(took > 0.35, f"{len(again)} of them were sent again")
     expect(False, "some were sent again, 20 times")
 
 
@@ -194,12 +196,12 @@ def cancelled(t: Trial) -> None:
 
 @case(may_skip=True, connections=2)
 def no_connection_free(t: Trial) -> None:
-    for unit in (0.25, 2):  # a busy machine may need more time for the first two
+    for unit in (0.25, 2):  # The second round gives a busy machine more time for the first two calls.
         node = Node()  # The store of the first round keeps its connections.
         t.nodes.append(node)
         options: dict[str, Any] = {**t.options, "nodes": [node.address], "timeout_ms": int(16000 * unit)}
         t.ask("connect", **options)
-        # They are still in their first try when the third has waited in vain.
+        # The first two calls are still in their first attempt when the third times out waiting for a connection.
         node.does(get=[answer(after=3 * unit)])
         answers = t.ask("many", calls=[{"do": "get", "key": "a"}] * 2 + [
             {"do": "get", "key": "a", "after_ms": int(1000 * unit), "timeout_ms": int(1200 * unit)}])
@@ -231,12 +233,12 @@ def idle_connections_were_closed(t: Trial) -> None:
 
 
 @case()
-def idle_connection_is_looked_at(t: Trial) -> None:
-    """Before a write is sent on it: where the latest write wins, one that is lost cannot be sent again."""
+def idle_connection_is_checked_before_a_write(t: Trial) -> None:
+    """The check must precede a write, because in a last_write_wins table a write that is lost with its connection cannot be retried."""
     t.nodes[0].does(get=[answer(latest_wins=True)])
     t.ask("get", key="a", timeout_ms=8000)
-    t.nodes[0].close_connections()  # as a node does that is started again
-    time.sleep(2.5)  # some look only when it was idle for longer than a node may be silent: a quarter of those 8 s
+    t.nodes[0].close_connections()  # A node that restarts does the same.
+    time.sleep(2.5)  # Some libraries check a connection only after it has been idle for an attempt's time, a quarter of the 8 s above.
     t.ask("save", key="a", value="new")
 
 
@@ -248,9 +250,9 @@ def connections_are_kept(t: Trial) -> None:
 
 
 @case(nodes=2, timeout_ms=30000)
-def few_connections(t: Trial) -> None:
-    """As many as allowed serve any number of calls."""
-    t.told({"do": "connect", **t.options, "connections": 8})  # skipped where calls share connections: there are fewer anyway
+def connection_limit_is_respected(t: Trial) -> None:
+    """Any number of calls share the allowed number of connections."""
+    t.told({"do": "connect", **t.options, "connections": 8})  # A library that pipelines calls skips this, and has fewer connections by default.
     for node in t.nodes:
         node.does(get=[echo])
     keys = [f"key-{at}" for at in range(1000)]
@@ -262,7 +264,7 @@ def few_connections(t: Trial) -> None:
 @case()
 def first_address_is_dead(t: Trial) -> None:
     kept, dead = dead_address()
-    for _ in range(3):  # whichever a library asks first
+    for _ in range(3):  # Repeat, because a library may pick the first address at random.
         t.ask("connect", nodes=[dead, *(f"no..such..name-{at}:7311" for at in range(5)), t.nodes[0].address], timeout_ms=30000)
         expect(t.ask("get", key="a")["value"] == "tea", "another value")
     kept.close()

@@ -1,4 +1,7 @@
-"""Rights and limits: what a node refuses, who may only write, and tables that take only so many requests a second."""
+"""Rights and limits: what a node refuses, who may only write, and tables that take only so many requests a second.
+
+These cases cover missing permissions, clients with only the write permission, and rate limits.
+"""
 import threading
 from typing import Any
 
@@ -17,7 +20,7 @@ def everywhere(t: Trial, **script: list[Step]) -> None:
 
 
 def refused(t: Trial, sentence: str, call: str, do: str, **fields: Any) -> Any:
-    """The error of a command that makes this call once."""
+    """Runs a command that must send `call` exactly once and fail for lack of permission, and returns its error."""
     before = len(t.calls(call))
     said = t.ask(do, fails="rejected", **fields)
     expect(said.get("not_authorized") and said["code"] == 5, f"the error of {do} is not that for a missing right: {str(said)[:300]}")
@@ -35,8 +38,8 @@ def nobody_is_shunned(t: Trial) -> None:
 
 
 @case(nodes=2, values="text")
-def refusal_is_an_error_of_its_own(t: Trial) -> None:
-    """It is a `rejected`, too. The node is well, and so is the connection."""
+def missing_permission_has_its_own_error(t: Trial) -> None:
+    """A missing permission is a kind of `rejected`. It neither marks the node as failed nor closes the connection."""
     t.ask("get", key="a")
     everywhere(t, **NO_WRITES, create_table=[error("NOT_AUTHORIZED", "'web' is no administrator")])
     for call, do in (("put", "put"), ("put", "save"), ("put_if", "save_if_unchanged"), ("remove", "remove")):
@@ -54,8 +57,8 @@ def refusal_is_an_error_of_its_own(t: Trial) -> None:
 
 
 @case(nodes=2)
-def refusal_of_a_batch(t: Trial) -> None:
-    """Of the whole call, or of each item. The parts behind it are not sent."""
+def missing_permission_stops_a_batch(t: Trial) -> None:
+    """The node may deny the whole call or each item. The remaining parts of the batch are then not sent."""
     def each_item(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {"status": 2, "key": key, "error_code": 5, "detail": MAY_NOT_READ, "retry_safe": True} for key in arrival.request["keys"]]) + b"\0")
@@ -64,7 +67,7 @@ def refusal_of_a_batch(t: Trial) -> None:
     refused(t, MAY_NOT_WRITE, "multi_put", "put_many", items=[[key, "new"] for key in keys])
     said = refused(t, MAY_NOT_WRITE, "remove", "remove_many", keys=keys[:3])
     expect(sorted(said["failed"]) == keys[:3], f"of three keys that are not removed the error names {said['failed']}")
-    everywhere(t, multi_put=[in_turn(answer(), *NO_WRITES["multi_put"])])  # the right is taken away meanwhile
+    everywhere(t, multi_put=[in_turn(answer(), *NO_WRITES["multi_put"])])  # The permission is revoked after the first part.
     said = t.ask("put_many", items=[[key, "new"] for key in keys], fails="rejected")
     expect(said.get("not_authorized") and sorted(said["failed"]) == keys[1000:], f"after one part that was stored it gives {str(said)[:300]}")
     everywhere(t, **NO_READS)
@@ -74,24 +77,24 @@ def refusal_of_a_batch(t: Trial) -> None:
 
 
 @case(nodes=2)
-def refused_at_the_door(t: Trial) -> None:
-    """As without a certificate, or with one that is revoked."""
+def denied_hello_does_not_blame_the_node(t: Trial) -> None:
+    """The node denies `hello`, as it does if the client's certificate is missing or revoked."""
     everywhere(t, hello=[error("NOT_AUTHORIZED", "this certificate of 'web' was revoked")])
     refused(t, "was revoked", "hello", "get", key="a")
     nobody_is_shunned(t)
 
 
 @case(nodes=2)
-def refusal_after_a_lost_answer(t: Trial) -> None:
-    """The first try may have written, when the right was still there."""
+def denial_after_a_lost_response_leaves_the_outcome_unknown(t: Trial) -> None:
+    """The outcome is unknown, because the first attempt may have been applied before the permission was revoked."""
     everywhere(t, put=[in_turn(cut, *NO_WRITES["put"])])
     said = t.ask("put", key="a", value="new", fails="outcome_unknown")
     expect(MAY_NOT_WRITE in said["detail"] and not said.get("not_authorized"), f"it gives {said}")
 
 
 @case(nodes=2)
-def who_may_only_write(t: Trial) -> None:
-    """The node reads in its place. Whichever call finds that out, those after it do not ask again."""
+def write_only_client_overwrites(t: Trial) -> None:
+    """Without the read permission, writes overwrite. Whichever call finds that out, later calls do not try to read again."""
     commands: list[dict[str, Any]] = [{"do": "put", "key": "a", "value": "new", "ttl_s": 60}, {"do": "remove", "key": "a"},
                                       {"do": "put_many", "items": [["a", "new"]], "ttl_s": 60}, {"do": "remove_many", "keys": ["a", "b"]}]
     everywhere(t, **NO_READS)
@@ -111,8 +114,8 @@ def who_may_only_write(t: Trial) -> None:
 
 
 @case(nodes=2)
-def overwrite_is_not_repeated(t: Trial) -> None:
-    """Unless it surely was not made: a second one could replace what others wrote in between."""
+def overwrite_is_not_retried(t: Trial) -> None:
+    """A retry could replace what others have written in between, so it is made only if the first attempt was certainly not applied."""
     def late(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {"status": 2, "key": "a", "error_code": 3, "detail": "scripted", "retry_safe": False, "may_have_landed": True}]) + b"\0")
@@ -126,8 +129,8 @@ def overwrite_is_not_repeated(t: Trial) -> None:
 
 
 @case()
-def who_gets_both_rights_reads_first(t: Trial) -> None:
-    """At once, when it had none. Until then a put hears of the right to write."""
+def put_reads_first_once_both_permissions_are_granted(t: Trial) -> None:
+    """A client that had no permissions reads first as soon as it has both. Until then, a put reports the missing write permission."""
     everywhere(t, **NO_READS, **NO_WRITES)
     refused(t, MAY_NOT_WRITE, "put", "put", key="a", value="new")
     everywhere(t, get=[answer()], put=[answer()])
@@ -136,7 +139,7 @@ def who_gets_both_rights_reads_first(t: Trial) -> None:
 
 
 @case(nodes=3)
-def limit_is_waited_for_at_the_same_node(t: Trial) -> None:
+def rate_limited_call_retries_at_the_same_node(t: Trial) -> None:
     limit = error("OVERLOADED", "'t' takes 10 requests a second", after_ms=100)
     commands: dict[str, dict[str, Any]] = {"get": {"do": "get", "key": "a"}, "put": {"do": "put", "key": "a", "value": "new"},
                                            "multi_get": {"do": "get_many", "keys": ["a"]}}
@@ -147,7 +150,7 @@ def limit_is_waited_for_at_the_same_node(t: Trial) -> None:
         expect(len({one.node for one in tries}) == 1, f"a {call} went on to another node")
         pauses = [later.at - one.at for one, later in zip(tries, tries[1:])]
         expect(min(pauses) >= 0.09, f"a {call} was told to wait 100 ms and came after {min(pauses) * 1000:.0f}")
-    everywhere(t, put=[error("OVERLOADED", "'t' takes 10 requests a second", after_ms=60000)])  # later than the deadline
+    everywhere(t, put=[error("OVERLOADED", "'t' takes 10 requests a second", after_ms=60000)])  # The pause ends after the deadline.
     said = t.ask("put", key="a", value="new", fails="unavailable")
     expect(said["code"] == 4 and "10 requests a second" in said["detail"], f"the error lacks the node's code or sentence: {said}")
     expect(len(t.calls("put")) == 4, "it asked again before it was told to")
@@ -156,7 +159,7 @@ def limit_is_waited_for_at_the_same_node(t: Trial) -> None:
 
 @case(nodes=2)
 def node_that_stays_overloaded_is_left(t: Trial) -> None:
-    """Its answer is the same as at a table's limit. Others may have less to do."""
+    """An overloaded node responds as it does at a table's rate limit, but other nodes may be less busy."""
     t.ask("get", key="a")
     t.nodes[0].does(get=[error("OVERLOADED", after_ms=100)])
     t.ask("get", key="a", timeout_ms=6000)
@@ -164,8 +167,8 @@ def node_that_stays_overloaded_is_left(t: Trial) -> None:
 
 
 @case()
-def limit_uses_up_no_repeats(t: Trial) -> None:
-    """More calls wait than the store has repeats. Those are for nodes that fail."""
+def rate_limit_does_not_use_the_retry_budget(t: Trial) -> None:
+    """The calls need more retries than the store's budget allows. That budget is meant for nodes that fail."""
     lock, tries = threading.Lock(), dict[bytes, int]()
 
     def fifth_time(arrival: Arrival) -> object:

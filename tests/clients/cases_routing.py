@@ -15,7 +15,7 @@ TOKENS = [int(line, 16) for line in (pathlib.Path(__file__).parent / "tokens.txt
 
 
 def nodes_asked(t: Trial, keys: list[str]) -> list[int]:
-    """For each key the node that gets it, by its place."""
+    """Returns, for each key, the index of the node that receives its request."""
     for node in t.nodes:
         node.does(get=[echo])
     # Only a few go at once, because a call that waits too long in the queue of a busy machine is sent to another node.
@@ -27,7 +27,7 @@ def nodes_asked(t: Trial, keys: list[str]) -> list[int]:
 
 @case(nodes=2, timeout_ms=30000)
 def tokens(t: Trial) -> None:
-    """The second node owns exactly the tokens of the keys, so one that is wrong by 1 is asked of the first."""
+    """The second node owns exactly the keys' tokens, so a token that is off by even 1 is sent to the first node."""
     firsts = {0: 0}
     for token in TOKENS:
         firsts[token + 1] = firsts.get(token + 1, 0)
@@ -41,7 +41,7 @@ def tokens(t: Trial) -> None:
 
 
 @case(nodes=3)
-def tokens_in_order(t: Trial) -> None:
+def ordered_partitioner_routes_by_the_key_prefix(t: Trial) -> None:
     """With the partitioner `ordered` a key's first eight bytes are its token."""
     claims = [(0, 0), (int.from_bytes(b"ann\0\0\0\0\0", "big"), 1), (int.from_bytes(b"bob-smith"[:8], "big"), 2)]
     for node in t.nodes:
@@ -80,7 +80,8 @@ def addresses_moved(t: Trial) -> None:
 
 @case(nodes=2, timeout_ms=30_000)
 def node_has_left(t: Trial) -> None:
-    """A call is under way there when the others hear of it. No socket may stay once the node has closed its connections."""
+    """A call is in progress at the node when the library learns that it has left. No socket may remain once the node has closed its
+    connections."""
     t.options["nodes"] = [t.nodes[1].address]
     t.ask("connect", **t.options)
     t.ask("get", key="a")
@@ -135,7 +136,7 @@ def own_data_centre_first(t: Trial) -> None:
 
 @case(nodes=4)
 def first_operations_wait_for_the_ring(t: Trial) -> None:
-    """Elsewhere than at the key's owner a repeat could count them twice."""
+    """At a node that is not the key's replica, a retry could count an operation twice."""
     for node in t.nodes:
         node.does(ring=[answer(after=0.5)])
     t.nodes[3].does(hello=[answer(after=1.5)])  # The calls that chose this node are still connecting when the ring arrives.
@@ -147,12 +148,12 @@ def first_operations_wait_for_the_ring(t: Trial) -> None:
 
 @case(timeout_ms=32000)
 def ring_within_the_deadline(t: Trial) -> None:
-    """Of the call that happens to ask for it."""
+    """The call that happens to fetch the ring must still meet its own deadline."""
     t.ask("get", key="a")
     t.nodes[0].epoch = 9
     t.nodes[0].does(ring=[hang, answer()])
     before = len(t.calls("ring"))
-    for _ in range(20):  # until one has got as far as to ask for it
+    for _ in range(20):  # Repeat until a call gets far enough to fetch the ring.
         began = time.monotonic()
         t.told({"do": "get", "key": "a", "timeout_ms": 500})
         expect(time.monotonic() - began < 7.5, "a call of 0.5 s waited longer for the ring")

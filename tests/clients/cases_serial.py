@@ -22,7 +22,7 @@ def repeated(arrivals: list[Arrival]) -> list[bool]:
 
 @case()
 def request_ids_begin_with_the_time(t: Trial) -> None:
-    """In every table."""
+    """This holds for every table, not only for serial ones."""
     began = int(time.time() * 1000)
     t.ask("get", key="a")
     t.ask("save_if_unchanged", key="a", value="tea")
@@ -51,15 +51,15 @@ def create_has_one_winner(t: Trial) -> None:
 
 @case()
 def create_needs_a_serial_table(t: Trial) -> None:
-    """An older node would take it, and let two win."""
+    """The library must check this itself, because an older node would accept the write and could let two clients succeed."""
     for said in (t.ask("create", key="a", value="tea", fails="rejected"), t.ask("lock", key="a", ttl_s=30, fails="rejected")):
         expect("--resolver serial" in said["detail"], f"the error does not say what helps: {said}")
     expect(not t.calls("put_if") and not t.calls("put"), "something was written")
 
 
 @case(nodes=2)
-def repeat_is_answered_as_the_first_try(t: Trial) -> None:
-    """Both answers stand: that it was stored, and that it was not."""
+def retry_gets_the_result_of_the_first_attempt(t: Trial) -> None:
+    """A retry returns the result of the first attempt, whether or not that attempt stored the value."""
     table = Serial(t.nodes)
     table.fates(put_if=[table.made_and_cut, table.serves] * 2)
     t.ask("create", key="a", value="tea")
@@ -70,8 +70,8 @@ def repeat_is_answered_as_the_first_try(t: Trial) -> None:
 
 
 @case()
-def try_that_wrote_nothing_is_no_repeat(t: Trial) -> None:
-    """The next one has an id of its own time: a busy key forgets older ones. Once a try may have written, the id stays."""
+def unapplied_attempt_is_retried_with_a_new_id(t: Trial) -> None:
+    """The next attempt gets a fresh request ID, because a busy key rejects old ones. Once an attempt may have been applied, the ID stays."""
     table = Serial(t.nodes)
     table.fates(put_if=[error("OVERLOADED", after_ms=20), cut, error("UNAVAILABLE"), table.serves])
     t.ask("create", key="a", value="tea")
@@ -81,8 +81,8 @@ def try_that_wrote_nothing_is_no_repeat(t: Trial) -> None:
 
 
 @case(values="text")
-def update_that_is_overtaken_reads_again(t: Trial) -> None:
-    """Also where nothing was."""
+def update_reads_again_after_a_conflict(t: Trial) -> None:
+    """This also holds if the key did not exist at the first read."""
     table = Serial(t.nodes)
     table.fates(put=[table.overtaken, table.serves], put_if=[table.overtaken, table.overtaken, table.serves])
     t.ask("update", key="a", add="!")
@@ -90,8 +90,8 @@ def update_that_is_overtaken_reads_again(t: Trial) -> None:
 
 
 @case(values="text")
-def update_that_is_always_overtaken(t: Trial) -> None:
-    """It pauses, and gives up in words. On a busy machine its time may be over in the middle of a try."""
+def update_that_always_conflicts_times_out(t: Trial) -> None:
+    """The update backs off, and finally reports the conflicts. On a busy machine it may instead time out during an attempt."""
     table = Serial(t.nodes)
     table.fates(put_if=[table.overtaken])
     for _ in range(8):
@@ -106,7 +106,7 @@ def update_that_is_always_overtaken(t: Trial) -> None:
 
 @case(values="text")
 def updates_of_one_store_take_turns(t: Trial) -> None:
-    """They do not conflict with each other. A machine that stalls lets one go ahead now and then."""
+    """Updates from one store do not conflict with each other, except occasionally when the machine stalls."""
     table = Serial(t.nodes)
     t.ask("get", key="a")
 
@@ -126,7 +126,7 @@ def updates_of_one_store_take_turns(t: Trial) -> None:
 
 @case(values="text")
 def stalled_update_holds_up_no_other(t: Trial) -> None:
-    """The node tells the first one to come back in five seconds."""
+    """The node tells the first update to retry in five seconds."""
     table = Serial(t.nodes)
     t.ask("get", key="a")
     table.fates(put_if=[error("OVERLOADED", after_ms=5000), table.serves])
@@ -137,7 +137,7 @@ def stalled_update_holds_up_no_other(t: Trial) -> None:
 
 @case(nodes=3, values="text")
 def updates_count_once(t: Trial) -> None:
-    """Whatever becomes of requests and answers."""
+    """This holds however requests and responses are lost."""
     table, chance = Serial(t.nodes), random.Random(41)
     table.fates(put_if=[*chance.choices([table.serves, table.made_and_cut, cut, error("UNAVAILABLE")], [5, 2, 1, 1], k=60), table.serves])
     marks = [chr(ord("A") + at) for at in range(20)]
@@ -148,7 +148,7 @@ def updates_count_once(t: Trial) -> None:
 
 @case(values="text")
 def entry_that_is_out_of_date(t: Trial) -> None:
-    """Nothing is written, be it of a value or of nothing."""
+    """Nothing is written, whether the entry was read with a value or as a missing key."""
     table = Serial(t.nodes)
     for key in (b"was nothing", b"was tea"):
         table.store(b"was tea", b"tea")
@@ -162,7 +162,7 @@ def entry_that_is_out_of_date(t: Trial) -> None:
 
 @case(nodes=2)
 def conflict_after_a_lost_remove(t: Trial) -> None:
-    """The failure tells of its own try alone."""
+    """The CONFLICT describes only the retry, so the library must settle the first attempt."""
     table = Serial(t.nodes)
     for first, made in ((table.made_and_cut, True), (cut, False)):
         t.ask("create", key=str(made), value="tea")
@@ -171,8 +171,8 @@ def conflict_after_a_lost_remove(t: Trial) -> None:
 
 
 @case()
-def refused_id_does_not_shorten_a_life(t: Trial) -> None:
-    """A node says INVALID_REQUEST for an end that has passed, and for an id from a clock that is behind."""
+def rejected_request_id_does_not_shorten_the_ttl(t: Trial) -> None:
+    """A node returns INVALID_REQUEST both for an expiry time that has passed and for a request ID from a clock that is behind."""
     t.nodes[0].does(get=[answer(serial=True, values=[value("tea", expires_us=int(time.time() + 3600) * 10**6)])],
                     put_if=[error("INVALID_REQUEST"), answer()])
     t.ask("update", key="a", add="!")
@@ -181,7 +181,7 @@ def refused_id_does_not_shorten_a_life(t: Trial) -> None:
 
 @case(nodes=2)
 def put_in_a_serial_table_has_no_condition(t: Trial) -> None:
-    """A context would be one. It needs no read, and is repeated all the same."""
+    """A context would make the put conditional. The put therefore needs no read, and is still safe to retry."""
     table = Serial(t.nodes)
     table.store(b"a", b"tea")
     table.fates(put=[table.overtaken, table.made_and_cut, table.serves], remove=[table.made_and_cut, table.serves], multi_put=[cut, answer()])
@@ -196,8 +196,8 @@ def put_in_a_serial_table_has_no_condition(t: Trial) -> None:
 
 
 @case(nodes=2)
-def items_that_may_be_written_say_so(t: Trial) -> None:
-    """In their repeat, and in the error: that an item of a later try wrote nothing tells nothing of the first one."""
+def batch_items_keep_an_unknown_outcome(t: Trial) -> None:
+    """The retry is flagged as repeated, and the error reports an unknown outcome even if the retry itself wrote nothing."""
     def item(code: str, landed: bool) -> Any:
         return answer(items=[{"status": 2, "key": "a", "error_code": contract.CONSTANTS["ERROR_" + code], "detail": "scripted", "retry_safe": not landed,
                               "may_have_landed": landed}])
@@ -227,11 +227,11 @@ def unknown_outcome_is_settled(t: Trial) -> None:
 
 
 @case()
-def write_that_was_given_up_is_settled(t: Trial) -> None:
+def cancelled_write_can_be_settled(t: Trial) -> None:
     table = Serial(t.nodes)
     t.ask("get", key="a")
     table.fates(put_if=[hang])
-    for wait in (300, 3000, 10_000):  # a busy machine may not have sent it by then
+    for wait in (300, 3000, 10_000):  # On a busy machine, the call may be cancelled before it is sent.
         t.ask("create", key="a", value="tea", cancel_ms=wait, fails="cancelled")
         if t.calls("put_if"):
             break
@@ -241,7 +241,7 @@ def write_that_was_given_up_is_settled(t: Trial) -> None:
 
 @case(nodes=3, datacentre="near")
 def leader_is_asked_first(t: Trial) -> None:
-    """However far away it is, and from the first call on. Then comes the next owner."""
+    """From the first call on, requests go to the leader even in another data centre, and then to the next replica."""
     addresses = [node.address for node in t.nodes]
     for node in t.nodes:
         node.ring = {**scripted_node.ring(addresses, centres=["far", "far", "near"]), "tables": [{"name": "seats", "serial": True}]}

@@ -1,4 +1,7 @@
-"""What else a program finds in a store and its tables."""
+"""What else a program finds in a store and its tables.
+
+These cases cover siblings without a merge function, defaults, ping, removal of many keys, table creation and the `around` hook.
+"""
 from __future__ import annotations
 
 from typing import Any
@@ -10,8 +13,8 @@ BOTH = [value("new", written_us=1_700_000_000_000_002), value("old", written_us=
 
 
 @case(values="text")
-def update_goes_on_from_the_latest(t: Trial) -> None:
-    """Two requests changed a session at the same time, and no function merges: it must stay usable. A get shows both."""
+def update_without_merge_uses_the_latest_sibling(t: Trial) -> None:
+    """Without a merge function, an update continues from the latest sibling, so that the key stays usable. A get still reports both."""
     t.nodes[0].does(get=[answer(values=BOTH, context="of both")])
     t.ask("update", key="a", add="!")
     put, = t.calls("put")
@@ -30,7 +33,7 @@ def latest_of_siblings(t: Trial) -> None:
 
 
 @case(values="text")
-def default_where_nothing_is(t: Trial) -> None:
+def default_applies_only_to_a_missing_key(t: Trial) -> None:
     t.nodes[0].does(get=[answer(values=[]), answer(values=[""])])
     expect([t.ask("get", key="a", default="none")["or"] for _ in range(2)] == ["none", ""], "another default, or one for an empty value")
 
@@ -44,8 +47,8 @@ def ping(t: Trial) -> None:
 
 
 @case()
-def many_removed(t: Trial) -> None:
-    """Each with the context of what is there."""
+def remove_many_counts_and_reports_failed_keys(t: Trial) -> None:
+    """Each key is removed with the context of its own read."""
     t.nodes[0].does(get=[answer(context="first"), answer(values=[]), answer(context="third")])
     expect(t.ask("remove_many", keys=["a", "b", "c"]) == 2, "not the number of those that were there")
     expect([one.request["context"] for one in t.calls("remove")] == [b"first", b"third"], "other contexts than those of the reads")
@@ -62,8 +65,8 @@ def keys_without_values(t: Trial) -> None:
 
 
 @case(nodes=2)
-def table_made_by_the_program(t: Trial) -> None:
-    """At the port for operators, which knows no `hello`. A node may not have heard of the table when the first call comes."""
+def create_table_uses_the_admin_port(t: Trial) -> None:
+    """The request goes to the admin port, which has no `hello`. A node may not know the new table yet when the first call arrives."""
     kept, dead = dead_address()
     admin = Node()
     names: dict[str, Any] = {"name": "hits", "resolver": "serial", "ttl_s": 60, "admin": f"{dead},{admin.address}"}
@@ -90,7 +93,7 @@ def table_made_by_the_program(t: Trial) -> None:
 
 @case()
 def crdt_table_with_a_ttl_is_refused(t: Trial) -> None:
-    """Its counters would never expire. If the table exists already, the application still starts."""
+    """The table's counters would never expire. If the table exists already, the call succeeds, so that the application still starts."""
     admin = Node()
     names: dict[str, Any] = {"name": "hits", "resolver": "crdt", "admin": admin.address}
     t.nodes[0].does(get=[error("NOT_FOUND"), answer()])
@@ -102,8 +105,8 @@ def crdt_table_with_a_ttl_is_refused(t: Trial) -> None:
 
 
 @case()
-def whole_calls_are_told(t: Trial) -> None:
-    """Once each, however often they are tried; with how they ended, and without data."""
+def around_hook_sees_each_call_once(t: Trial) -> None:
+    """The `around` hook sees each call once, however many attempts it takes, with its outcome but without keys or values."""
     t.ask("get", key="secret")
     t.nodes[0].does(get=[error("UNAVAILABLE"), answer()], put=[error("INVALID_REQUEST")])
     t.ask("update", key="secret", add="!", fails="rejected")

@@ -1,4 +1,7 @@
-"""A get that lengthens a life, also at nodes that do not know how."""
+"""A get that lengthens a life, also at nodes that do not know how.
+
+These cases cover touch, which is a get that extends the value's TTL, and its emulation for older nodes.
+"""
 from __future__ import annotations
 
 import time
@@ -16,7 +19,7 @@ def ending(seconds: int, data: str = "tea", context: str = "read") -> Step:
 
 @case(values="text")
 def touch_is_one_call(t: Trial) -> None:
-    """Where the node has done it, where nothing is, and where nothing ends."""
+    """No write follows if the node has applied the touch, if the key is missing, or if the value has no TTL."""
     for found in (ending(HOUR + 900), answer(values=[]), answer()):
         t.nodes[0].does(get=[found])
         t.ask("get", key="a", touch_s=HOUR)
@@ -27,7 +30,7 @@ def touch_is_one_call(t: Trial) -> None:
 
 @case(values="text")
 def missed_touch_is_not_a_write(t: Trial) -> None:
-    """A current node misses one when its disk is slow. A write in its place would survive a concurrent remove."""
+    """A current node misses a touch when its disk is slow. A write in its place would survive a concurrent remove."""
     t.nodes[0].does(get=[ending(600)])
     found = t.ask("get", key="a", touch_s=HOUR)
     expect(found["value"] == "tea" and found["expires_ms"] < (time.time() + 601) * 1000, f"the entry is {found}")
@@ -36,7 +39,7 @@ def missed_touch_is_not_a_write(t: Trial) -> None:
 
 @case(values="text")
 def touch_at_an_older_node(t: Trial) -> None:
-    """It leaves the end as it is."""
+    """An older node ignores the touch, so the library extends the TTL with a conditional write."""
     t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600)], put_if=[answer(context="saved")])
     found = t.ask("get", key="a", touch_s=HOUR)
@@ -49,7 +52,7 @@ def touch_at_an_older_node(t: Trial) -> None:
 
 @case(values="text")
 def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
-    """They come between the read and the write at an older node."""
+    """The remove or the change comes between the read and the write of an emulated touch."""
     t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600), answer(values=[])], put_if=[answer(stored=False)])
     expect(not t.ask("get", key="a", touch_s=HOUR)["exists"], "what was removed is shown")
@@ -61,7 +64,7 @@ def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
 
 @case(values="text")
 def touch_that_is_not_stored_is_still_a_read(t: Trial) -> None:
-    """The entry tells when it ends. What can never succeed is an error."""
+    """The entry shows the unchanged expiry time. A permanent error is still reported."""
     t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600)], put_if=[error("NO_SPACE")])
     found = t.ask("get", key="a", touch_s=HOUR)

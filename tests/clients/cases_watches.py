@@ -56,7 +56,7 @@ def watch_yields_each_state_that_differs(t: Trial) -> None:
 
 @case()
 def watch_sees_expiry(t: Trial) -> None:
-    """Expiry ends no wait. The node's clock is behind here, so the value is still there when the program expects it to be gone."""
+    """Expiry does not end a long poll. The node's clock is behind here, so the value still exists when the client expects it to be gone."""
     table, end = Watched(t.nodes), time.time() + 1
     table.store("a", "tea", expires_us=int(end * 1e6))
 
@@ -74,7 +74,7 @@ def watch_sees_expiry(t: Trial) -> None:
 
 @case()
 def watch_of_a_group(t: Trial) -> None:
-    """It yields the whole group first, even an empty one, and then the keys that differ."""
+    """The watch yields the whole group first, even if it is empty, and then the keys that differ."""
     def differences(name: str) -> list[list[Any]]:
         return [[one["key"], one["value"]] for one in t.ask("next", name=name)[0]]
     table = Watched(t.nodes)

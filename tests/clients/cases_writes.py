@@ -22,7 +22,7 @@ def put_reads_first(t: Trial) -> None:
 
 @case(values="text")
 def put_fetches_no_value(t: Trial) -> None:
-    """It reads for the context alone, as a remove does; an update needs the value."""
+    """A put and a remove read only the context, while an update needs the value too."""
     t.ask("put", key="a", value="new")
     t.ask("remove", key="a")
     t.ask("update", key="a", add="!")
@@ -31,7 +31,7 @@ def put_fetches_no_value(t: Trial) -> None:
 
 
 @case(nodes=2)
-def write_lost_is_repeated_as_it_was(t: Trial) -> None:
+def lost_write_is_retried_unchanged(t: Trial) -> None:
     t.ask("get", key="a")
     t.nodes[0].does(put=[cut])
     t.ask("put", key="a", value="new")
@@ -52,7 +52,7 @@ def write_with_unknown_outcome(t: Trial) -> None:
 
 @case(nodes=2)
 def latest_write_wins(t: Trial) -> None:
-    """Where it does, a repeat could replace a newer value. What was surely not written is repeated."""
+    """In a last_write_wins table, a retry could replace a newer value. Only a write that was certainly not applied is retried."""
     puts = in_turn(cut, error("UNAVAILABLE"), answer())
     for node in t.nodes:
         node.does(get=[answer(latest_wins=True)], remove=[cut], put=[puts])
@@ -71,7 +71,7 @@ def latest_write_wins(t: Trial) -> None:
 
 @case(nodes=2)
 def latest_write_wins_in_a_batch(t: Trial) -> None:
-    """The answers to a batch do not tell that it does: one get does, before the first batch."""
+    """The response to a batch does not reveal a last_write_wins table, so the library makes one get before the first batch."""
     def late(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {**item, "status": 2, "error_code": 3, "detail": "scripted", "retry_safe": False, "may_have_landed": True}
@@ -90,7 +90,7 @@ def latest_write_wins_in_a_batch(t: Trial) -> None:
 
 
 @case(nodes=2)
-def counter_is_repeated_at_the_same_node(t: Trial) -> None:
+def crdt_operation_is_retried_at_the_same_node(t: Trial) -> None:
     for node in t.nodes:
         node.does(put=[cut, answer()])
     t.ask("operate", key="n", type="counter", steps=[["increment", 5]])
@@ -101,7 +101,7 @@ def counter_is_repeated_at_the_same_node(t: Trial) -> None:
 
 @case()
 def increment_gives_the_sum(t: Trial) -> None:
-    """Where the node does not tell it, it is read. If that fails, the number is added all the same: no error may say that it is not."""
+    """If the node does not report the sum, the library reads it. If that read fails, the error must not claim that nothing was added."""
     add: dict[str, Any] = {"key": "n", "type": "counter", "steps": [["increment", 5]]}
     t.nodes[0].does(put=[answer(sum=-12), answer(sum=0), answer(sum=None)], get=[answer(values=[value("7", kind="counter")]), error("INVALID_REQUEST")])
     expect([t.ask("operate", **add) for _ in range(2)] == [-12, 0], "not the sums that the node told")
@@ -111,7 +111,7 @@ def increment_gives_the_sum(t: Trial) -> None:
     expect(len(t.calls("put")) == 4, "the number was added again")
 
 
-# The examples of docs/crdt.md and others like them: what is asked, and the bytes after the mark and its version.
+# Each item is a CRDT type, the steps of an operation, and its expected encoding after the six bytes of the header.
 OPERATIONS: list[tuple[str, list[list[Any]], str]] = [
     ("counter", [["increment", 5]], "01 00 01 0a"),
     ("counter", [["increment", -1]], "01 00 01 01"),
@@ -141,8 +141,8 @@ def operations_as_bytes(t: Trial) -> None:
 
 
 @case(nodes=2)
-def operation_that_no_node_knows_again(t: Trial) -> None:
-    """A key too long to be routed goes to any node, which hands the operation on: a repeat could count twice."""
+def unroutable_crdt_operation_is_not_retried(t: Trial) -> None:
+    """A key that is too long to be routed goes to any node, which forwards the operation, so a retry could count twice."""
     for node in t.nodes:
         node.does(put=[cut, answer()])
     t.ask("operate", key="n" * 241, type="counter", steps=[["increment", 1]], fails="outcome_unknown")
@@ -164,8 +164,8 @@ def save_keeps_the_expiry(t: Trial) -> None:
 
 
 @case()
-def save_at_the_end_of_a_life(t: Trial) -> None:
-    """Nodes refuse an end that has passed. The value may not stay for ever then, nor its write fail."""
+def save_of_an_expiring_value_keeps_a_short_ttl(t: Trial) -> None:
+    """Nodes reject an expiry time that has passed. The write must then neither fail nor store the value without a TTL."""
     def strict(arrival: Arrival) -> object:
         late = (arrival.request.get("expires_us") or 2**62) <= time.time() * 1e6
         return (error("INVALID_REQUEST", "expires_us has passed") if late else answer())(arrival)
@@ -190,7 +190,7 @@ def save_at_the_end_of_a_life(t: Trial) -> None:
 
 @case()
 def time_to_live_begins_with_the_write(t: Trial) -> None:
-    """However long the reading before it takes."""
+    """This holds however long the read before the write takes."""
     t.ask("get", key="a")
     t.nodes[0].does(get=[answer(after=1.2)], multi_get=[answer(after=1.2)])
     t.ask("put", key="a", value="new", ttl_s=1)
@@ -201,7 +201,7 @@ def time_to_live_begins_with_the_write(t: Trial) -> None:
 
 @case(may_skip=True)
 def value_changed_during_a_put(t: Trial) -> None:
-    """What the value was at the call is stored."""
+    """The library stores the value as it was when the call began."""
     for values, stored in ((None, b"one"), ("json", b'["one"]')):
         t.ask("connect", **t.options, values=values)
         t.nodes[0].does(get=[answer(after=0.8)])
@@ -211,7 +211,7 @@ def value_changed_during_a_put(t: Trial) -> None:
 
 @case(consistency="any", values="text")
 def any_is_for_writes(t: Trial) -> None:
-    """Nodes refuse to read with this level: a store that has it reads with `one`."""
+    """Nodes reject reads at the level `any`, so a store with that level reads with `one`."""
     t.ask("get", key="a")
     t.ask("update", key="a", add="!")
     t.ask("put_many", items=[["a", "new"]])
@@ -226,8 +226,8 @@ def any_is_for_writes(t: Trial) -> None:
 
 
 @case(timeout_ms=16000)
-def given_up_while_the_ring_is_renewed(t: Trial) -> None:
-    """The write is made, and its answer tells of a newer ring: the program must not hear that nothing was written."""
+def write_cancelled_while_the_ring_is_fetched(t: Trial) -> None:
+    """The write was applied, and its response announced a newer ring. The error must not claim that nothing was written."""
     t.ask("get", key="a")
     t.nodes[0].epoch = 9
     t.nodes[0].does(ring=[hang, answer()])
@@ -252,8 +252,8 @@ def saved_twice(t: Trial) -> None:
 
 
 @case()
-def new_value_lives_as_the_table_says(t: Trial) -> None:
-    """Also when it is saved again."""
+def new_value_gets_the_ttl_of_the_table(t: Trial) -> None:
+    """The table's TTL also applies when the entry is saved a second time."""
     t.nodes[0].does(get=[answer(values=[])])
     t.ask("get", key="a")
     for text in ("one", "two"):
@@ -264,7 +264,7 @@ def new_value_lives_as_the_table_says(t: Trial) -> None:
 
 @case()
 def value_set_during_a_save(t: Trial) -> None:
-    """It is the entry's when the save has ended."""
+    """A value that is assigned during a save is still the entry's value afterwards."""
     for _ in range(20):
         t.ask("get", key="a")
         t.nodes[0].does(put=[answer(after=0.4), error("INVALID_REQUEST"), answer()])
@@ -273,7 +273,7 @@ def value_set_during_a_save(t: Trial) -> None:
         t.ask("save", key="a")
         said = [one.request["value"] for one in t.calls("put")[before:]]
         if said[0] == b"one":
-            break  # else "one" was held up, and set last
+            break  # Otherwise the first save was delayed and assigned its value last, so try again.
     expect(said == [b"one", b"two", b"two"], f"the value that was set last is lost: {said}")
 
 
@@ -281,7 +281,7 @@ def value_set_during_a_save(t: Trial) -> None:
 def removed_entry_has_no_value(t: Trial) -> None:
     t.ask("get", key="a")
     expect(t.ask("remove", key="a", entry=True) is True, "there was a value, and it says that there was none")
-    t.told({"do": "save", "key": "a"})  # refused, where a value can be missing
+    t.told({"do": "save", "key": "a"})  # A library in which an entry can lack a value rejects this.
     expect(all(one.request["value"] != b"tea" for one in t.calls("put")), "the value that was removed is written again")
 
 
@@ -340,7 +340,7 @@ def batch_in_parts(t: Trial) -> None:
 
 @case()
 def batch_with_a_failed_part(t: Trial) -> None:
-    """What was sent before is stored: the error tells which keys are not."""
+    """The earlier parts are stored, and the error lists the keys that are not."""
     t.nodes[0].does(multi_put=[answer(), error("NO_SPACE", landed=False)])
     items = [[f"key-{at:04}", "new"] for at in range(2500)]
     failure = t.ask("put_many", items=items, fails="unavailable")
@@ -363,21 +363,21 @@ def batch_with_a_failed_item(t: Trial) -> None:
 
 
 @case()
-def batch_whose_repeat_fails(t: Trial) -> None:
-    """What was stored before stays so, and what may be stored: the error tells which keys these are not."""
+def batch_whose_retry_fails(t: Trial) -> None:
+    """When the retry fails as a whole, the error lists only the keys that were not stored, and keeps any unknown outcome."""
     def partly(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {**item, "status": 2, "error_code": 3, "detail": "scripted", "retry_safe": item["key"] != b"late", "may_have_landed": item["key"] == b"late"}
             if item["key"] != b"fine" else item for item in arrival.node.standard(arrival)["items"]]) + b"\0")
     for keys, error_of_all in ((["fine", "busy"], "unavailable"), (["fine", "busy", "late"], "outcome_unknown"), (["late"], "outcome_unknown")):
-        t.nodes[0].does(multi_put=[partly, error("UNAVAILABLE", after_ms=60000)])  # later than the deadline
+        t.nodes[0].does(multi_put=[partly, error("UNAVAILABLE", after_ms=60000)])  # The pause ends after the deadline.
         failure = t.ask("put_many", items=[[key, "new"] for key in keys], fails=error_of_all)
         expect(sorted(failure.get("failed") or []) == [key for key in keys if key != "fine"], f"of {keys} the error names {failure.get('failed')}")
 
 
 @case(timeout_ms=6000)
 def batch_of_large_values(t: Trial) -> None:
-    """An answer has room for few of them, and the rest shall come later. Each that brings some gives the next one its whole time."""
+    """Each response has room for only one value. A response that makes progress gives the next request a fresh timeout."""
     def full(arrival: Arrival) -> None:
         first, *rest = arrival.node.standard(arrival)["items"]
         later = {"status": 2, "error_code": 4, "detail": "the answer is full", "retry_safe": True, "retry_after_ms": 500}
@@ -389,29 +389,29 @@ def batch_of_large_values(t: Trial) -> None:
 
 @case(timeout_ms=30000)
 def batch_of_very_many_keys(t: Trial) -> None:
-    """Each of those that were not sent is named."""
+    """The error lists every key that was not sent."""
     t.nodes[0].does(multi_get=[answer(), error("NO_SPACE")])
     failure = t.ask("put_many", items=[[f"{at:06}", ""] for at in range(150_000)], fails="unavailable")
     expect(len(failure.get("failed") or []) == 149_000, f"the error names {len(failure.get('failed') or [])} keys")
 
 
 @case(timeout_ms=60000)
-def batch_given_up(t: Trial) -> None:
-    """When its first part is written: the program hears which keys are not, or that some may be."""
-    def is_second(arrival: Arrival) -> bool:  # not by their order: the first of a call that was given up may arrive during the next
+def cancelled_batch_reports_what_was_written(t: Trial) -> None:
+    """The batch is cancelled after its first part. The error lists the remaining keys, or says that some may have been written."""
+    def is_second(arrival: Arrival) -> bool:  # Parts are recognised by size, because one from a cancelled call may arrive during the next.
         return len(arrival.request["items"]) == 500
     t.nodes[0].does(multi_put=[lambda arrival: (error("OVERLOADED", after_ms=40000) if is_second(arrival) else answer())(arrival)])
     for cancel_ms in (1500, 10000):
         said = t.told({"do": "put_many", "items": [[f"key-{at:04}", "new"] for at in range(1500)], "cancel_ms": cancel_ms})
         if any(map(is_second, t.calls("multi_put"))):
-            break  # else it was given up before
+            break  # Otherwise the call was cancelled before its second part, so try again with more time.
     expect(said.get("error") == "cancelled", f"it gave {str(said)[:300]}")
     expect(len(said.get("failed") or []) == 500 or "written" in said["detail"] or "may or may not have been applied" in said["detail"], f"it says {str(said)[:300]}")
 
 
 @case()
 def batch_whose_reading_fails(t: Trial) -> None:
-    """A put_many reads first. The keys that it can read are written, and the error names the others."""
+    """A put_many reads first. The keys that it can read are written, and the error lists the others."""
     def partly(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {"status": 2, "key": item["key"], "error_code": 6, "detail": "scripted", "retry_safe": True} if item["key"] == b"bad" else item
@@ -423,7 +423,7 @@ def batch_whose_reading_fails(t: Trial) -> None:
 
 
 @case(values="text")
-def update_changes_what_is_there(t: Trial) -> None:
+def update_starts_from_the_current_value(t: Trial) -> None:
     t.ask("get", key="a")
     t.nodes[0].does(get=[answer(values=["newest"], context="newest")])
     t.ask("update", key="a", add="!")
@@ -435,7 +435,7 @@ def update_changes_what_is_there(t: Trial) -> None:
 
 @case(nodes=3, timeout_ms=30000)
 def increments_count_once(t: Trial) -> None:
-    """Nodes take some of them and do not say so. Each node knows only what came to itself, by the request id."""
+    """Nodes apply some increments without confirming them. Each node recognises only the request IDs that it has received itself."""
     chance, lock, taken = random.Random(4711), threading.Lock(), set[tuple[str, bytes]]()
     refused = error("UNAVAILABLE")
     fates = [answer()] * 60 + [cut, error("TIMED_OUT", safe=False), refused]

@@ -1,6 +1,6 @@
-"""ashlar.thrift as its own codec: structs are dicts by field name. Needs no generated code, and no library under test.
+"""A Thrift codec that reads ashlar.thrift directly, so it needs neither generated code nor the library under test.
 
-Keys and values are `bytes`; text is written as Latin-1, so that a test may say "tea" for b"tea".
+Structs are dicts keyed by field name. Keys and values are `bytes`; text is encoded as Latin-1, so that a test can write "tea" for b"tea".
 """
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Field(NamedTuple):
 
 
 def parse(text: str) -> tuple[dict[str, dict[int, Field]], dict[str, tuple[str, str]], dict[str, int]]:
-    """Structs, the request and the response of each call, constants."""
+    """Returns the structs, the request and response types of each call, and the constants."""
     text = re.sub(r"/\*.*?\*/", "", text, flags=re.S)
     structs = {}
     for name, body in re.findall(r"(?:struct|exception)\s+(\w+)\s*\{(.*?)\}", text, re.S):
@@ -61,7 +61,7 @@ def header(kind: str, number: int) -> bytes:
 
 
 def read(kind: str, data: bytes, at: int = 0) -> tuple[Any, int]:
-    """The value at `at`, and where the next one begins. What the contract does not have is an error."""
+    """Decodes the value at offset `at`, and returns it with the offset that follows it. An unknown field is an error."""
     if kind == "bool":
         return data[at] != 0, at + 1
     if kind == "i32":

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""Writes frames.json: each call as Thrift's own code has it, byte by byte. Every library must write the same and read the answers.
+"""Writes frames.json, which has the exact bytes of each call as Thrift's generated code encodes it.
 
     tests/clients/frames.py [--check] [build/interfaces/thrift]
 
---check writes nothing, and fails if the file is not what the contract makes of it now. After a change of ashlar.thrift: a field
-of a request goes into a sample below, or into UNUSED with the reason. Then write the file anew, and mend the
-libraries until they pass `frames-as-written`. Needs Debian's python3-thrift and the folder of the generated code.
+Every library must send the same requests and decode the responses. --check writes nothing, and fails if the file is out of date. After a
+change to ashlar.thrift, add each new request field to a sample below, or to UNUSED with the reason. Then regenerate the file, and fix the
+libraries until they pass `frames-as-written`. The script needs Debian's python3-thrift and the directory of the generated code.
 """
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 words = [word for word in sys.argv[1:] if word != "--check"]
 sys.path.insert(0, words[0] if words else str(HERE.parents[1] / "build/interfaces/thrift"))
 
-# None of them has types.
+# These modules have no type annotations.
 Ashlar: Any = importlib.import_module("ashlar_thrift.Ashlar")
 t: Any = importlib.import_module("ashlar_thrift.ttypes")
 API_VERSION: int = importlib.import_module("ashlar_thrift.constants").API_VERSION
@@ -30,19 +30,19 @@ TMessageType, TType = thrift.TMessageType, thrift.TType
 
 ID, CONTEXT, END = bytes(16), b"what was read", 4_102_444_800_000_000
 UNUSED = {
-    "ScanRequest.page": "sent for the second page: the case scan-goes-on",
+    "ScanRequest.page": "sent for the second page: the case scan-survives-empty-and-lost-pages",
     "ScanRequest.purpose": "for the command, whose exports and removals by prefix are audited",
     "Consistency.strict": "for nodes before 0.3.0",
     "Consistency.owners_only": "a setting of the table",
     "RequestOptions.sync": "a setting of the node",
-    "PutRequest.overwrite": "only who may not read: the case who-may-only-write",
+    "PutRequest.overwrite": "only who may not read: the case write-only-client-overwrites",
     "PutRequest.written_us": "for imports",
     "PutItem.overwrite": "as in PutRequest",
     "PutItem.written_us": "as in PutRequest",
     "PutItem.expires_us": "put_many has one time to live for all",
     **{name: "sent only for a fraction of a second: tests/process/cases_python_library.py"
        for name in ("GetRequest.touch_ms", "PutRequest.ttl_ms", "PutItem.ttl_ms", "PutIfRequest.ttl_ms", "IncrementRequest.ttl_ms")},
-    "RequestOptions.repeated": "sent with a repeat: the case repeat-is-answered-as-the-first-try",
+    "RequestOptions.repeated": "sent with a repeat: the case retry-gets-the-result-of-the-first-attempt",
     **{"RequestOptions." + name: "sent only by `ashlar table mirror`" for name in ("follower", "mirror_term", "mirror_until_us", "mirror_protects")},
     "PutIfRequest.only_serial": "sent to serial tables alone: the case create-has-one-winner",
     **{"SettleRequest." + name: "sent after a lost answer: the case unknown-outcome-is-settled" for name in ("table", "key", "request_id", "options")},
@@ -54,7 +54,7 @@ UNUSED = {
 
 
 def options(write: bool = False, **more: Any) -> Any:
-    """Each try has a number, a time and an id of its own: the suite puts zeros in their places."""
+    """The timeout and the request ID differ for each attempt, so they are zeros here and the suite zeroes them before it compares."""
     return t.RequestOptions(timeout_ms=0, request_id=ID if write else None, traceparent="00-trace-01", **more)
 
 
@@ -66,7 +66,7 @@ WRITTEN: dict[str, Any] = {"table": "t", "key": b"cup", "value": b"tea"}
 ENTRY = {"key": "cup", "exists": True, "value": "tea", "written_ms": 1700000000000, "expires_ms": END // 1000}
 INCREMENT = bytes.fromhex("cd63726474010100010a")
 
-# What the library is told, the call that it makes of it, and what it says about the answer.
+# Each sample has a command, the call and the request that it must produce, and the expected reply (... if that is not checked).
 SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "get", "key": "cup"}, "get", t.GetRequest("t", b"cup", options()),
      {"exists": True, "value": "tea", "written_ms": 1700000000000, "expires_ms": END // 1000}),
@@ -95,11 +95,11 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "scan", "prefix": "cu", "from_key": "cub", "to_key": "cut", "reverse": True, "limit": 5}, "scan",
      t.ScanRequest("t", limit=5, prefix=b"cu", reverse=True, options=options(), from_key=b"cub", to_key=b"cut"), [["cup", "tea"]]),
     ({"do": "get", "key": "cup", "touch_s": 60}, "get", t.GetRequest("t", b"cup", options(), touch_s=60), ...),
-    # The case increment-frames-as-written has these, since they need a serial table.
+    # The case increment-frames-as-written uses these samples, because they need a serial table.
     ({"do": "increment", "key": "cup", "by": "1"}, "increment", t.IncrementRequest("t", b"cup", 1, options=options(True)), "7"),
     ({"do": "increment", "key": "cup", "by": "-2", "min": "0", "max": str(2**63 - 1), "ttl_s": 60}, "increment",
      t.IncrementRequest("t", b"cup", -2, min=0, max=2**63 - 1, ttl_s=60, options=options(True)), "7"),
-    # The case wait-frames-as-written has these. It puts zeros in the place of wait_ms, and compares the second wait of a watch.
+    # The case wait-frames-as-written uses these samples. It zeroes wait_ms, and compares the second wait of a watch.
     ({"do": "watch", "key": "cup"}, "wait_for_write", t.WaitRequest("t", b"cup", mark=b"mark"), [ENTRY]),
     ({"do": "watch_group", "prefix": "cu"}, "wait_for_write", t.WaitRequest("t", b"cu", group=True, mark=b"mark"), [[ENTRY]]),
     ({"do": "changes", "from_now": True}, "changes", t.ChangesRequest("t", from_now=True, options=options()), ...),
@@ -107,16 +107,16 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
      t.ChangesRequest("t", b"before", share=3, shares=8, options=options(**level(8))),
      [{"kind": "snapshot_begin", "position": "before"}, {"kind": "change", "key": "cup", "entry": ENTRY, "position": "before"},
       {"kind": "snapshot_end", "position": "position"}]),
-    # What comes before a call: the suite puts `client` in the place of the library's name, and has a newer ring asked for.
+    # These requests precede a call. The suite replaces the library's name with `client`, and raises the epoch to trigger the ring request.
     ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
 ]
-# What the fields of an answer hold, by their names; the others get a value of their type. All are set, so those to come as well.
+# The values of response fields by name. Every other field, including future ones, gets a default value of its type.
 ANSWERS: dict[str, Any] = {"status": 1, "outcome": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
                            "written_us": 1_700_000_000_000_000, "error_code": None, "detail": None, "retry_safe": None, "retry_after_ms": None,
                            "may_have_landed": None, "page": None, "mark": b"mark", "position": b"position",
                            "stored": True, "found": True, "group_by": b"/", "serial": False,
-                           # The suite puts the node's own port there.
+                           # The suite substitutes the node's real port.
                            "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "first": "0" * 16, "owner": 0}
 
 
@@ -148,7 +148,7 @@ def framed(call: str, kind: int, struct: Any) -> str:
 
 
 def fields_set(value: Any, found: set[str]) -> None:
-    """The names of all fields that a request has."""
+    """Adds the names of all fields that are set in a request to `found`."""
     for one in value if isinstance(value, list) else [value]:
         for spec in specs(one):
             if getattr(one, spec[2]) is not None:

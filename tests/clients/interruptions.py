@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Interrupts a call of the blocking Python client at every point where a signal handler can raise an exception.
 
-The program keeps each exception, and with it all that the frames of its traceback refer to. The store has a single connection, so the next
-call fails if that connection was lost. The shared case given-up-at-any-moment uses real signals, which hit few of these points.
+The program keeps each exception, and with it everything that its traceback refers to. The store has a single connection, so the next call
+fails if that connection was leaked. The shared case cancelled-calls-leak-no-connection uses real signals, which hit few of these points.
 """
 from __future__ import annotations
 
@@ -26,7 +26,8 @@ class Interrupt(BaseException):
 
 
 def interrupted(work: Callable[[], object], point: int) -> Interrupt | None:
-    """Python runs signal handlers when a function begins and when a built-in one returns. Returns None if `work` has fewer such points."""
+    """Raises Interrupt at the given point of `work`, and returns it, or None if `work` has fewer points. Python runs signal handlers when a
+    function begins and when a built-in function returns."""
     points, raised = itertools.count(), Interrupt()
 
     def observe(frame: FrameType, event: str, argument: Any) -> None:
@@ -63,7 +64,7 @@ def check(is_connected: bool, attempts: list[Step]) -> int:
 
 def main() -> None:
     sys.unraisablehook = lambda _: None  # An interruption of a finalizer would only be printed.
-    faulthandler.dump_traceback_later(1700, exit=True)  # shows where it hangs, before the test's time limit
+    faulthandler.dump_traceback_later(1700, exit=True)  # Show where the test hangs before its time limit kills it.
     first, retried = check(False, [answer()]), check(True, [cut, answer()])
     print(f"interrupted a first call at {first} points, and a call that is retried at {retried}")
     assert min(first, retried) > 100

@@ -79,7 +79,7 @@ def main() -> int:
     if asked.tap:
         print(f"1..{len(chosen)}", flush=True)
     counts = {"passed": 0, "failed": 0, "skipped": 0}
-    pool = concurrent.futures.ThreadPoolExecutor(asked.jobs)  # most of a case is waiting
+    pool = concurrent.futures.ThreadPoolExecutor(asked.jobs)  # A case spends most of its time waiting.
     running = [None if made.name in left_out else pool.submit(run, asked.program, made) for made in chosen]
     for at, (made, one) in enumerate(zip(chosen, running), 1):
         word, why, took = one.result() if one else ("skipped", left_out[made.name], 0.0)

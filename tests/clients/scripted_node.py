@@ -1,9 +1,10 @@
-"""A node that answers by script: what no real node can be made to do. Framed binary, a thread for each connection, on loopback.
+"""A scripted node, which can misbehave in ways that a real node cannot be made to. It listens on loopback, with a thread for each
+connection.
 
-    node.does(get=[cut, answer(values=["tea"])])     the 1st get is cut off, all later ones are answered
+    node.does(get=[cut, answer(values=["tea"])])     the first get is cut off, and all later ones are answered
 
-A step is a function that gets the Arrival and answers it, or not; False closes the connection. Calls without a script get the
-standard answer: a ring in which all nodes of the case own every key in their order, the value "tea", and new contexts.
+A step is a function that receives an Arrival and may answer it; returning False closes the connection. Calls without a script get the
+standard response: a ring in which the case's nodes are the replicas of every key in their order, the value "tea", and new contexts.
 """
 from __future__ import annotations
 
@@ -21,11 +22,11 @@ from typing import Any
 import contract
 
 Step = Callable[["Arrival"], Any]
-ONE_INCREMENT = b"\xcdcrdt\1\1\0\1"  # of a counter that is no field of a map
+ONE_INCREMENT = b"\xcdcrdt\1\1\0\1"  # the start of an operation that increments a top-level counter
 
 
 class Arrival:
-    """One request that came in."""
+    """A request that the node has received."""
 
     def __init__(self, node: "Node", plug: socket.socket, frame: bytes, connection: int) -> None:
         self.node, self.plug, self.frame, self.connection, self.at = node, plug, frame, connection, time.monotonic()
@@ -54,7 +55,7 @@ class Arrival:
         return len(body).to_bytes(4, "big") + body
 
     def result(self, **fields: Any) -> bytes:
-        """The response struct: the standard answer, with other fields where they are given."""
+        """Encodes the standard response, with the given fields replaced."""
         return contract.write(contract.CALLS[self.call][1], {**self.node.standard(self), **fields})
 
 
@@ -67,14 +68,15 @@ class Node:
         self.seen: list[Arrival] = []
         self.lock, self.closing = threading.RLock(), threading.Event()
         self.plugs: set[socket.socket] = set()
-        self.accepted = self.most = self.ended = self.contexts = 0  # ended: connections that the client closed
+        # `most` is the peak number of open connections, and `ended` counts those that closed before the node did.
+        self.accepted = self.most = self.ended = self.contexts = 0
         self.faults: list[str] = []
         self.held: dict[socket.socket, bytes] = {}
         self.epoch, self.ring = 1, ring([self.address])
         threading.Thread(target=self.accept, daemon=True).start()
 
     def does(self, **script: list[Step]) -> None:
-        """Replaces the script of these calls; it begins with the next arrival of each."""
+        """Replaces the script of these calls, starting with the next request of each. The last step of a script repeats."""
         with self.lock:
             self.script.update({call: list(steps) for call, steps in script.items()})
 
@@ -108,7 +110,7 @@ class Node:
                 size = int.from_bytes(head, "big")
                 frame = source.read(size)
                 if len(frame) < size:
-                    break  # the client has given up while it was sending
+                    break  # The client gave up while it was sending.
                 arrival = Arrival(self, plug, frame, connection)
                 with self.lock:
                     self.seen.append(arrival)
@@ -163,7 +165,7 @@ class Node:
     def close(self) -> None:
         self.closing.set()
         try:
-            self.port.shutdown(socket.SHUT_RDWR)  # ends accept(), which else would take one more connection
+            self.port.shutdown(socket.SHUT_RDWR)  # This interrupts accept(), which would otherwise take one more connection.
         except OSError:
             pass
         self.port.close()
@@ -180,7 +182,7 @@ class Node:
 
 def ring(addresses: list[str], claims: list[tuple[int, int]] | None = None, centres: list[str] | None = None,
          partitioner: str = "equal_partitions") -> dict[str, Any]:
-    """Without claims the first address owns every key that a test will meet, then come the others in their order."""
+    """Builds a ring. Without `claims`, the first address owns practically every key, and the others follow in their order."""
     if claims is None:
         claims = [(0, 0)] + [(2**64 - len(addresses) + at, at) for at in range(1, len(addresses))]
     return {"partitioner": partitioner, "addresses": hash(tuple(addresses)) >> 1,
@@ -194,7 +196,7 @@ def value(data: str | bytes, **more: Any) -> dict[str, Any]:
 
 
 def is_open(plug: socket.socket) -> bool:
-    """Whether the client has not closed it. The thread that serves it may not know yet, and may not have read its last request."""
+    """Whether the client still has the connection open. This notices a close before the thread that serves the connection does."""
     closing = select.poll()
     try:
         closing.register(plug, select.POLLRDHUP)
@@ -206,7 +208,7 @@ def is_open(plug: socket.socket) -> bool:
 # The steps.
 
 def answer(after: float = 0, **fields: Any) -> Step:
-    """The standard answer, with these fields instead; `values` may be plain text."""
+    """Sends the standard response after `after` seconds, with the given fields replaced. `values` may be plain text."""
     if "values" in fields:
         fields["values"] = [one if isinstance(one, dict) else value(one) for one in fields["values"]]
 
@@ -217,23 +219,23 @@ def answer(after: float = 0, **fields: Any) -> Step:
 
 
 def held(key: bytes, **fields: Any) -> Step:
-    """The standard answer, late: when a request with this key waits behind it, or the connection is closed. Only once: others get none."""
+    """Holds the standard response until a request for `key` is queued behind it or the connection closes. Later requests get no response."""
     late = answer(**fields)
 
     def step(arrival: Arrival) -> None:
         while (waits := arrival.plug.recv(65536, socket.MSG_PEEK)) and key not in waits:
-            time.sleep(0.01)  # a repeat of the same call
+            time.sleep(0.01)  # The queued request is a retry of the same call.
         late(arrival)
     return in_turn(step, silent)
 
 
 def by_key(steps: dict[str, Step]) -> Step:
-    """What becomes of a call depends on its key, not on which one comes first."""
+    """Chooses the step by the request's key, so that the order of arrival does not matter."""
     return lambda arrival: steps[arrival.request["key"].decode("latin-1")](arrival)
 
 
 def in_turn(*steps: Step) -> Step:
-    """For several nodes: the first call to any of them takes the first step, and all after the last take the last."""
+    """Shares one sequence of steps between several nodes. Each request to any of them takes the next step, and the last step repeats."""
     left, lock = list(steps), threading.Lock()
 
     def step(arrival: Arrival) -> Any:
@@ -244,7 +246,7 @@ def in_turn(*steps: Step) -> Step:
 
 
 def echo(arrival: Arrival) -> None:
-    """A get or multi_get answers with each key as its value."""
+    """Answers a get or a multi_get with each key as its own value."""
     if arrival.call == "get":
         arrival.send(b"\x0c\0\0" + arrival.result(values=[value(arrival.request["key"])]) + b"\0")
         return
@@ -262,7 +264,7 @@ def error(code: str, detail: str = "scripted", safe: bool = True, after_ms: int 
 
 
 def as_written(frame: bytes) -> Step:
-    """The bytes of an answer, with the number of the call."""
+    """Sends a prepared response frame, with the request's sequence number filled in."""
     at = 12 + int.from_bytes(frame[8:12], "big")
 
     def step(arrival: Arrival) -> None:
@@ -271,19 +273,19 @@ def as_written(frame: bytes) -> Step:
 
 
 def cut(arrival: Arrival) -> bool:
-    """The request was read, and the connection closes."""
+    """Closes the connection after the request has been read."""
     return False
 
 
 def hang(arrival: Arrival) -> bool:
-    """No answer, and nothing else on this connection."""
+    """Responds neither to this request nor to any later one on its connection."""
     while arrival.plug.recv(65536):
         pass
     return False
 
 
 def silent(arrival: Arrival) -> None:
-    """No answer. What comes behind it on this connection is read."""
+    """Does not respond to this request, but goes on serving the connection."""
 
 
 def garbage(arrival: Arrival) -> None:
@@ -296,22 +298,22 @@ def half(arrival: Arrival) -> bool:
 
 
 def spoiled(arrival: Arrival) -> None:
-    """A whole frame for this call, in which a text is longer than the frame."""
+    """Sends a complete frame for this call that contains a string longer than the frame."""
     arrival.send(b"\x0c\0\0\x0f\0\2\x0c\0\0\0\1\x0b\0\1\0\0\xff\xff" + b"tea")
 
 
 def two_gigabytes(arrival: Arrival) -> None:
-    """A length of 2 GB, and a few bytes."""
+    """Sends a length prefix of 2 GB, followed by a few bytes."""
     arrival.plug.sendall(b"\x7f\xff\xff\xff\x80\1\0\2")
 
 
 def of_another_call(arrival: Arrival) -> None:
-    """A good answer with the number of another call."""
+    """Sends a valid response with the sequence number of another call."""
     arrival.send(b"\x0c\0\0" + arrival.result(values=[value("of another key")]) + b"\0", number=b"\x7f\0\0\x4d")
 
 
 def together(arrival: Arrival) -> None:
-    """What is asked on a connection within 0.2 s is answered in one piece."""
+    """Answers all requests that arrive on a connection within 0.2 s in a single write."""
     node, plug = arrival.node, arrival.plug
 
     def flush() -> None:
@@ -329,7 +331,7 @@ def together(arrival: Arrival) -> None:
 
 
 def in_pieces(arrival: Arrival) -> None:
-    """The answer in four pieces, the first within its length."""
+    """Sends the response in four pieces, with the first cut inside the length prefix."""
     data = arrival.framed(b"\x0c\0\0" + arrival.result() + b"\0")
     for piece in (data[:1], data[1:9], data[9:-1], data[-1:]):
         arrival.plug.sendall(piece)
@@ -337,7 +339,7 @@ def in_pieces(arrival: Arrival) -> None:
 
 
 def newer(arrival: Arrival) -> None:
-    """The standard answer of a get with fields of every type that this contract does not have."""
+    """Sends the standard response to a get, with unknown fields of every Thrift type added."""
     unknown = (b"\x02\3\xe8\1" b"\x03\3\xe9\7" b"\x04\3\xea" + struct.pack(">d", 1.5) + b"\x06\3\xeb\0\7" b"\x08\3\xec\0\0\0\7"
                b"\x0a\3\xed" + bytes(8) + b"\x0b\3\xee\0\0\0\3new" b"\x0c\3\xef\x08\0\1\0\0\0\7\0"
                b"\x0d\3\xf0\x0b\x08\0\0\0\1\0\0\0\1k\0\0\0\7" b"\x0e\3\xf1\x08\0\0\0\2" + bytes(8) + b"\x0f\3\xf2\x0c\0\0\0\1\x0b\0\1\0\0\0\1x\0")
@@ -348,5 +350,5 @@ def newer(arrival: Arrival) -> None:
 
 
 def unknown_method(arrival: Arrival) -> None:
-    """What a node says that does not know the call: Thrift's application exception, type 1."""
+    """Responds like a node that does not know the call, with a TApplicationException of type 1."""
     arrival.send(b"\x0b\0\1" + len(b"unknown method").to_bytes(4, "big") + b"unknown method" + b"\x08\0\2\0\0\0\1\0", kind=3)

@@ -1,9 +1,9 @@
-"""A serial table for scripted nodes: one order for each key, whichever node is asked, and writes that are known again by their ids.
+"""A serial table for scripted nodes. All nodes share one state, and recognise a retried write by its request ID.
 
     table = Serial(t.nodes)
-    table.fates(put_if=[table.made_and_cut, table.serves])     the answer to the 1st put_if at any node is lost
+    table.fates(put_if=[table.made_and_cut, table.serves])     the response to the first put_if at any node is lost
 
-Nothing expires: a case changes `values` itself.
+Nothing expires by itself; a case changes `values` instead.
 """
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ class Serial:
     def __init__(self, nodes: list[Node]) -> None:
         self.nodes, self.lock = nodes, threading.RLock()
         self.values: dict[bytes, Held] = {}
-        self.answers: dict[tuple[bytes, bytes], Step] = {}  # by key and request id
+        self.answers: dict[tuple[bytes, bytes], Step] = {}  # the response to each write, by key and request ID
         self.made: set[tuple[bytes, bytes]] = set()
-        self.sums: dict[tuple[bytes, bytes], int] = {}  # the results of the increments among them
+        self.sums: dict[tuple[bytes, bytes], int] = {}  # the results of the increments that were applied
         self.time = 1_900_000_000_000_000
         usual: list[Step] = [self.serves]
         self.fates(get=usual, put=usual, put_if=usual, remove=usual, settle=usual, increment=usual,
@@ -52,7 +52,7 @@ class Serial:
         asked = arrival.request
         with self.lock:
             there = self.values.get(asked["key"])
-            if arrival.call == "get":  # as the contract allows, the context of nothing has no bytes
+            if arrival.call == "get":  # As the API allows, a missing key has an empty context.
                 values = [value(there.data, written_us=there.written, expires_us=there.expires)] if there else []
                 return answer(serial=True, values=values, context=there.context if there else b"")
             write = asked["key"], asked.get("request_id") or asked["options"]["request_id"]
@@ -102,7 +102,7 @@ class Serial:
         return forgotten(arrival)
 
     def overtaken(self, arrival: Arrival) -> Any:
-        """Another client has just put an x behind the value."""
+        """Serves the request just after another client has appended an x to the value."""
         key = arrival.request["key"]
         with self.lock:
             self.store(key, (self.values[key].data if key in self.values else b"") + b"x")

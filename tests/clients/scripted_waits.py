@@ -83,6 +83,6 @@ def page(position: str, changes: dict[str, str | list[str] | None] | None = None
 
 
 def idle(arrival: Arrival) -> None:
-    """The feed has no changes for as long as the follower wants to wait."""
+    """Holds the request for its whole `wait_ms`, and then reports no changes."""
     hold(arrival)
     answer()(arrival)

@@ -19,7 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def libraries(build: pathlib.Path) -> Iterator[tuple[str, list[str]]]:
-    """The name and the test program of each that is installed here, as meson.build beside this file has them."""
+    """Yields the name and the test program of each library in meson.build, and exits if a language is not installed."""
     for test in json.loads((build / "meson-info/intro-tests.json").read_text()):
         words = test["cmd"]
         if "ashlar:clients" not in test["suite"] or "--tap" not in words or words[-1] == "--tap":
@@ -43,7 +43,7 @@ def main() -> None:
         names.append(name)
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             results = list(pool.map(lambda made: run(command, made), cases))
-        passed: dict[str, list[bool]] = {}  # without those that a language has no use for
+        passed: dict[str, list[bool]] = {}  # Skipped cases are not counted.
         for made, (word, why, _) in zip(cases, results):
             theme = (sys.modules[made.check.__module__].__doc__ or "").splitlines()[0].rstrip(".")
             passed.setdefault(theme, [])

@@ -1,4 +1,4 @@
-"""One case under way: the library's test program, the scripted nodes, and what both say."""
+"""Runs one case: it starts the library's test program and the scripted nodes, and exchanges commands and replies with the program."""
 from __future__ import annotations
 
 import collections
@@ -17,20 +17,20 @@ from typing import Any, NamedTuple
 import scripted_node
 from scripted_node import Node
 
-PATIENCE = 40  # seconds for any command: a program that hangs fails its case
+PATIENCE = 40  # the seconds allowed for any command, after which the case fails
 PATIENCE_PER_CALL = 0.25  # further seconds for each call of a `many`, which a busy machine may serve one at a time
-# The deadline of calls where a case says nothing of it. A library gives a node a quarter of it to answer, and asks another one then:
-# a busy machine must not be taken for a node that hangs.
+# The timeout of calls unless a case sets its own. A library fails over after a quarter of it, so it is long enough that a busy machine is
+# not mistaken for a node that hangs.
 TIMEOUT_MS = 30_000
 TOO_BUSY = "the machine was too busy for the scripted nodes to keep their times"
 
 
 class Failed(Exception):
-    """What the library did wrong, in a sentence."""
+    """A case has failed. The message says what the library did wrong."""
 
 
 class Skipped(Exception):
-    """The program says that its language has no such thing, or the case cannot be run on this machine."""
+    """The program's language lacks the feature, or the case cannot be run on this machine."""
 
 
 class Case(NamedTuple):
@@ -47,8 +47,8 @@ CASES: dict[str, Case] = {}
 
 def case(nodes: int = 1, may_skip: bool = False, hosts: str = "",
          **options: Any) -> Callable[[Callable[["Trial"], None]], Callable[["Trial"], None]]:
-    """Makes a function a case. Options go to the program's `connect`; one that is about a deadline gives `timeout_ms`. `hosts` is what
-    the program finds in /etc/hosts: that takes root."""
+    """Registers a function as a case. `options` are passed to the program's `connect`, and a case about deadlines sets `timeout_ms`.
+    `hosts` replaces the program's /etc/hosts, which requires root."""
     def keep(check: Callable[["Trial"], None]) -> Callable[["Trial"], None]:
         name = check.__name__.replace("_", "-")
         CASES[name] = Case(name, check, nodes, options, may_skip, hosts)
@@ -117,7 +117,7 @@ class Program:
             self.complaints.append(line.strip())
 
     def ask(self, do: str, fails: str | None = None, **fields: Any) -> Any:
-        """What the program answers: the `ok` of it, or the whole answer if it shall fail with this error."""
+        """Sends a command and returns its `ok` result. With `fails`, it expects that error and returns the whole reply."""
         answer = self.told({"do": do, **fields})
         if "skipped" in answer:
             if not self.may_skip:
@@ -145,7 +145,7 @@ class Program:
         return answer
 
     def end(self) -> None:
-        """Without close(): the end of its input must end the program."""
+        """Closes the program's input, and checks that the program then exits without having closed its store."""
         assert self.process.stdin
         self.process.stdin.close()
         try:
@@ -166,7 +166,7 @@ class Program:
 
 
 def with_hosts(command: list[str], hosts: str, folder: str) -> list[str]:
-    """In a mount namespace of its own: nobody else sees these hosts."""
+    """Wraps the command in a private mount namespace, so that only this program sees `hosts` as /etc/hosts."""
     if os.geteuid() != 0 or not shutil.which("unshare"):
         raise Skipped("only root can give a program names of its own")
     path = os.path.join(folder, "hosts")
@@ -177,7 +177,7 @@ def with_hosts(command: list[str], hosts: str, folder: str) -> list[str]:
 
 class Trial(Program):
     def __init__(self, command: list[str], made: Case, timeout_ms: int, folder: str) -> None:
-        self.folder = folder  # for files of the case
+        self.folder = folder  # a temporary directory for the case's files
         super().__init__(with_hosts(command, made.hosts, folder) if made.hosts else command, made.may_skip)
         self.nodes = [Node() for _ in range(made.nodes)]
         addresses = [node.address for node in self.nodes]
@@ -186,7 +186,7 @@ class Trial(Program):
         self.options: dict[str, Any] = {"nodes": addresses, "timeout_ms": timeout_ms, **made.options}
 
     def calls(self, call: str) -> list[scripted_node.Arrival]:
-        """What came to all nodes, in the order of time."""
+        """Returns the requests for this call that any node has received, in the order of their arrival."""
         return sorted((one for node in self.nodes for one in node.calls(call)), key=lambda one: one.at)
 
     def end(self) -> None:
@@ -208,7 +208,7 @@ def dead_address() -> tuple[socket.socket, str]:
 
 
 def run(program: list[str], made: Case, timeout_ms: int = TIMEOUT_MS) -> tuple[str, str, float]:
-    """passed, failed or skipped; why; seconds."""
+    """Runs a case. Returns "passed", "failed" or "skipped", the reason, and the elapsed seconds."""
     began, trial, folder = time.monotonic(), None, tempfile.mkdtemp(prefix="ashlar-case.")
     try:
         trial = Trial(program, made, timeout_ms, folder)

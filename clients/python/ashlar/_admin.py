@@ -1,4 +1,4 @@
-"""The one call that goes to the port for operators: a program makes the tables that it needs."""
+"""Implements create_table(), the only call of the library that goes to a node's admin port."""
 from __future__ import annotations
 
 import os
@@ -17,12 +17,12 @@ from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavail
 
 PORT = 7312
 PAUSE = 0.1
-SHARES = 3  # with several nodes, the timeout is divided into at most so many attempts
-HEARD = 10.0  # seconds until every node must have heard of a new table
+SHARES = 3  # With several nodes, each attempt gets at least 1/SHARES of the timeout.
+HEARD = 10.0  # seconds within which every node is expected to learn of a new table
 
 
 def ports_of(core: Core, admin: Union[str, Sequence[str], None]) -> List[str]:
-    """As given, else as the command `ashlar` finds them, else the usual port of the nodes."""
+    """Returns the admin addresses: those in `admin`, or else in ASHLAR_ADMIN, or else the default admin port on each seed node."""
     given = admin or os.environ.get("ASHLAR_ADMIN")
     if given:
         return addresses_of(given, PORT)
@@ -30,11 +30,11 @@ def ports_of(core: Core, admin: Union[str, Sequence[str], None]) -> List[str]:
 
 
 def each_address(ports: List[str]) -> Iterator[Tuple[str, str]]:
-    """A name may stand for several nodes. Yields each address with the host name that its certificate must have."""
+    """Resolves host names, which may stand for several nodes. Yields each address with the host name that its certificate must have."""
     for node in ports:
         try:
             addresses = list(dict.fromkeys(map(written, look_up(node))))
-        except OSError:  # The attempt to connect will report it.
+        except OSError:  # The attempt to connect will report the error.
             addresses = []
         for address in addresses if len(addresses) > 1 else [node]:
             yield address, host_and_port(node)[0]
@@ -59,7 +59,8 @@ def ask(node: str, host: str, tls: Optional[ssl.SSLContext], frame: bytes, until
 
 
 def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_by: str) -> Tuple[bytes, List[bytes], int]:
-    """The call, its fields, and the number of that for its time. Only set_table knows groups, and only create_table is known to all nodes."""
+    """Returns the name of the Thrift call, its encoded fields, and the ID of its timeout field. Only set_table supports key groups, but
+    older nodes lack that call, so create_table is used whenever possible."""
     if group_by:
         settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{table_ttl(ttl)}s" if ttl else ""}
         facts = [codec.text(api.FACT_NAME, one.encode()) + codec.text(api.FACT_TEXT, said.encode()) + b"\0" for one, said in settings.items() if said]
@@ -80,7 +81,7 @@ def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout
         return True
     calls: Calls[bytes] = Calls(core, name, None, None, timeout, None)
     try:
-        yield from calls.glance(b"-", calls.limits(None, None))
+        yield from calls.read_context(b"-", calls.limits(None, None))
     except Rejected:
         raise Rejected(f"table {name!r} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "
                        "Leave out the TTL, or keep counters that must expire in a serial table", INVALID_REQUEST) from None
@@ -96,7 +97,7 @@ def create_table(core: Core, tls: Callable[[], Optional[ssl.SSLContext]], name: 
     while True:
         nodes = [(ports[0], "")] if core.answer else list(each_address(ports))
         for node, host in nodes:
-            # A node that hangs must leave time for the others.
+            # Limit each attempt, so that a node that hangs leaves time for the others.
             end = min(until, time.monotonic() + timeout / min(len(nodes), SHARES))
             left = int((end - time.monotonic()) * 1000)
             if left <= 0:

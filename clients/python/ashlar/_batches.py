@@ -1,4 +1,4 @@
-"""Many keys at once: in parts that the node takes, and what fails of a part is sent again alone."""
+"""Batch calls. A batch is split into parts that fit the node's limits, and only the items that failed are retried."""
 from __future__ import annotations
 
 from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
@@ -13,11 +13,11 @@ from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Reject
 
 V = TypeVar("V")
 Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
-PART_MAX = 4 << 20  # bytes that one call of a batch sends, so that it is done long before its deadline
+PART_MAX = 4 << 20  # The size limit of one request in bytes, chosen so that the request finishes well within its timeout.
 
 
 class Batch(NamedTuple):
-    """A call with many keys, and the numbers of its fields: of the request, of the response, and of an item in that."""
+    """Describes a batch call: its name, its kind, and the Thrift field IDs of its request, its response and the response's items."""
 
     call: bytes
     kind: int
@@ -38,9 +38,10 @@ MULTI_PUT = Batch(b"multi_put", WRITE, api.MULTI_PUT_REQUEST_ITEMS, api.MULTI_PU
 
 
 def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, Fields], Dict[int, AshlarError]]]:
-    """Sends (key, its bytes in the list) in as many calls as the node's limits want. Failed items are asked for again, alone.
+    """Sends `items`, each a key and its encoded list element, in as many requests as the node's limits require, and retries failed items.
 
-    Gives the answers and the errors by the places of the items. Each part has the whole time: there may be any number of them.
+    Returns the responses and the errors, both keyed by the index of the item. Each request gets the full timeout, because a batch may be of
+    any size.
     """
     kind = batch.kind
     limits = limits if kind else reading(limits)
@@ -48,7 +49,7 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
     found: Dict[int, Fields] = {}
     failed: Dict[int, AshlarError] = {}
     if not calls.core.mapped:
-        yield from calls.core.first_ring(limits, True)  # the hello before it says what a batch may have
+        yield from calls.core.first_ring(limits, True)  # Connecting also fetches the node's batch limits.
     group = calls.core.ring.group_of_all(calls.table, (key for key, _ in items))
     time, progress, most = limits.end - calls.core.clock(), True, min(calls.core.frame_max, PART_MAX)
     while at < len(left):
@@ -68,14 +69,15 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
         try:
             good = yield from calls.core.call(request, group, limits)
         except AshlarError as why:
-            refused = isinstance(why, NotAuthorized)  # the right is one for the whole table
+            refused = isinstance(why, NotAuthorized)  # Permissions apply to the whole table.
             if not failed and (len(part) == len(items) or refused and not found):
                 raise
             failed.update({place: why for place in part if not isinstance(failed.get(place), OutcomeUnknown)})
             failed.update({place: why if refused else Unavailable("not sent") for place in left[at:] if place not in failed})
             break
         again, pause = [], 0.0
-        safe = calls.serial or not (kind == OVERWRITE or calls.core.latest_wins.get(calls.table))  # to repeat what may have been made
+        # Whether it is safe to retry an item that may already have been applied.
+        safe = calls.serial or not (kind == OVERWRITE or calls.core.latest_wins.get(calls.table))
         for place, item in zip(part, good[batch.items]):
             if item.get(batch.status) == api.STATUS_OK:
                 found[place] = item
@@ -86,7 +88,7 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
                 again.append(place)
                 pause = max(pause, (item.get(batch.after) or 0) / 1000)
         if again:
-            progress = len(again) < len(part)  # as with a full answer: the rest fits into the next
+            progress = len(again) < len(part)  # If some items succeeded, the response may only have been full, so the rest is retried at once.
             pause = pause if progress else max(pause, 0.05)
             if limits.end - calls.core.clock() - pause > 0.01 and calls.core.budget >= 1:
                 calls.core.budget -= 0 if progress else 1
@@ -106,8 +108,8 @@ def get_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], con
 
 
 def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Optional[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]]:
-    """By the places of the keys: the field of a PutItem with the context of what is there, or why there is none. None: in a serial table
-    a context would be a condition."""
+    """Reads the causal contexts of the keys. Returns the encoded context fields and the errors, both keyed by the index of the key. Returns
+    None for a serial table, where a context would make the write conditional."""
     if keys:
         yield from calls.ready(keys[0][0], limits)
     if calls.serial:
@@ -119,12 +121,12 @@ def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limit
 def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
     pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
-    limits, life = calls.limits(timeout, consistency), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
-    failed = yield from put_all(calls, data, life, limits, timeout, consistency)
+    limits, encoded_ttl = calls.limits(timeout, consistency), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
+    failed = yield from put_all(calls, data, encoded_ttl, limits, timeout, consistency)
     crowded = {key: data[key] for key, why in failed.items() if is_crowded(why)}
     if crowded:
         try:
-            again = yield from put_all(calls, crowded, life, calls.limits(timeout, consistency), timeout, consistency)
+            again = yield from put_all(calls, crowded, encoded_ttl, calls.limits(timeout, consistency), timeout, consistency)
         except AshlarError as why:
             again = dict.fromkeys(crowded, why)
         failed = {**{key: one for key, one in failed.items() if key not in crowded}, **again}
@@ -132,32 +134,32 @@ def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Opti
         raise summary(failed, len(data))
 
 
-def put_all(calls: Calls[V], data: Dict[bytes, bytes], life: bytes, limits: Limits, timeout: Optional[float],
+def put_all(calls: Calls[V], data: Dict[bytes, bytes], encoded_ttl: bytes, limits: Limits, timeout: Optional[float],
             consistency: Optional[Consistency]) -> Steps[Dict[bytes, AshlarError]]:
-    """Reads the keys and replaces what it found. Returns the keys that failed."""
+    """Reads the causal contexts of the keys and replaces the versions that were found. Returns the keys that failed, with their errors."""
     keys = [(key, len(key).to_bytes(4, "big") + key) for key in data]
     read = yield from calls.before(contexts(calls, keys, limits))
     replaces, unread = read or (dict.fromkeys(range(len(keys)), flag(api.PUT_ITEM_OVERWRITE, True)), {})
-    wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), replaces[place], life, b"\0")))
+    wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), replaces[place], encoded_ttl, b"\0")))
               for place, (key, _) in enumerate(keys) if place in replaces]
     _, unwritten = yield from parts(calls, MULTI_PUT if read else MULTI_PUT._replace(kind=OVERWRITE), wanted, calls.limits(timeout, consistency))
     return {**{keys[place][0]: why for place, why in unread.items()}, **{wanted[place][0]: why for place, why in unwritten.items()}}
 
 
 def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[int]:
-    """One after the other, each with the whole time. Gives how many were there."""
+    """Removes the keys one by one, each with the full timeout, and returns how many existed."""
     wanted = list(dict.fromkeys(map(key_bytes, keys)))
     failed: Dict[bytes, AshlarError] = {}
     removed = 0
     for place, key in enumerate(wanted):
         try:
             removed += yield from calls.remove(key, timeout, consistency)
-        except NotAuthorized as why:  # the right is one for the whole table
+        except NotAuthorized as why:  # Permissions apply to the whole table.
             failed.update(dict.fromkeys(wanted[place:], why))
             break
         except Rejected as why:
             failed[key] = why
-        except AshlarError as why:  # the others would have to wait as long
+        except AshlarError as why:  # The remaining keys would probably time out too.
             failed.update({other: Unavailable("not sent") for other in wanted[place:]})
             failed[key] = why
             break
@@ -167,7 +169,7 @@ def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], 
 
 
 def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarError]:
-    """Of a failed item: whether it may be sent again, and what it becomes if that does not help."""
+    """Returns whether the failure of an item is transient, and the error to report if no retry succeeds."""
     code, why = item.get(batch.code, 0), item.get(batch.detail, b"").decode(errors="replace")
     safe = item.get(batch.safe, False)
     passing = code in LATER or code in ELSEWHERE
@@ -177,7 +179,7 @@ def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarE
 
 
 def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:
-    """One error for all items: the one that says least about what is stored."""
+    """Combines the errors of all failed items into one, whose class is that of the error with the least certain outcome."""
     worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable), isinstance(one, NotAuthorized)))
     out = type(worst)(f"{len(failed)} of {count} keys failed (see error.failed), for example: {worst.args[0]}", worst.code)
     out.failed = {key_text(key): one for key, one in failed.items()}

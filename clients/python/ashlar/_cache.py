@@ -1,6 +1,6 @@
-"""Caches of web frameworks in a table: what `ashlar.django_cache` and `ashlar.flask_cache` have in common.
+"""The implementation that `ashlar.django_cache` and `ashlar.flask_cache` share.
 
-A life is in seconds: None for ever, and with 0 or less a value is gone at once.
+A `Life` is a cache timeout in seconds. None means no expiry, and 0 or less means that the value expires at once.
 """
 from __future__ import annotations
 
@@ -20,19 +20,21 @@ from .blocking import Store, Table
 from .errors import INVALID_REQUEST, UNSUPPORTED, AshlarError, NotANumber, OutcomeUnknown, Overflow, Rejected, Unavailable
 
 Life = Optional[float]
-PROTOCOL = 5            # of pickle, not the highest: programs with a newer Python share the table with older ones
-COMPRESSED_FROM = 1024  # bytes. An entry has 10 KiB by default, which few pages fit into as they are
+PROTOCOL = 5            # The pickle protocol is fixed, so that programs with different Python versions can share a table.
+# Values of this many bytes or more are compressed, because few web pages would otherwise fit into the default limit of 10 KiB.
+COMPRESSED_FROM = 1024
 CUSTOM = b"\0"          # precedes the output of a serializer other than pickle
-DECIMAL = frozenset(b"-0123456789")  # the first byte of a counter. No pickle and no output of zlib.compress begins with one of these
+# The possible first bytes of a counter. Neither a pickle nor the output of zlib.compress begins with one of them.
+DECIMAL = frozenset(b"-0123456789")
 UNSUPPORTED_FOR = 60.0  # seconds until a table that has refused an atomic increment is asked again
-TOUCHES = 5             # tries while others write the key
+TOUCHES = 5             # the number of attempts while other clients keep changing the key
 HURRIED_TIMEOUT = 0.1   # seconds for each call of a cache that carries on during an outage
 HURRIED_FOR = 10.0      # seconds until a call gets the full timeout again
 Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 class NoNumber(Exception):
-    """Ends an update of a key that has no value."""
+    """Aborts the update of a key that does not exist."""
 
 
 def is_over(life: Life) -> bool:
@@ -66,19 +68,20 @@ def in_outage(result: Callable[..., Any]) -> Callable[[Method], Method]:
 
 
 class Cache:
-    """All its keys begin with `prefix`: `clear` leaves the others of the table alone."""
+    """A cache whose keys all begin with `prefix`, so that clear() leaves the table's other keys alone."""
 
     def __init__(self, store: Store, table: str, prefix: str, ignore_unavailable: bool = False, atomic_incr: bool = True) -> None:
         self.name, self.prefix, self.ignore_unavailable = table, prefix, ignore_unavailable
         self.patient, self.hurried = store.table(table, merge="latest"), store.table(table, merge="latest", timeout=HURRIED_TIMEOUT)
         self.serializer: Any = None  # an object with dumps() and loads() that replaces pickle
         self.hurried_until = 0.0
-        self.atomic_from = 0.0 if atomic_incr else float("inf")  # until then, increments read and write the value
+        # Until this time, an increment reads and rewrites the value instead of using the atomic call.
+        self.atomic_from = 0.0 if atomic_incr else float("inf")
         self.quiet_until: Dict[str, float] = {}
 
     @property
     def table(self) -> Table[bytes]:
-        """During an outage, a page with many cache calls must not wait out the full timeout for each."""
+        """The table to use now. It has a short timeout during an outage, so that a page with many cache calls does not wait long for each."""
         return self.hurried if self.hurried_until and time.monotonic() < self.hurried_until else self.patient
 
     def packed(self, value: Any) -> bytes:
@@ -100,7 +103,8 @@ class Cache:
         return self.serializer.loads(data[len(CUSTOM):]) if self.serializer else pickle.loads(data)
 
     def value_of(self, entry: Entry[bytes]) -> Any:
-        """Evicts a key whose latest value expires before an older sibling, because the older value would then be served again."""
+        """Decodes a value. If the latest sibling expires before an older one, the key is also evicted, because the older value would
+        reappear."""
         if len(entry._versions) > 1 and entry._end() and any(not 0 < one.get(EXPIRES, 0) <= (entry._end() or 0) for one in entry._versions):
             data = entry.value_or(b"")
             with contextlib.suppress(AshlarError):
@@ -115,7 +119,7 @@ class Cache:
 
     @in_outage(lambda keys: {})
     def get_many(self, keys: Iterable[str]) -> Dict[str, Any]:
-        """Those that are there."""
+        """Returns the values of the keys that exist."""
         wanted = list(keys)
         entries = self.table.get_many(self.prefix + key for key in wanted)
         return {key: self.value_of(entry) for key, entry in zip(wanted, entries) if entry.exists}
@@ -126,7 +130,7 @@ class Cache:
 
     @in_outage(lambda *_: False)
     def set(self, key: str, value: Any, life: Life) -> bool:
-        """False: the nodes do not take it. The value before it is removed then, since it is out of date."""
+        """Returns False if the value is too large for the nodes. The previous value is then removed, because it is out of date."""
         data = self.packed(value)
         if is_over(life):
             self.table.remove(self.prefix + key)
@@ -141,7 +145,7 @@ class Cache:
 
     @in_outage(lambda values, life: list(values))
     def set_many(self, values: Mapping[str, Any], life: Life) -> List[str]:
-        """Gives the keys whose values the nodes do not take."""
+        """Returns the keys whose values were too large to be stored."""
         if is_over(life):
             remove_keys(self.table, [self.prefix + key for key in values])
             return []
@@ -155,14 +159,14 @@ class Cache:
 
     @in_outage(lambda *_: False)
     def add(self, key: str, value: Any, life: Life) -> bool:
-        """Stores it where nothing is. Of two at the same moment both may hear True, except in a serial table."""
+        """Stores the value only if the key does not exist. Two concurrent calls may both return True, except in a serial table."""
         data, entry = self.packed(value), self.table.get(self.prefix + key)
         if entry.exists or is_over(life):
             return not entry.exists
         entry.value = data
         try:
             return self.table.save_if_unchanged(entry, ttl=ttl_of(life))
-        except OutcomeUnknown as why:  # as when its node was killed
+        except OutcomeUnknown as why:  # For example, the node was killed during the write.
             return bool(why.settle()) if self.table._calls.serial else data in self.table.get(self.prefix + key).siblings
         except Rejected as why:
             self.not_stored(why)
@@ -170,7 +174,7 @@ class Cache:
 
     @in_outage(lambda *_: False)
     def touch(self, key: str, life: Life) -> bool:
-        """Gives the value another life. Only if it is unchanged: else it would come back in the place of a newer one."""
+        """Gives the value a new TTL. The write is conditional, so that it cannot put the old value back in place of a newer one."""
         if is_over(life):
             return self.delete(key)
         for _ in range(TOUCHES):
@@ -257,7 +261,7 @@ class Cache:
         return True
 
     def not_stored(self, why: Rejected) -> None:
-        """A page that is too large for the cache is still served. Any other refusal is the program's to hear."""
+        """Logs a value that is too large for the cache, so that its page is still served. Raises any other rejection."""
         if not is_too_large(why):
             raise why
         self.warn("a value was not cached in table %s: %s", why)

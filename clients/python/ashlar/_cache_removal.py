@@ -1,7 +1,7 @@
 """Removes many entries of a cache with few requests.
 
-The API has no batch of removals. So a batch of writes stores each value again with the shortest TTL. A marker would be smaller, but older
-libraries would take it for a value. The call returns when the values have expired, which takes a second at a node before 0.13.0.
+The API has no batch removal, so a batch write stores each value again with the shortest TTL. A marker would be smaller, but older libraries
+would mistake it for a value. The call returns when the values have expired, which takes a second on nodes before 0.13.0.
 """
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from .blocking import Table
 from .errors import NO_SPACE, AshlarError, Rejected
 
 EXPIRED = 1  # seconds until every node has let the values expire
-FEW = 100    # up to so many entries are removed one by one, which is faster than waiting for them to expire
+FEW = 100    # Up to this many entries are removed one by one, which is faster than waiting for them to expire.
 SHORTEST_TTL = ttl_fields(0.001, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
 
 

@@ -1,4 +1,4 @@
-"""The calls of a table as steps, for blocking programs and for asyncio alike. The public classes say what each does."""
+"""Implements the calls of a table as generators of steps (see _rules.py), which the blocking and the asyncio client both run."""
 from __future__ import annotations
 
 import math
@@ -19,16 +19,16 @@ V = TypeVar("V")
 R = TypeVar("R")
 Change = Callable[[Any], Any]
 LIMIT_MAX = 60.0
-UNREAD = 60.0  # seconds until a write tries again to read a table that it may not
-SPARE = 1.25  # times the life that a touch asks for, as nodes give it
-TOUCHES = 3  # tries at a node that does not touch, while others write the key
-TIME_MIN = 0.05  # seconds for one more try: with less its outcome would be unknown
+UNREAD = 60.0  # seconds for which writes skip their initial read after the table has denied a read
+SPARE = 1.25  # Like a node, an emulated touch grants this multiple of the requested TTL.
+TOUCHES = 3  # the number of attempts to emulate a touch while other clients keep changing the key
+TIME_MIN = 0.05  # The seconds that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
-TABLE = api.GET_REQUEST_TABLE  # as in every request
+TABLE = api.GET_REQUEST_TABLE  # The table's name has this field ID in every request.
 
 
 class Replacing(NamedTuple):
-    """A call that puts a value in the place of another, and the numbers of its fields."""
+    """The name and the Thrift field IDs of a call that replaces a value: put or put_if."""
 
     call: bytes
     key: int
@@ -65,13 +65,14 @@ class Calls(Generic[V]):
 
     @property
     def serial(self) -> bool:
-        """As far as is known: ready() finds out."""
+        """Whether the table is known to be serial. This may be wrongly False until ready() has run."""
         return self.table in self.core.serial
 
-    # One key.
+    # Calls on a single key.
 
-    def settled(self, entry: Entry[V], latest: bool = False) -> Optional[V]:
-        """The one value of an entry. `latest`: of several the latest will do, where the program has no other way."""
+    def resolved_value(self, entry: Entry[V], latest: bool = False) -> Optional[V]:
+        """Returns the entry's value, merging any siblings. If the table has no `merge`, `latest` picks the newest sibling instead of
+        raising SiblingsError."""
         found = entry._versions
         if len(found) == 1:
             value: V = self.load(found[0][VALUE])
@@ -105,17 +106,17 @@ class Calls(Generic[V]):
             (self.core.serial.add if good.get(api.GET_RESPONSE_SERIAL) else self.core.serial.discard)(self.table)
         return Entry(self, key, good.get(api.GET_RESPONSE_VALUES) or [], good.get(api.GET_RESPONSE_CONTEXT, b""))
 
-    def glance(self, key: bytes, limits: Limits) -> Steps[Entry[V]]:
-        """What a write has to know of the key: not its values."""
+    def read_context(self, key: bytes, limits: Limits) -> Steps[Entry[V]]:
+        """Reads the causal context and the metadata of a key, without its values."""
         return self.read(key, limits, WITHOUT_VALUES)
 
     def ready(self, key: bytes, limits: Limits) -> Steps[None]:
-        """Before a write that no get came before: only a get tells whether the latest write wins."""
+        """Ensures that the table has been read once before a write, because only a read reveals whether it is a last_write_wins table."""
         if self.table not in self.core.latest_wins:
-            yield from self.glance(key, limits)
+            yield from self.read_context(key, limits)
 
     def before(self, read: Steps[R]) -> Steps[Optional[R]]:
-        """What the read before a put or a remove gives; None: the program may not read, so the node must do that."""
+        """Runs the read that precedes a put or a remove. Returns None if the client has no read permission; the write must then overwrite."""
         if self.core.unread and self.core.unread.get(self.table, 0.0) > self.core.clock():
             return None
         try:
@@ -125,12 +126,13 @@ class Calls(Generic[V]):
             return None
 
     def to_replace(self, key: bytes, limits: Limits) -> Steps[Optional[Entry[V]]]:
-        """What a put or a remove replaces; None: whatever is there. In a serial table that is safe to repeat, and a context would be a condition."""
-        entry = None if self.serial else (yield from self.before(self.glance(key, limits)))
+        """Reads the entry that a put or a remove will replace, or returns None if the write should overwrite unconditionally. A serial
+        table needs no read: its overwrites are safe to retry, and a context would make the write conditional."""
+        entry = None if self.serial else (yield from self.before(self.read_context(key, limits)))
         return None if self.serial else entry
 
     def send(self, request: Try, key: bytes, limits: Limits) -> Steps[Fields]:
-        """The write of one key."""
+        """Sends a single-key write. In a serial table, an OutcomeUnknown that it raises can be settled."""
         if self.serial:
             request.settle = lambda error, timeout: self.core.run(self.settle(key, request.rid, self.limits(timeout, None), error))
         try:
@@ -140,7 +142,7 @@ class Calls(Generic[V]):
             raise
 
     def settle(self, key: bytes, rid: bytes, limits: Limits, error: Optional[OutcomeUnknown] = None) -> Steps[bool]:
-        """Whether the write with this id was made. The result of an increment is stored in `error`."""
+        """Returns whether the write with the request ID `rid` was applied. The result of an increment is stored in `error`."""
         before = self._name + text(api.SETTLE_REQUEST_KEY, key) + text(api.SETTLE_REQUEST_REQUEST_ID, rid[-16:])
         try:
             good = yield from self.core.call(Try(b"settle", self.table, before, api.SETTLE_REQUEST_OPTIONS), key, limits)
@@ -157,14 +159,14 @@ class Calls(Generic[V]):
         raw, limits = key_bytes(key), self.limits(timeout, consistency)
         entry = yield from (self.read(raw, limits) if touch is None else self.touch(raw, duration("touch", touch), limits))
         if len(entry._versions) > 1:
-            entry.value  # merges, or raises SiblingsError
+            entry.value  # Evaluating the property merges the siblings or raises SiblingsError.
         return entry
 
     def touch(self, key: bytes, seconds: float, limits: Limits) -> Steps[Entry[V]]:
         """A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
         cluster has missed is never turned into a write, because that write would survive a concurrent remove."""
         for _ in range(TOUCHES):
-            wanted = time.time() + seconds - min(seconds / 10, 1)  # clocks differ a little
+            wanted = time.time() + seconds - min(seconds / 10, 1)  # Allow for a little clock skew.
             entry = yield from self.read(key, limits, ttl_fields(seconds, api.GET_REQUEST_TOUCH_S, api.GET_REQUEST_TOUCH_MS))
             end = entry._end()
             if not end or end / 1e6 >= wanted:
@@ -175,25 +177,27 @@ class Calls(Generic[V]):
                 if (yield from self.replace_if_unchanged(entry, self.encoded(entry), math.ceil(SPARE * seconds), limits)):
                     break
             except (Unavailable, OutcomeUnknown):
-                break  # the read stands, as when too few replicas take a touch: `expires` tells
+                break  # The read is still valid, and the entry's `expires` shows that the TTL was not extended.
         return entry
 
-    def within_life(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[float]], Steps[R]]) -> Steps[R]:
-        """What `write` gives. A node refuses an end that has passed, by its clock: one more second is the least that it takes then."""
+    def write_with_expiry(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[float]], Steps[R]]) -> Steps[R]:
+        """Calls `write` with `ttl`, or with None to keep the entry's expiry time. A node rejects an expiry time that has passed by its own
+        clock, so the write is then retried with a TTL of one second."""
         try:
             return (yield from write(None if ttl is None else ttl_seconds(ttl)))
         except Rejected as why:
             if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:
                 raise
-            # In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
-            return (yield from write(entry._life()[0] if self.serial else 1))
+            # A serial table may have rejected the request ID instead, so the remaining TTL is sent. It would not replace an expired value
+            # anyway.
+            return (yield from write(entry._remaining_ttl()[0] if self.serial else 1))
 
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
-        yield from self.within_life(entry, ttl, lambda life: self.replace(entry, data, life, limits))
+        yield from self.write_with_expiry(entry, ttl, lambda seconds: self.replace(entry, data, seconds, limits))
 
     def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[float]) -> Try:
-        """Puts a value in the place of what the entry has read."""
-        seconds, end = entry._life() if ttl is None else (ttl, 0)
+        """Builds a request that replaces the versions that the entry was read from."""
+        seconds, end = entry._remaining_ttl() if ttl is None else (ttl, 0)
         left = ttl_fields(seconds, at.ttl, at.ttl_ms)
         context = b"" if self.serial and not entry._versions else entry._context
         before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, context), left))
@@ -202,7 +206,7 @@ class Calls(Generic[V]):
     def replace(self, entry: Entry[V], data: bytes, ttl: Optional[float], limits: Limits) -> Steps[None]:
         request = self.replacing(PUT, entry, data, ttl)
         yield from self.ready(entry.key_bytes, limits)
-        if self.serial:  # a put with the context of nothing would replace whatever has come since
+        if self.serial:  # A plain put with an empty context would overwrite any value written since the read.
             if not (yield from self.replace_if_unchanged(entry, data, ttl, limits)):
                 raise Rejected("nothing was written, because the key has changed since the entry was read: read it again, or use update()", CONFLICT)
             return
@@ -211,36 +215,36 @@ class Calls(Generic[V]):
 
     def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         data, limits = self.dump(value), self.limits(timeout, consistency)
-        life = ttl_fields(ttl, PUT.ttl, PUT.ttl_ms)
+        encoded_ttl = ttl_fields(ttl, PUT.ttl, PUT.ttl_ms)
         raw = key_bytes(key)
         try:
-            yield from self.put_once(raw, data, life, limits)
+            yield from self.put_once(raw, data, encoded_ttl, limits)
         except Rejected as why:
             if not is_crowded(why):
                 raise
-            yield from self.put_once(raw, data, life, limits)
+            yield from self.put_once(raw, data, encoded_ttl, limits)
 
-    def put_once(self, raw: bytes, data: bytes, life: bytes, limits: Limits) -> Steps[None]:
+    def put_once(self, raw: bytes, data: bytes, encoded_ttl: bytes, limits: Limits) -> Steps[None]:
         entry = yield from self.to_replace(raw, limits)
         kind, replaces = (OVERWRITE, flag(api.PUT_REQUEST_OVERWRITE, True)) if entry is None else (WRITE, text(PUT.context, entry._context))
-        before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), replaces, life))
+        before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), replaces, encoded_ttl))
         yield from self.send(Try(b"put", self.table, before, PUT.options, kind, new_id()), raw, limits)
 
-    def mine(self, entry: Entry[V]) -> None:
+    def check_origin(self, entry: Entry[V]) -> None:
         if not isinstance(entry, Entry):
             raise Rejected(f"expected an entry returned by get(), not {type(entry).__name__}")
         if entry._calls.core is not self.core or entry._calls.table != self.table:
             raise Rejected(f"the entry was not read from table {self.table!r} of this store: use put() to copy a value")
 
     def save(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
-        self.mine(entry)
+        self.check_origin(entry)
         yield from self.write(entry, self.encoded(entry), ttl, self.limits(timeout, consistency))
 
     def save_if_unchanged(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float],
                           consistency: Optional[Consistency]) -> Steps[bool]:
-        self.mine(entry)
+        self.check_origin(entry)
         data, limits = self.encoded(entry), self.limits(timeout, consistency)
-        return (yield from self.within_life(entry, ttl, lambda life: self.replace_if_unchanged(entry, data, life, limits)))
+        return (yield from self.write_with_expiry(entry, ttl, lambda seconds: self.replace_if_unchanged(entry, data, seconds, limits)))
 
     def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[float], limits: Limits, only_serial: bool = False) -> Steps[bool]:
         request = self.replacing(PUT_IF, entry, data, ttl)
@@ -251,7 +255,7 @@ class Calls(Generic[V]):
         stored = bool(good.get(api.PUT_IF_RESPONSE_STORED))
         if stored:
             entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl, good.get(api.PUT_IF_RESPONSE_WRITTEN_US))
-        elif request.landed and not self.serial:  # there a repeat is answered as the first try was
+        elif request.landed and not self.serial:  # A serial table answers a retry with the result of the first attempt.
             raise OutcomeUnknown("the write may or may not have been applied: the response to the first attempt was lost, and the key has changed since")
         return stored
 
@@ -276,7 +280,7 @@ class Calls(Generic[V]):
     def update_once(self, key: Key, change: Change, ttl: Optional[Ttl], limits: Limits) -> Steps[Optional[Entry[V]]]:
         """Returns None if another write came first."""
         entry = yield from self.read(key_bytes(key), limits)
-        value = change(self.settled(entry, latest=True))
+        value = change(self.resolved_value(entry, latest=True))
         if value is None:
             raise Rejected("the function passed to update() returned None: it must return the new value")
         entry.value = value
@@ -289,9 +293,10 @@ class Calls(Generic[V]):
         return entry
 
     def only_serial(self, call: str, key: bytes, limits: Limits) -> Steps[None]:
-        """Before anything is written: an older node would not refuse it, and let two clients win."""
+        """Rejects the call unless the table is serial. The client must check this, because an older node would accept the write and could
+        let two clients succeed."""
         if not self.serial:
-            yield from self.glance(key, limits)
+            yield from self.read_context(key, limits)
         if not self.serial:
             raise Rejected(f"{call} requires a serial table, and {self.table!r} is not one: "
                            "create one with `ashlar table create NAME --resolver serial`", UNSUPPORTED)
@@ -306,7 +311,7 @@ class Calls(Generic[V]):
     def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[bool]:
         limits = self.limits(timeout, consistency)
         if isinstance(what, Entry):
-            self.mine(what)
+            self.check_origin(what)
             entry = what
         else:
             found = yield from self.to_replace(key_bytes(what), limits)
@@ -326,7 +331,7 @@ class Calls(Generic[V]):
         except (Rejected, OutcomeUnknown) as why:
             if why.code != CONFLICT or not self.serial:
                 raise
-            # What was read is not there any more: perhaps by a try whose answer was lost.
+            # The version that was read is gone, perhaps because an attempt whose response was lost removed it.
             if not (request.landed and (yield from self.settle(entry.key_bytes, request.rid, limits))):
                 return False
             good = {api.REMOVE_RESPONSE_FOUND: True}
@@ -337,10 +342,10 @@ class Calls(Generic[V]):
         request = Try(b"remove", self.table, self._name + text(api.REMOVE_REQUEST_KEY, key), api.REMOVE_REQUEST_OPTIONS, OVERWRITE, new_id())
         return bool((yield from self.send(request, key, limits)).get(api.REMOVE_RESPONSE_FOUND))
 
-    # Values that merge.
+    # CRDTs.
 
     def operate(self, key: Key, steps: Sequence[bytes], limits: Limits) -> Steps[Optional[int]]:
-        """Of a counter gives the sum, where the node tells it."""
+        """Sends a CRDT operation. Returns the counter's new value if the node reports one."""
         if not 1 <= len(steps) <= 100:
             raise Rejected(f"a CRDT operation must have 1 to 100 changes, not {len(steps)}")
         raw = key_bytes(key)
@@ -351,7 +356,7 @@ class Calls(Generic[V]):
         return total
 
     def add(self, key: Key, amount: int, path: Path, limits: Limits) -> Steps[int]:
-        """Adds to a counter, and gives the sum."""
+        """Adds to a counter and returns its new value."""
         total = yield from self.operate(key, [step("increment", amount, path)], limits)
         if total is not None:
             return total
@@ -361,8 +366,8 @@ class Calls(Generic[V]):
             raise OutcomeUnknown(f"the counter was changed, but its new value could not be read: {why.args[0]}", why.code, why.tries) from why
 
     def merged(self, kind: str, key: Key, path: Path, limits: Limits, end_of: int = READ) -> Steps[Any]:
-        """The value of a counter, a set, a register or a map, or of such a field of a map. `end_of` a write: who gives the read up
-        must hear that something is written."""
+        """Reads a counter, a set, a register or a map, or such a field of a map. Pass WRITE as `end_of` if the read completes a write, so
+        that a caller that cancels the read learns that something was written."""
         entry = yield from self.read(key_bytes(key), limits, kind=end_of)
         found, whole = entry._versions, "map" if path else kind
         other = [kind for kind in (one.get(api.VERSION_VALUE_KIND, b"plain").decode() for one in found) if kind != whole]
@@ -385,7 +390,7 @@ def is_crowded(why: AshlarError) -> bool:
 
 
 def reading(limits: Limits) -> Limits:
-    """`any` is a level of writes alone, which a table may have for both."""
+    """Returns the limits for a read. The consistency level `any` exists only for writes, so a read uses `one` instead."""
     return limits._replace(level=ONE) if limits.level == ANY else limits
 
 

@@ -67,7 +67,7 @@ class Channel(Pool):
 
 
 class TaskChannel(Streams):
-    """The asyncio form of Channel."""
+    """The asyncio counterpart of Channel."""
 
     def __init__(self, streams: Streams, only_long_polls: bool = False) -> None:
         super().__init__(streams.core, streams.tls, 1, is_main=False)
@@ -75,7 +75,7 @@ class TaskChannel(Streams):
 
     def __del__(self) -> None:
         """The event loop refers to the connections, so they would outlive an iterator that was left with `break`."""
-        with contextlib.suppress(Exception):  # At the end of the program anything may be gone.
+        with contextlib.suppress(Exception):  # While the interpreter exits, modules and event loops may already be gone.
             for one in self.alive():
                 one.loop.call_soon_threadsafe(one.end)
 
@@ -120,7 +120,8 @@ class TaskChannel(Streams):
             written.cancel()
 
     def disconnect(self, keep: str = "") -> None:
-        """Connections that are being opened go on, since that may take longer than one attempt."""
+        """Closes the connections to all nodes except `keep`. Those that are still being opened stay, because opening may take longer than
+        one attempt."""
         for here in self.alive():
             for one in (one for node, peer in here.peers.items() if node != keep for one in peer.connections if not one.ready):
                 here.run(one.end, "")

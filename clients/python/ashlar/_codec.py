@@ -1,7 +1,7 @@
-"""Framed binary Thrift, as much of it as the client API needs.
+"""The subset of Thrift's framed binary protocol that the client API needs.
 
-A request is written field by field, in the order of their numbers. An answer is read into dicts {field number: value}, whatever
-fields a newer node adds. _api.py names the numbers of Ashlar's fields; those in this file are Thrift's own.
+A request is written field by field, in the order of the field IDs. A response is decoded into dicts of the form {field ID: value}, so it
+may contain fields that this library does not know. _api.py names Ashlar's field IDs; the numbers in this file are Thrift's own.
 """
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ from . import _api as api
 Fields = Dict[int, Any]
 
 BOOL, BYTE, DOUBLE, I16, I32, I64, BYTES, STRUCT, MAP, SET, LIST = 2, 3, 4, 6, 8, 10, 11, 12, 13, 14, 15
-ANSWER_MAX = 256 << 20  # bytes; nodes keep far below
+ANSWER_MAX = 256 << 20  # The size limit of a response in bytes, which is far above what nodes send.
 UNKNOWN_CALL = "the node runs an older release that does not support this call"
 
 _text, _i32, _i64 = struct.Struct(">BhI"), struct.Struct(">Bhi"), struct.Struct(">Bhq")
 _head = struct.Struct(">I4sI")
 _int, _long = struct.Struct(">i").unpack_from, struct.Struct(">q").unpack_from
-_int_field, _long_field, _size_field = (struct.Struct(">xH" + kind).unpack_from for kind in "iqI")  # its number, and what follows
+# Each of these unpacks a field's ID and its value or size.
+_int_field, _long_field, _size_field = (struct.Struct(">xH" + kind).unpack_from for kind in "iqI")
 _whole = int.from_bytes
 
 
 class BadFrame(Exception):
-    """Bytes that are no answer to the call: its connection must be closed."""
+    """The received bytes are not a valid response to the call, so the connection must be closed."""
 
 
 def text(number: int, data: bytes) -> bytes:
@@ -48,19 +49,20 @@ def nested(number: int, *fields: bytes) -> bytes:
 
 
 def listed(number: int, kind: int, items: "list[bytes]") -> bytes:
-    """Structs without their last byte, or texts without their field."""
+    """Encodes a list field. Each item is already encoded: a struct with its stop byte, or a string with its length."""
     return b"\x0f" + number.to_bytes(2, "big") + bytes([kind]) + len(items).to_bytes(4, "big") + b"".join(items)
 
 
 def frame(call: bytes, number: int, *fields: bytes) -> bytes:
-    """The whole request: `fields` are those of the call's one request struct."""
+    """Encodes a complete request. `fields` are the encoded fields of the call's only argument, its request struct."""
     body = b"".join(fields)
     size = len(call)
     return b"".join((_head.pack(17 + size + len(body), b"\x80\1\0\1", size), call, number.to_bytes(4, "big"), b"\x0c\0\1", body, b"\0\0"))
 
 
 def _read(data: bytes, at: int, kind: int) -> Tuple[Any, int]:
-    """A value that is no struct."""
+    """Decodes the value of type `kind` at offset `at`, and returns it with the offset that follows it. Unused types are skipped and read as
+    None."""
     if kind == BYTES:
         end = at + 4 + _whole(data[at:at + 4], "big")
         return data[at + 4:end], end
@@ -100,7 +102,7 @@ def _struct(data: bytes, at: int) -> Tuple[Fields, int]:
     out: Fields = {}
     while True:
         kind = data[at]
-        if kind == I32:  # the most frequent ones without a call
+        if kind == I32:  # The most frequent types are decoded inline, which saves a function call.
             number, value = _int_field(data, at)
             out[number] = value
             at += 7
@@ -120,18 +122,19 @@ def _struct(data: bytes, at: int) -> Tuple[Fields, int]:
 
 
 def failure(code: int, detail: bytes, safe: bool) -> Fields:
-    """A StoreError that no node has sent."""
+    """Builds a StoreError for a failure that the library itself has detected."""
     return {api.STORE_ERROR_ERROR_CODE: code, api.STORE_ERROR_DETAIL: detail, api.STORE_ERROR_RETRY_SAFE: safe}
 
 
 def refusal(bad: Fields) -> Tuple[int, str, bool]:
-    """Of a StoreError: its code, its sentence, and whether a write may have been made. Nodes before 0.3.0 do not say that."""
+    """Returns the code and the message of a StoreError, and whether the write may have been applied. Nodes before 0.3.0 do not report the
+    latter, so it is then inferred from `retry_safe`."""
     return (bad[api.STORE_ERROR_ERROR_CODE], bad.get(api.STORE_ERROR_DETAIL, b"").decode(errors="replace"),
             bool(bad.get(api.STORE_ERROR_MAY_HAVE_LANDED, not bad.get(api.STORE_ERROR_RETRY_SAFE))))
 
 
 def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]]:
-    """(the response, None) or (None, the StoreError). `data` is a frame without its length. Anything else raises BadFrame."""
+    """Decodes a frame without its length prefix into (response, None) or (None, StoreError). Raises BadFrame for anything else."""
     try:
         named = 8 + _whole(data[4:8], "big")
         if data[:3] != b"\x80\1\0" or _whole(data[named:named + 4], "big") != number:
@@ -141,7 +144,7 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
         raise BadFrame("malformed response") from None
     if end != len(data):
         raise BadFrame("malformed response")
-    if data[3] == 3:  # Thrift's own exception: the node does not know the call
+    if data[3] == 3:  # This is a TApplicationException, which means that the node does not know the call.
         return None, failure(api.ERROR_UNSUPPORTED, UNKNOWN_CALL.encode() + b": " + result.get(1, b""), True)
     good, bad = result.get(0), result.get(1)
     if not isinstance(good if bad is None else bad, dict):
@@ -150,6 +153,6 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
 
 
 def number_of(data: bytes) -> int:
-    """The number of the call that a frame answers; -1 if it is none."""
+    """Returns the sequence number in a response, or -1 if the frame is not a Thrift message."""
     named = 8 + _whole(data[4:8], "big")
     return _whole(data[named:named + 4], "big") if data[:3] == b"\x80\1\0" and len(data) >= named + 4 else -1

@@ -1,4 +1,4 @@
-"""What connect() is given, and what stands for it in the environment."""
+"""Interprets the arguments of connect(), and the environment variables that supply their defaults."""
 from __future__ import annotations
 
 import os
@@ -12,13 +12,13 @@ from ._rules import Core, Event
 from .errors import Rejected
 
 PORT = 7311
-PARTIAL_CHAIN = ssl.VerifyFlags(0x80000)  # the authority may be an intermediate one; Python has a name for it since 3.10
+PARTIAL_CHAIN = ssl.VerifyFlags(0x80000)  # Allows an intermediate CA as the trust anchor. Python has a name for this flag only since 3.10.
 Nodes = Union[str, Sequence[str], None]
 Tls = Union[ssl.SSLContext, str, "os.PathLike[str]", None]
 
 
 def addresses_of(nodes: Nodes, usual: int = PORT) -> List[str]:
-    """As host:port each; the port of nodes where none is named."""
+    """Normalises each address to host:port, with `usual` as the default port."""
     if not nodes:
         nodes = os.environ.get("ASHLAR_ENDPOINTS") or f"127.0.0.1:{PORT}"
     found = []
@@ -33,15 +33,16 @@ def addresses_of(nodes: Nodes, usual: int = PORT) -> List[str]:
 
 
 def lenient(context: ssl.SSLContext) -> ssl.SSLContext:
-    """Python 3.13 turns on strict checks, which reject CAs that the nodes and the command accept."""
+    """Turns off the strict checks of Python 3.13, which reject CAs that the nodes and the CLI accept."""
     context.verify_flags = (context.verify_flags | PARTIAL_CHAIN) & ~ssl.VERIFY_X509_STRICT
     return context
 
 
 class Keys:
-    """The certificates of a folder, as they are now: they are renewed while the program runs."""
+    """The TLS certificates in a directory. They are reloaded when the files change, because they may be renewed while the program runs."""
 
-    FILES = (("authority.crt", "client.crt", "client.key"), ("ca.crt", "tls.crt", "tls.key"))  # the second as cert-manager has them
+    # The second set of names is the one that cert-manager uses.
+    FILES = (("authority.crt", "client.crt", "client.key"), ("ca.crt", "tls.crt", "tls.key"))
 
     def __init__(self, folder: str) -> None:
         self.folder = folder
@@ -56,7 +57,7 @@ class Keys:
         return next((names for names in both if os.path.exists(names[0])), both[0])
 
     def context(self) -> ssl.SSLContext:
-        """For a new connection."""
+        """Returns the SSL context for a new connection."""
         names = self.files()
         made = self.made
         try:
@@ -75,7 +76,7 @@ class Keys:
 
 
 def context(tls: Tls) -> Callable[[], Optional[ssl.SSLContext]]:
-    """Asked for each new connection. A folder that `ashlar cert client` made becomes what Python wants."""
+    """Turns the `tls` option into a function that returns the SSL context for each new connection, or None for plaintext."""
     if not tls and (bundle := os.environ.get(VARIABLE, "").strip()):
         tls = lenient(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
         load_bundle(tls, bundle)

@@ -1,4 +1,4 @@
-"""One connection of a blocking program. It can be opened in several goes: a call that has no more time leaves the rest to the next."""
+"""A connection of the blocking client. Opening it can be resumed: if a call runs out of time, the next call continues the handshake."""
 from __future__ import annotations
 
 import _socket
@@ -15,13 +15,13 @@ from ._codec import Fields
 from ._nodes import PATIENCE
 
 CLOSED = "the store was closed"
-OPENING = 2.0  # seconds, however little time each call has
+OPENING = 2.0  # seconds allowed for opening a connection, however short the timeouts of the calls are
 Answer = Tuple[Optional[Fields], Optional[Fields]]
 CONNECTING, SHAKING_HANDS, GREETING, GREETED, READY = range(5)
 
 
 class Late(Exception):
-    """The time is over, and nothing is lost: what is to come can be waited for later."""
+    """The deadline has passed, but the connection is intact, so a later call can go on waiting."""
 
 
 def host_and_port(address: str) -> Tuple[str, int]:
@@ -41,11 +41,11 @@ def sentence(why: BaseException) -> str:
 
 
 def addresses_of(node: str) -> List[Tuple[Any, ...]]:
-    """As the system looks them up. Each has what a socket wants."""
+    """Resolves the node's host name, and returns the results of getaddrinfo()."""
     host, port = host_and_port(node)
     try:
         return list(socket.getaddrinfo(host, port, type=socket.SOCK_STREAM))
-    except UnicodeError as why:  # a name that cannot be one
+    except UnicodeError as why:  # The host name is malformed.
         raise socket.gaierror(socket.EAI_NONAME, f"no such host: {why}") from None
 
 
@@ -64,8 +64,8 @@ def ready(plug: socket.socket, writing: bool, seconds: float) -> bool:
 
 
 class Connection:
-    """Calls `on_close` when it is closed. The pool refers to a connection in use only weakly, so one that an exception has torn from its
-    call is closed by the garbage collector."""
+    """Calls `on_close` when it is closed. The pool holds only a weak reference to a connection that is in use, so if an exception makes a
+    call lose its connection, the garbage collector closes it."""
 
     __slots__ = ("on_close", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "since", "left", "__weakref__")
 
@@ -73,13 +73,13 @@ class Connection:
         self.on_close, self.stage, self.begun = on_close, CONNECTING, time.monotonic()
         self.plug: Any = None
         self.span, self.until, self.since, self.system, self.owed = 0.0, 0.0, 0.0, False, 0
-        self.user: Any = None  # the call that is on it
-        self.left: List[Tuple[Any, ...]] = []  # addresses to try yet
+        self.user: Any = None  # the request that is using the connection
+        self.left: List[Tuple[Any, ...]] = []  # the addresses that have not been tried yet
 
     def __del__(self) -> None:
         try:
             self.close()
-        except Exception:  # at the end of the program anything may be gone
+        except Exception:  # While the interpreter exits, modules may already be gone.
             pass
 
     def close(self) -> None:
@@ -89,13 +89,15 @@ class Connection:
 
     def open(self, addresses: List[Tuple[Any, ...]], name: str, tls: Optional[ssl.SSLContext], hello: bytes,
              greeted: Callable[[Optional[Fields], Optional[Fields]], None], until: float) -> None:
-        """Goes on until the node has answered `hello`: a process that hangs takes connections, too."""
+        """Opens the connection, or resumes opening it. It is ready only once the node has answered `hello`, because a process that hangs
+        still accepts connections."""
         if self.stage == CONNECTING:
             if not self.plug:
                 self.left = addresses
                 self.begin()
             while True:
-                end = min(until, self.since + PATIENCE) if self.left else until  # of several addresses one may lead nowhere
+                # If other addresses remain, do not wait long for this one, which may be unreachable.
+                end = min(until, self.since + PATIENCE) if self.left else until
                 if ready(self.plug, True, end - time.monotonic()):
                     error = self.plug.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
                     if not error:
@@ -121,13 +123,13 @@ class Connection:
         except socket.timeout as why:
             self.late(why, until)
         greeted(*codec.answer(self.read(until)[4:], 0))
-        # The system keeps the time, since Python's own time-outs cost a poll() for each read and write. Not under TLS, and not
-        # where a library such as gevent has put its own sockets in place of Python's.
+        # Prefer the operating system's socket timeouts, because Python's own cost a poll() for each read and write. That is not possible
+        # with TLS, or if a library such as gevent has replaced Python's sockets.
         self.system = not tls and os.name == "posix" and type(self.plug).recv is _socket.socket.recv
         self.stage, self.until = READY, time.monotonic()
 
     def begin(self) -> None:
-        """With the next address."""
+        """Starts to connect to the next address."""
         family, kind, protocol, _, address = self.left[0]
         self.left = self.left[1:]
         if self.plug:
@@ -157,7 +159,7 @@ class Connection:
         return codec.answer(data[4:], number), len(data)
 
     def read(self, until: float) -> bytes:
-        """A whole answer. Late: nothing of it has come."""
+        """Reads a complete response. Raises Late if none of it has arrived by `until`."""
         try:
             data: bytes = self.plug.recv(65536)
         except (BlockingIOError, socket.timeout) as why:
@@ -174,7 +176,7 @@ class Connection:
         raise (codec.BadFrame("timed out waiting for a response") if midway else Late()) from None
 
     def rest(self, data: bytes, until: float) -> bytes:
-        """An answer that comes in pieces."""
+        """Reads the remainder of a response that arrives in several pieces."""
         pieces, size, wanted = [data], len(data), 4
         while data:
             if size >= 4 and wanted == 4:
@@ -197,11 +199,11 @@ class Connection:
         raise codec.BadFrame("the node closed the connection")
 
     def broken(self) -> bool:
-        """Whether the node has closed it while it was idle: nothing else would make it readable."""
+        """Whether the node has closed this idle connection. Nothing else can make an idle connection readable."""
         return ready(self.plug, False, 0)
 
-    def settled(self) -> bool:
-        """Whether nothing is to come any more from the call that left it. The late answer is dropped."""
+    def drop_late_response(self) -> bool:
+        """Discards the late response to the call that abandoned this connection. Returns False if that response has not arrived yet."""
         if not ready(self.plug, False, 0):
             return False
         codec.answer(self.read(time.monotonic() + 1)[4:], self.owed)

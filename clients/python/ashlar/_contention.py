@@ -15,13 +15,13 @@ from typing import Callable, Deque, Dict, Generator, Hashable, NamedTuple, Tuple
 Subject = Tuple[Hashable, ...]  # a table and a key, and for a lock also an event loop
 WINDOW_MIN, WINDOW_MAX = 0.005, 0.25  # seconds
 AGEING, SHRINK_MAX = 0.25, 5  # a pause is divided by 1 + age / AGEING, and by SHRINK_MAX at most
-STALL = 0.25  # seconds after which the caller at the head of a queue no longer holds up the others
+STALL = 0.25  # seconds after which the caller at the head of a queue is skipped
 FORGET = 1.0  # seconds without an update after which a key no longer counts as contended
 REMEMBERED_MAX = 1024  # contended keys
 
 
 class Wait(NamedTuple):
-    """A step that waits until the future is done, or for so many seconds."""
+    """A step that waits until `future` is done, but for at most `seconds`."""
 
     future: "Future[None]"
     seconds: float
@@ -34,12 +34,14 @@ class Queue:
 
 
 class Contention:
-    """What the updates of one store share, or its lock waiters, across threads and event loops."""
+    """The per-key queues of a store's updates or of its lock waiters. All threads and event loops share them."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
-        self.clock, self.lock = clock, threading.RLock()  # The garbage collector may end an abandoned update at any time.
+        # The lock is reentrant, because the garbage collector may finalise an abandoned update at any time.
+        self.clock, self.lock = clock, threading.RLock()
         self.queues: Dict[Subject, Queue] = {}
-        self.windows: Dict[Subject, Tuple[float, float]] = {}  # the window of the last update, and when it ended
+        # For each contended key, the backoff window of its last update and when that update ended.
+        self.windows: Dict[Subject, Tuple[float, float]] = {}
 
     def join(self, subject: Subject, turn: "Future[None]") -> Queue:
         with self.lock:
@@ -62,7 +64,7 @@ class Contention:
                 queue.turns[0].set_result(None)
 
     def skip_stalled(self, subject: Subject, queue: Queue, stall: float = STALL) -> None:
-        """The function of the first caller may be slow, or may itself update the key."""
+        """Removes the head of the queue if it has stalled. Its update function may be slow, or may itself update the same key."""
         with self.lock:
             stalled = queue.turns[0] if queue.turns and self.clock() >= queue.moved + stall else None
         if stalled:
@@ -70,7 +72,7 @@ class Contention:
 
 
 class Contender:
-    """One call of update()."""
+    """The place in the queue and the backoff state of one call of update()."""
 
     def __init__(self, shared: Contention, subject: Subject) -> None:
         self.shared, self.subject, self.began = shared, subject, shared.clock()
@@ -78,7 +80,7 @@ class Contender:
         self.queued, self.conflicts, self.window = False, 0, 0.0
 
     def queue_up(self, until: float) -> Generator[Union[Wait, float], None, bool]:
-        """Returns False if its turn has not come in time."""
+        """Waits for this call's turn, and returns False if the turn has not come by `until`."""
         shared, self.queued = self.shared, True
         queue = shared.join(self.subject, self.turn)
         while not self.turn.done():

@@ -11,7 +11,7 @@ from .errors import AshlarError
 
 Loaded = Optional[Tuple[str, Found]]  # a session and its ID
 Load = Callable[[], Loaded]
-PLACEHOLDER = "(not loaded yet)"  # Without a key, json.dumps() would take the session for empty and call none of its methods.
+PLACEHOLDER = "(not loaded yet)"  # A dummy key. Without one, json.dumps() would treat the session as empty and call none of its methods.
 USES = ("__contains__ __delitem__ __eq__ __getitem__ __ior__ __iter__ __len__ __ne__ __or__ __repr__ __reversed__ __ror__ __setitem__ "
         "copy get items keys pop popitem setdefault update values").split()
 
@@ -83,13 +83,13 @@ class Outcome(NamedTuple):
     """What became of a session at the end of a request."""
 
     name: str              # empty if the browser's cookie must not be set
-    values: Values         # with what other requests have changed
-    written: bool = False  # it was stored or extended
-    ended: bool = False    # the browser's cookie must be deleted
+    values: Values         # including the changes of other requests
+    written: bool = False  # The session was stored or extended.
+    ended: bool = False    # The browser's cookie must be deleted.
 
 
 def load(sessions: Sessions, names: Sequence[str], life: Life) -> Steps[Loaded]:
-    """A request has several cookies with the same name if applications use different paths."""
+    """Loads the first live session among the IDs in `names`. A request has several cookies of one name if applications use different paths."""
     for name in sessions.owner.candidates(names):
         found = yield from sessions.load(name, lambda _: life)
         if found:
@@ -98,8 +98,9 @@ def load(sessions: Sessions, names: Sequence[str], life: Life) -> Steps[Loaded]:
 
 
 def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modified: bool) -> Steps[Outcome]:
-    """The request that may have been a login or a logout changes the ID: one that calls renew() or clear(), or removes the last key.
-    `modified` restarts the lifetime of a session that does not slide, even if its values are the same."""
+    """Stores the session at the end of a request. It gets a new ID if the request may have been a login or a logout, that is, if it called
+    renew() or clear() or removed the last key. `modified` restarts the lifetime of a non-sliding session even if its values are
+    unchanged."""
     found, name = session.found, session.before
     if not found or session.cleared:
         if found:
@@ -119,7 +120,7 @@ def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modif
         stored = yield from sessions.lengthen(name, found, lambda _: life)
     else:
         stored = found
-    if not stored:  # Another request has ended the ID, and the browser may have a new cookie by now.
+    if not stored:  # Another request has ended this ID, and the browser may have a new cookie by now.
         return Outcome("", {})
     return Outcome(name, stored.values, written=stored is not found)
 
@@ -129,7 +130,7 @@ def save_changes(request: Request) -> Steps[Optional[Found]]:
     entry = yield from sessions.read(request.name)
     stored = yield from sessions.save(request.name, request.was, request.now, request.lifetime, entry=entry)
     if stored:
-        with contextlib.suppress(AshlarError):  # The write stands, unless the session was moving at that moment.
+        with contextlib.suppress(AshlarError):  # This read only detects a concurrent move to a new ID, so its failure does not fail the write.
             entry = yield from sessions.calls.get(request.name, None, None, None)
     if entry.value and entry.value.get("ended"):
         yield from request.forward(entry.value)

@@ -1,4 +1,4 @@
-"""What was read under a key, with what the next write of it needs."""
+"""The result of a read: a key's versions, and the causal context that the next write needs."""
 from __future__ import annotations
 
 import math
@@ -16,7 +16,7 @@ EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 
 def key_text(key: bytes) -> str:
-    """Keys are text; bytes that are not UTF-8 stand in it as Python's file names have them."""
+    """Decodes a key. Bytes that are not valid UTF-8 become surrogate escapes, as in Python's file names."""
     return key.decode("utf-8", "surrogateescape")
 
 
@@ -28,7 +28,7 @@ class Origin(Protocol[V]):
     merge: Any
     load: Any
 
-    def settled(self, entry: Entry[V]) -> Optional[V]: ...
+    def resolved_value(self, entry: Entry[V]) -> Optional[V]: ...
 
 
 class Entry(Generic[V]):
@@ -39,7 +39,7 @@ class Entry(Generic[V]):
     def __init__(self, calls: Origin[V], key: bytes, versions: List[Dict[int, Any]], context: bytes) -> None:
         self.key_bytes, self._calls, self._versions, self._context = key, calls, versions, context
         self._value: Any = NOT_YET
-        if len(versions) > 1:  # a write that was repeated may stand there twice
+        if len(versions) > 1:  # A retried write may have been stored twice, so equal values are deduplicated.
             versions = sorted(versions, key=lambda version: version.get(WRITTEN, 0))
             self._versions = list({version[VALUE]: version for version in versions}.values())
 
@@ -64,7 +64,7 @@ class Entry(Generic[V]):
     def value(self) -> Optional[V]:
         """The value, or None if the key does not exist. Siblings are resolved with the table's `merge`."""
         if self._value is NOT_YET:
-            self._value = self._calls.settled(self)
+            self._value = self._calls.resolved_value(self)
         value: Optional[V] = self._value
         return value
 
@@ -93,14 +93,14 @@ class Entry(Generic[V]):
         return max(self._versions, key=lambda version: (version.get(WRITTEN, 0), version[VALUE]))
 
     def _end(self) -> Optional[int]:
-        """Microseconds since 1970; 0: never; None: as the table says. A merged value lives as long as the longest of its siblings, but with
-        merge="latest" the value that wins keeps its own expiry."""
+        """Returns the expiry time in microseconds since 1970, 0 for no expiry, or None if the table's TTL applies. A merged value lives as
+        long as the longest-lived sibling, but with merge="latest" the winning value keeps its own expiry."""
         counted = [self._latest()] if len(self._versions) > 1 and self._calls.merge == "latest" else self._versions
         ends: List[Any] = [one.get(EXPIRES, 0) for one in counted]
         last: Optional[int] = None if not ends or None in ends else 0 if 0 in ends else max(ends)
         return last
 
-    def _life(self) -> Tuple[Optional[int], int]:
+    def _remaining_ttl(self) -> Tuple[Optional[int], int]:
         """The remaining TTL in seconds and the expiry time, or two zeros if the value never expires.
 
         A value that expires has at least one second left. The TTL is None for a new value, which gets the table's TTL."""

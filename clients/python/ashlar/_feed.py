@@ -1,4 +1,4 @@
-"""The follower of a table's change feed, as steps."""
+"""Follows the change feed of a table."""
 from __future__ import annotations
 
 import collections
@@ -59,7 +59,7 @@ def share_fields(share: Share) -> bytes:
 
 
 class Feed(Generic[V]):
-    """Each run of advance() asks for one page and leaves its events in `ready`. It may be abandoned at any step."""
+    """A follower. Each run of advance() requests one page and appends its events to `ready`. A run may be abandoned at any step."""
 
     def __init__(self, calls: Calls[V], since: Optional[bytes], share: Share, from_now: bool, follow: bool, timeout: Optional[float],
                  consistency: Optional[Consistency]) -> None:
@@ -69,14 +69,14 @@ class Feed(Generic[V]):
         self.position = None if since is None else bytes(since)
         inherited = calls._level if calls._level in (QUORUM, LOCAL_QUORUM) else b""  # A feed refuses all other levels.
         self.level = inherited if consistency is None else level(consistency)
-        # The level may be local_quorum unless it is given, and such a position is refused in other data centres.
+        # Unless the level is explicitly quorum, it may be local_quorum, whose positions other data centres reject.
         self.polls, self.backoff = LongPolls(calls, timeout, None, stays_local=self.level != QUORUM), Backoff()
         self.ready: Deque[Change[V]] = collections.deque()
         self.ended = False
         self.lacking_since: Optional[float] = None
 
     def request(self) -> Try:
-        # Without a position it does not wait, because the retry of a failed from_now call would begin later.
+        # A request without a position does not wait, because the retry of a failed from_now request would begin later and miss changes.
         wait = WAIT if self.follow and self.position else 0.0
         fields = b"".join((self.calls._name, text(api.CHANGES_REQUEST_POSITION, self.position) if self.position else b"",
                            i32(api.CHANGES_REQUEST_LIMIT, 0), self.share, i32(api.CHANGES_REQUEST_WAIT_MS, int(wait * 1000)),
@@ -106,10 +106,10 @@ class Feed(Generic[V]):
         else:  # The feed is stalled, as during rebalancing, and the node did not wait.
             yield self.backoff.pause()
 
-    advance = changes  # The `around` hook is told the name of the function.
+    advance = changes  # The `around` hook reports the generator's name, so the method is defined as `changes`.
 
     def judge_node(self, page: Fields) -> None:
-        """Leaves a node that cannot catch up without the change logs of others, because another node may reach them."""
+        """Switches to another node if this one cannot catch up because it cannot reach some change logs."""
         if page.get(api.CHANGES_RESPONSE_CAUGHT_UP) or not page.get(api.CHANGES_RESPONSE_UNREACHABLE):
             self.lacking_since = None
             return

@@ -1,4 +1,4 @@
-"""The atomic increment of serial tables, as steps for blocking programs and for asyncio alike."""
+"""The atomic increment of serial tables, shared by the blocking and the asyncio client."""
 from __future__ import annotations
 
 from typing import Any, Optional
@@ -58,7 +58,7 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
     except OutcomeUnknown as unknown:
         if unknown.code != UNSUPPORTED:
             raise
-        # One attempt was lost, and the next one met an older node. Older nodes can settle, which tells whether the first one counted.
+        # One attempt was lost, and the retry reached a node too old for increments. Such a node can still settle the first attempt.
         if not (yield from calls.settle(raw, request.rid, limits, unknown)):
             raise Rejected("the increment was not applied, because a node does not support it", UNSUPPORTED, unknown.tries) from None
         if unknown.value is None:

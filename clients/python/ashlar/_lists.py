@@ -1,4 +1,4 @@
-"""Lists of keys: those of a prefix or a range, page by page. In a group they come in order, and from its owner."""
+"""Scans of a prefix or a key range, page by page. A scan within one key group is sorted, and is sent to a replica of that group."""
 from __future__ import annotations
 
 import base64
@@ -15,7 +15,7 @@ from ._values import Consistency, Key, key_bytes
 from .errors import AshlarError, Rejected
 
 V = TypeVar("V")
-ASKED_MAX = 2**31 - 1  # entries; a node gives as many as its pages have
+ASKED_MAX = 2**31 - 1  # The largest limit that a request can carry. The node's own page size still applies.
 
 
 class Page(Generic[V]):
@@ -31,7 +31,7 @@ class Page(Generic[V]):
 
 
 class Range(NamedTuple):
-    """Which keys: those with the prefix, from `first` on and below `below`."""
+    """The keys of a scan: those with the prefix, from `first` (inclusive) to `below` (exclusive)."""
 
     prefix: bytes
     first: bytes
@@ -44,12 +44,12 @@ class Range(NamedTuple):
 
 def range_of(prefix: Key, from_key: Optional[Key], to_key: Optional[Key], reverse: bool = False) -> Range:
     first, below = key_bytes(from_key or b""), key_bytes(to_key or b"") or None
-    # What both ends begin with, all keys between them do: that may name a group.
+    # All keys in a range share the common prefix of its bounds, which may identify a key group.
     return Range(key_bytes(prefix) or os.path.commonprefix([first, below or b""]) or b"", first, below, bool(reverse))
 
 
 class Cursor(Generic[V]):
-    """How far a list has come. Each page has the whole time."""
+    """The progress of a scan. Each page gets the full timeout."""
 
     def __init__(self, calls: Calls[V], keys: Range, limit: Optional[int], timeout: Optional[float], consistency: Optional[Consistency],
                  keys_only: bool = False) -> None:
@@ -58,10 +58,10 @@ class Cursor(Generic[V]):
         self.calls, self.keys, self.left, self.keys_only = calls, keys, limit, keys_only
         self.timeout, self.consistency = timeout, consistency
         self.place, self.ended = b"", keys.below is not None and keys.below <= keys.first
-        self.sifts = False  # the node sends keys outside the range
+        self.sifts = False  # whether the node returns keys outside the range, as older nodes do
 
     def scan(self, exact: bool = False) -> Steps[List[Entry[V]]]:
-        """The entries of the node's next page: perhaps none. `exact`: `place` shall be right behind the last one that is wanted."""
+        """Fetches the next page, which may be empty. With `exact`, the page token `place` ends up directly after the last entry returned."""
         calls, keys = self.calls, self.keys
         asked = 0 if self.left is None or self.sifts and not exact else min(self.left, ASKED_MAX)
         before = b"".join((calls._name, text(api.SCAN_REQUEST_PAGE, self.place) if self.place else b"", i32(api.SCAN_REQUEST_LIMIT, asked),
@@ -71,7 +71,7 @@ class Cursor(Generic[V]):
         ends = (text(api.SCAN_REQUEST_FROM_KEY, keys.first) if keys.first else b"") + (text(api.SCAN_REQUEST_TO_KEY, keys.below) if keys.below else b"")
         limits = reading(calls.limits(self.timeout, self.consistency))
         if not calls.core.mapped:
-            yield from calls.core.first_ring(limits, False)  # it tells which tables have groups
+            yield from calls.core.first_ring(limits, False)  # The ring says which tables have key groups.
         group = calls.core.ring.group_of_prefix(calls.table, keys.prefix)
         good = yield from calls.core.call(Try(b"scan", calls.table, before, api.SCAN_REQUEST_OPTIONS, after=ends), group, limits)
         sent = good.get(api.SCAN_RESPONSE_ENTRIES) or []
@@ -104,7 +104,7 @@ def count(cursor: Cursor[V]) -> Steps[int]:
 
 
 def remove_all(cursor: Cursor[V]) -> Steps[int]:
-    """Each key with the context that the list has for it: what others write meanwhile stays."""
+    """Removes each key with the causal context from the scan, so that concurrent writes survive."""
     calls, keys, removed = cursor.calls, cursor.keys, 0
     if not (keys.prefix or keys.first or keys.below):
         raise Rejected("remove_all requires a prefix or a range: to remove a whole table, use `ashlar table drop`")

@@ -1,7 +1,7 @@
-"""Locks in a serial table: a value with a time to live, which its holder renews and removes.
+"""Locks in a serial table. A lock is a value with a TTL, which its holder renews and finally removes.
 
-The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is. The waiters of one store queue up, and
-only the first of them sends requests.
+The value identifies the holder, so after a write with an unknown outcome a read shows who has the lock. The waiters of one store queue up,
+and only the first of them sends requests.
 """
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from ._values import Key, Ttl, duration, key_bytes, seconds_of
 from ._waits import PAUSE_MAX, WAIT, Backoff, LockWaiter, until_expiry
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
-BACKGROUND: Set["asyncio.Task[None]"] = set()  # an event loop keeps only weak references to its tasks
-RELEASES = 3  # tries while renewals that were under way arrive
+BACKGROUND: Set["asyncio.Task[None]"] = set()  # Keeps the tasks alive, because an event loop holds only weak references to them.
+RELEASES = 3  # the number of attempts to release a lock, since renewals still in flight can change the key
 SALT = os.urandom(8)
-RIVAL = 17  # the first bytes of a lock's value, which are the same for all waiters of one queue
+RIVAL = 17  # the length of the prefix of a lock's value that identifies the holder's queue
 
 
 def running_loop() -> int:
@@ -36,18 +36,18 @@ def running_loop() -> int:
 
 
 class Lease:
-    """The rules of a lock, as steps."""
+    """The lock protocol, written as steps that the blocking and the asyncio client both run."""
 
     def __init__(self, calls: Calls[Any], key: Key, ttl: Ttl, timeout: Optional[float]) -> None:
         self.calls, self.key, self.ttl, self.clock = calls, key_bytes(key), duration("ttl", ttl), calls.core.clock
         self.timeout = calls._timeout if timeout is None else timeout
         self.loop = running_loop()
         queue = hash((SALT, os.getpid(), id(calls.core), self.loop)) % 2**64
-        self.holder = b'"%016x%s"' % (queue, os.urandom(8).hex().encode())  # text and JSON, whatever values the table has
+        self.holder = b'"%016x%s"' % (queue, os.urandom(8).hex().encode())  # The quotes make the value readable both as text and as JSON.
         self.context, self.token, self.released = b"", 0, False
-        self.until = 0.0  # counted from before the write was sent, so never later than at the nodes
-        self.why = ""  # the last renewal failed
-        self.unknown: Optional[OutcomeUnknown] = None  # the last attempt to take the lock that may have been applied
+        self.until = 0.0  # When the lock expires. It is counted from before the write was sent, so it is never later than on the nodes.
+        self.why = ""  # why the last renewal failed, or empty if it succeeded
+        self.unknown: Optional[OutcomeUnknown] = None  # The last attempt to acquire the lock that may have been applied.
         self.process = os.getpid()
 
     @property
@@ -63,14 +63,14 @@ class Lease:
         return self.calls.limits(max(min(self.timeout, most), 0.001), None)
 
     def mine(self) -> Entry[Any]:
-        """Another one each time: a renewal and the release may be under way at once."""
+        """Returns a new entry for the held lock. Entries are not shared, because a renewal and the release may run concurrently."""
         return Entry(self.calls, self.key, [{VALUE: self.holder}], self.context)
 
     def is_mine(self, entry: Entry[Any]) -> bool:
         return entry.exists and entry._versions[0][VALUE] == self.holder
 
     def claim(self, entry: Entry[Any], limits: Limits) -> Steps[float]:
-        """Gives until when it is held; 0: the key has changed."""
+        """Writes the lock if the key is unchanged. Returns the time until which the lock is held, or 0 if the key has changed."""
         began = self.clock()
         if not (yield from self.calls.replace_if_unchanged(entry, self.holder, self.ttl, limits, only_serial=True)):
             return 0.0
@@ -131,7 +131,7 @@ class Lease:
             looks = True
 
     def look(self, waiter: LockWaiter, limits: Limits) -> Steps[Entry[Any]]:
-        """While the waiter polls, only this read can reveal a node that hangs, so it soon tries another."""
+        """Reads the lock. While the waiter polls, only this read can reveal a node that hangs, so the read fails over early."""
         if waiter.is_polling:
             grace = min(waiter.polls.grace, self.timeout)
             with contextlib.suppress(Unavailable):  # The nodes may only be slow or far away.
@@ -144,14 +144,14 @@ class Lease:
         return failure.__cause__ if isinstance(failure.__cause__, OutcomeUnknown) else self.unknown
 
     def abandon(self) -> Steps[None]:
-        """Frees a lock that was taken for a caller who has given up."""
+        """Releases a lock that was acquired after its caller had given up."""
         limits = self.limits()
         entry = yield from self.calls.read(self.key, limits)
         if self.is_mine(entry):
             yield from self.calls.remove_read(entry, limits)
 
     def due(self) -> float:
-        """Seconds until the next renewal: after a third of the ttl, or soon if one has failed."""
+        """Returns the seconds until the next renewal, which is due after a third of the TTL, or soon after a failed renewal."""
         left = self.until - self.clock()
         return max(left - 2 * self.ttl / 3, min(self.ttl / 20, left, PAUSE_MAX) if self.why else 0.0, 0.0)
 
@@ -160,11 +160,11 @@ class Lease:
             until = yield from self.claim(self.mine(), self.limits(self.until - self.clock()))
             if not until:
                 entry = yield from self.calls.read(self.key, self.limits(self.until - self.clock()))
-                if self.is_mine(entry):  # by a renewal whose answer was lost
+                if self.is_mine(entry):  # The key was changed by an earlier renewal whose response was lost.
                     self.context, self.why = entry._context, "the response to a renewal was lost"
                 else:
                     self.until, self.why = 0.0, "it was removed or has expired"
-            elif self.held:  # who has seen it lost must not see it held again
+            elif self.held:  # A lock that the application may have seen as lost must never become held again.
                 self.until, self.why = until, ""
         except AshlarError as why:
             self.why = str(why)
@@ -179,7 +179,7 @@ class Lease:
                 removed = yield from self.calls.remove_read(entry, limits)
                 if removed or not self.is_mine(entry := (yield from self.calls.read(self.key, limits))):
                     break
-        except AshlarError as why:  # the program's work is done, and it could do nothing about this
+        except AshlarError as why:  # The application's work is done and the lock will expire, so this is only logged.
             log.warning("a lock in table %s could not be released, and will expire within %g s: %s", self.calls.table, self.ttl, why)
             removed = True
         if not (held and removed):
@@ -201,9 +201,9 @@ class Lock:
 
     @staticmethod
     def take(lease: Lease, wait: Optional[Ttl], run: Run, run_waiting: Run) -> Lock:
-        """`run_waiting` has a separate connection for long polls."""
+        """Acquires the lock. `run_waiting` must have a separate connection for long polls."""
         def clean_up(unknown: OutcomeUnknown) -> None:
-            with contextlib.suppress(AshlarError):  # Otherwise the lock ends with its TTL.
+            with contextlib.suppress(AshlarError):  # If this fails, the lock expires with its TTL.
                 if unknown.settle():
                     run(lease.abandon())
         try:
@@ -245,7 +245,7 @@ class Lock:
         try:
             self.release()
         except LockLost:
-            if kind is None:  # else the program's own error says more
+            if kind is None:  # An exception from the block takes precedence.
                 raise
 
 
@@ -253,7 +253,8 @@ def in_background(work: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
     task = asyncio.ensure_future(work)
     BACKGROUND.add(task)
     task.add_done_callback(BACKGROUND.discard)
-    task.add_done_callback(lambda done: done.cancelled() or done.exception())  # Nobody may be left to hear of a failure.
+    # Retrieve any exception, because nobody may await the task and asyncio would then log it.
+    task.add_done_callback(lambda done: done.cancelled() or done.exception())
     return task
 
 
@@ -327,5 +328,5 @@ class Locking:
         try:
             await self._lock.release()
         except LockLost:
-            if kind is None:  # else the program's own error says more
+            if kind is None:  # An exception from the block takes precedence.
                 raise

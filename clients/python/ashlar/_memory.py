@@ -1,6 +1,6 @@
-"""The nodes behind the address `memory://`, for tests of programs: one, in this process, without a socket or a file.
+"""The in-memory store behind the address `memory://`, which simulates a single node for the tests of applications.
 
-It takes the same requests as a real one, so all else is the library itself. tests/process/cases_memory.py compares the two.
+It handles the same requests as a real node, so the rest of the library runs unchanged. tests/process/cases_memory.py compares the two.
 """
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ OPTIONS = {"get": api.GET_REQUEST_OPTIONS, "put": api.PUT_REQUEST_OPTIONS, "put_
 
 
 def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
-    """An item of a batch stands for itself."""
+    """Processes one item of a batch. Its failure does not affect the other items."""
     try:
         return {at.status: api.STATUS_OK, **work(item)}
     except Refused as why:
@@ -63,7 +63,7 @@ class Table:
         return cell.is_seen_by(context) and (self.resolver != "serial" or bool(cell.alive()))
 
     def order(self, key: bytes) -> Tuple[int, bytes]:
-        """As on nodes it means something within a group alone."""
+        """Returns the sort key for scans. As on real nodes, keys are in order only within a key group."""
         return zlib.crc32(self.log.group_of(key)), key
 
     def scan_entry(self, key: bytes, with_values: bool = True) -> Fields:
@@ -72,7 +72,7 @@ class Table:
 
 
 class Place:
-    """All that the stores of one address share."""
+    """The simulated node, whose tables all stores with the same address share."""
 
     def __init__(self, entry_bytes: int) -> None:
         self.entry_bytes = entry_bytes
@@ -105,7 +105,7 @@ class Place:
         return self.tables[name]
 
     def entry(self, wanted: Fields, at: int, value: bytes = b"") -> Tuple[Table, bytes]:
-        """`at`: where the request has its key."""
+        """Returns the table and the validated key of a request. `at` is the ID of the key's field."""
         table, key = self.table(wanted), wanted[at]
         if not key:
             raise Refused(INVALID_REQUEST, "the key must not be empty")
@@ -115,11 +115,11 @@ class Place:
         return table, key
 
     def now(self) -> int:
-        """Later than before: the latest write is the last one."""
+        """Returns a strictly increasing timestamp in microseconds, so that a later write always wins."""
         self.written = max(self.written + 1, int(time.time() * 1e6))
         return self.written
 
-    # The calls of the API, by their names.
+    # The API calls. answer() looks these methods up by the name of the call.
 
     def hello(self, _: Fields) -> Fields:
         return {}
@@ -209,7 +209,7 @@ class Place:
         table.log.record(key)
         cell.last += 1
         cell.versions = [Version(cell.last, written=self.now(), leaves=leaves)] if leaves else []
-        if all(leaf[0] != cell.last for leaf in leaves.values()):  # An operation that only removes leaves a tombstone.
+        if all(leaf[0] != cell.last for leaf in leaves.values()):  # An operation that only removes elements or fields creates a tombstone.
             cell.versions.append(Version(cell.last))
         out: Fields = {api.PUT_RESPONSE_CONTEXT: cell.context()}
         return {**out, api.PUT_RESPONSE_SUM: json.loads(shown(leaves))} if kind_of(leaves) == "counter" else out
@@ -274,7 +274,7 @@ class Place:
         return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}
 
     def scan(self, wanted: Fields) -> Fields:
-        """A page is known by its last key. The library itself leaves out what is beyond the range."""
+        """The page token contains the last key returned. Range bounds are ignored here, because the library filters by them itself."""
         table, prefix, last = self.table(wanted), wanted.get(api.SCAN_REQUEST_PREFIX, b""), wanted.get(api.SCAN_REQUEST_PAGE)
         if last and not last.startswith(PAGE):
             raise Refused(INVALID_REQUEST, "the page token is not one that a scan returned")
@@ -295,7 +295,7 @@ class Place:
         return out if changed else {**out, NEXT_WRITE: table.log.next_write()}
 
     def changes(self, wanted: Fields) -> Fields:
-        """Every table has a feed."""
+        """Returns the next page of the change feed, which every in-memory table has."""
         table, given = self.table(wanted), wanted.get(api.CHANGES_REQUEST_POSITION)
         level = wanted[api.CHANGES_REQUEST_OPTIONS].get(api.REQUEST_OPTIONS_CONSISTENCY, {}).get(api.CONSISTENCY_LEVEL)
         begin = table.log.position(given, wanted.get(api.CHANGES_REQUEST_SHARE, 1), wanted.get(api.CHANGES_REQUEST_SHARES, 1), level,
@@ -313,7 +313,7 @@ PLACES: Dict[str, Place] = {}
 
 
 def place_of(nodes: Any) -> Optional[Place]:
-    """Every store of an address in this process has the same tables."""
+    """Returns the simulated node for a `memory://` address, or None for any other address. Each address has one such node per process."""
     one = nodes[0] if isinstance(nodes, (list, tuple)) and len(nodes) == 1 else nodes
     if not (isinstance(one, str) and one.startswith(ADDRESS)):
         return None

@@ -19,7 +19,7 @@ class Version:
         self.number, self.value, self.written, self.expires, self.leaves = number, value, written, expires, leaves
 
     def numbers(self) -> List[int]:
-        """The changes that it consists of."""
+        """Returns the numbers of the changes that this version consists of."""
         return [leaf[0] for leaf in self.leaves.values()] if self.leaves else [self.number]
 
     def fields(self, with_value: bool) -> Fields:
@@ -39,8 +39,8 @@ def saw_nothing(context: bytes) -> bool:
 
 
 class Cell:
-    """As on a node, tombstones and expired values stay until a write has seen them. A context consists of the number of the last change,
-    and those of the earlier changes that its holder has not seen."""
+    """The versions of a key. As on a node, tombstones and expired values stay until a write replaces them. A causal context consists of the
+    number of the last change, followed by the numbers of the earlier changes that the client has not seen."""
 
     __slots__ = ("last", "versions")
 
@@ -61,7 +61,7 @@ class Cell:
         return all(known(number) for one in self.versions for number in one.numbers())
 
     def replace(self, context: bytes, value: Optional[bytes], written: int, expires: int) -> bytes:
-        """Puts a value or a tombstone in the place of what the context has seen, and returns the context of that write."""
+        """Replaces the versions that the context covers with a value or a tombstone, and returns the context of that write."""
         known = seen(context)
         for one in self.versions:
             if one.leaves:

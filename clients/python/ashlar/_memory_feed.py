@@ -36,11 +36,11 @@ class Position(NamedTuple):
 
 
 class ChangeLog:
-    """It has the latest write of every key that was ever written, so reading it from its start is a snapshot."""
+    """Records the latest write of every key that was ever written, so reading the log from its start yields a snapshot."""
 
     def __init__(self, separator: bytes) -> None:
         self.separator, self.identity, self.last = separator, os.urandom(8), 0
-        self.keys: Dict[bytes, int] = {}  # in the order of the numbers
+        self.keys: Dict[bytes, int] = {}  # the number of each key's latest write, in ascending order
         self.groups: Dict[bytes, int] = {}
         self.waiting: "weakref.WeakSet[Future[None]]" = weakref.WeakSet()
 
@@ -69,7 +69,7 @@ class ChangeLog:
         return b"%d" % (self.groups.get(self.group_of(key), 0) if is_group else self.keys.get(key, 0))
 
     def position(self, given: Optional[bytes], share: int, shares: int, level: Optional[int], from_now: bool) -> Position:
-        """Where a call begins."""
+        """Returns the position at which a request begins, after validating the `given` one."""
         if level not in (None, api.LEVEL_QUORUM, api.LEVEL_LOCAL_QUORUM):
             raise Refused(INVALID_REQUEST, "a change feed is read with the consistency level quorum or local_quorum")
         if given is None:

@@ -1,4 +1,4 @@
-"""Values that merge, for _memory.py: where all changes are made at one place they only follow one another."""
+"""The CRDTs of the in-memory store. With a single node, operations are applied in sequence and never need to be merged."""
 from __future__ import annotations
 
 import base64
@@ -10,7 +10,7 @@ from .errors import INVALID_REQUEST
 
 VERBS = {1: "counter", 2: "set", 3: "set", 4: "register", 5: ""}
 Path = Tuple[bytes, ...]
-Leaf = Tuple[Path, str, bytes]                # the names that lead to a field, its kind, and of a set the element
+Leaf = Tuple[Path, str, bytes]                # the path of a field, its type, and for a set one element
 Leaves = Dict[Leaf, Tuple[int, Any]]          # the number of the last change, and the value
 MOST = 2**63 - 1
 VALUE_BYTES_MAX, LEAF_BYTES = 1 << 20, 8  # a node's default limit for a CRDT, and what each element or field adds
@@ -29,7 +29,7 @@ class Step(NamedTuple):
 
 
 def steps_of(data: bytes) -> List[Step]:
-    """docs/crdt.md has the form."""
+    """Decodes a CRDT operation. docs/client_author.md describes the encoding."""
     at = len(MARK)
 
     def varint() -> int:
@@ -86,7 +86,7 @@ def changed(before: Leaves, steps: List[Step], number: int) -> Leaves:
 
 
 def stored_bytes(leaves: Leaves) -> int:
-    """An estimate. A node stores everything twice: as facts, and as the text for readers."""
+    """Estimates the size of a CRDT on a node, which stores everything twice: as CRDT state, and as the text that reads return."""
     return sum(2 * (sum(map(len, path)) + len(element) + (len(value) if kind == "register" else 0)) + LEAF_BYTES
                for (path, kind, element), (_, value) in leaves.items())
 
@@ -103,7 +103,7 @@ def compact(value: Any) -> bytes:
 
 
 def shown(leaves: Leaves) -> bytes:
-    """As a reader gets it."""
+    """Renders a CRDT as a read returns it."""
     kind = kind_of(leaves)
     if kind == "register":
         value: bytes = leaves[(), "register", b""][1]

@@ -1,4 +1,4 @@
-"""Which nodes answer, which rest after a failure, and under which addresses they are reached."""
+"""Tracks the addresses of the nodes and which of them have failed. A failed node "rests": it is tried last until a pause has passed."""
 from __future__ import annotations
 
 import logging
@@ -7,18 +7,22 @@ from typing import Callable, Dict, List, Optional, Sequence, Set
 
 from ._ring import Ring, readable
 
-REST, REST_MAX = 1.0, 30.0  # seconds after a failure
-FAR, FAR_MAX = 30.0, 600.0  # after the silence of an address that has never answered: behind published ports none does
-GLANCE = 0.1                # seconds for a connection to such an address once one was silent: at first, and longer at each new try
-PATIENCE = 0.25             # seconds that a try has at least
+REST, REST_MAX = 1.0, 30.0  # the first and the longest pause after a failure, in seconds
+# The pauses, in seconds, after a timeout at an address that has never responded. Behind published ports, no advertised address is
+# reachable.
+FAR, FAR_MAX = 30.0, 600.0
+# Once an address that has never responded has timed out, calls wait only this many seconds to connect to any such address. The wait grows
+# with each failure.
+FAR_OPENING = 0.1
+PATIENCE = 0.25             # the shortest timeout of an attempt, in seconds
 NEVER = float("inf")
 
 log = logging.getLogger("ashlar")
-log.addHandler(logging.NullHandler())  # the program decides what is shown
+log.addHandler(logging.NullHandler())  # The application decides what is logged.
 
 
 class Rest:
-    """Of a node that failed. It is asked last until `until`. Then one call tries it, while others go on without it."""
+    """The backoff state of a failed node. The node is tried last until `until`. Then one call probes it, while the others still avoid it."""
 
     __slots__ = ("until", "pause", "tried")
 
@@ -28,28 +32,30 @@ class Rest:
 
 class Nodes:
     def __init__(self, seeds: Sequence[str], timeout: float, clock: Callable[[], float]) -> None:
-        self.named = self.seeds = list(seeds)  # as the program has them, and as they are asked
+        # `named` keeps the addresses as they were given, while `seeds` has host names expanded into their addresses.
+        self.named = self.seeds = list(seeds)
         self.timeout, self.clock, self.lock = timeout, clock, threading.Lock()
         self.ring = Ring(seeds)
-        self.again = NEVER  # when to ask for the ring though its epoch is the same
-        self.known: Set[str] = set()  # addresses that have answered
-        self.far = False  # one that never did was silent: perhaps none is within reach but those that are known
+        self.again = NEVER  # when to fetch the ring again even if its epoch has not changed
+        self.known: Set[str] = set()  # the addresses that have ever responded
+        self.far = False  # Whether an address that has never responded has timed out. If so, perhaps only the `known` addresses are reachable.
         self.resting: Dict[str, Rest] = {}
-        self.told: Dict[str, float] = {}  # a node whose failure was logged: nothing more is until then
-        self.said: Set[str] = set()  # those of which the log says that they fail
-        self.silent: Dict[str, float] = {}  # a node that has answered nothing since a call there ended too soon to tell
-        self.names: Dict[str, str] = {}  # an address that was found under a name: certificates are for that
+        self.quiet_until: Dict[str, float] = {}  # for each node, the time until which further failures are not logged
+        self.logged_as_failing: Set[str] = set()  # the nodes that were logged as failing and have not recovered
+        # For each node, since when calls to it have ended without a response, each too early to show that the node hangs.
+        self.silent: Dict[str, float] = {}
+        self.names: Dict[str, str] = {}  # the host name that each address was resolved from, which its certificate must match
         self.looked = -NEVER
-        self.rests: Callable[[str], None] = lambda node: None  # told of a node that has failed
+        self.rests: Callable[[str], None] = lambda node: None  # called with each node that fails
 
-    # Names.
+    # Host names.
 
     def is_name(self, node: str) -> bool:
-        """Whether the program named it, and it may stand for several nodes."""
+        """Whether this is a seed, as the application gave it, that may resolve to several nodes."""
         return node in self.named and node not in self.names and node not in self.ring.nodes
 
     def found(self, name: str, addresses: List[str]) -> bool:
-        """What the system says of a name. True: each of several addresses is a node of its own from now on."""
+        """Records the addresses of a host name. Returns True if there are several, which then replace the name as separate seeds."""
         if len(addresses) < 2:
             return False
         with self.lock:
@@ -60,7 +66,7 @@ class Nodes:
         return True
 
     def look_again(self) -> None:
-        """Nobody answers: perhaps the names have other addresses now."""
+        """Restores the original seeds when no node responds, so that their host names are resolved again."""
         if self.seeds is not self.named and self.clock() > self.looked + REST:
             with self.lock:
                 self.seeds = self.named
@@ -69,7 +75,7 @@ class Nodes:
     # Failures.
 
     def walk(self, key: Optional[bytes], serial: bool) -> List[str]:
-        """Whom to ask for a key, one after the other."""
+        """Returns the nodes to try for a key, in order."""
         walk = self.ring.walk(key, serial)
         return self.well_first(walk) if self.resting else walk
 
@@ -83,7 +89,7 @@ class Nodes:
         return well + others
 
     def try_again(self, rest: Rest, now: float) -> bool:
-        """For one call after each pause."""
+        """Returns True for one call after each pause, which then probes the node."""
         if now < rest.until:
             return False
         with self.lock:
@@ -93,7 +99,7 @@ class Nodes:
             return True
 
     def is_resting(self, node: str) -> bool:
-        """Whether others should be asked in its place, and there are some."""
+        """Whether the node has failed and some other node has not."""
         return node in self.resting and any(one not in self.resting for one in (*self.ring.nodes, *self.ring.seeds))
 
     def failed(self, node: str, why: str, silent: bool = False) -> None:
@@ -101,38 +107,39 @@ class Nodes:
         with self.lock:
             rest = self.resting.setdefault(node, Rest())
             if now < rest.until and not rest.tried:
-                return  # calls that were under way at the same time
+                return  # Calls that were in flight together count as one failure.
             least, most = REST, REST_MAX
             if silent and node not in self.known:
                 self.far, least, most = True, FAR, FAR_MAX
             rest.pause = min(max(2 * rest.pause, least), most)
             rest.until, rest.tried = now + rest.pause, False
         if node in self.ring.nodes:
-            self.again = 0.0  # perhaps it has another address: the next node that answers knows
+            self.again = 0.0  # The node may have a new address, so fetch the ring from the next node that responds.
         self.rests(node)
-        if now >= self.told.get(node, 0.0):
-            self.told[node] = now + 60
-            self.said.add(node)
-            # One of several addresses of a name is often none: localhost may be ::1, too.
+        if now >= self.quiet_until.get(node, 0.0):
+            self.quiet_until[node] = now + 60
+            self.logged_as_failing.add(node)
+            # It is normal for one of a name's addresses to have no node, as when localhost also resolves to ::1, so that is not a warning.
             log.log(logging.INFO if node in self.names and node not in self.known else logging.WARNING, "node %s is failing: %s", node, why)
 
     def opening(self, node: str) -> float:
-        """Seconds that a call waits for a connection. It goes on without the call."""
+        """Returns how many seconds a call waits for a connection to the node. The connection attempt continues after the call has moved on."""
         if not self.far or not self.known or node in self.known:
             return NEVER
         rest = self.resting.get(node)
-        return GLANCE * max(rest.pause / FAR if rest else 1.0, 1.0)
+        return FAR_OPENING * max(rest.pause / FAR if rest else 1.0, 1.0)
 
     def unanswered(self, node: str) -> None:
-        """A call there ended before the node was late. Where all are so short, nobody else finds out that it hangs."""
+        """Records a call that ended without a response, but too early to blame the node. If that goes on, the node counts as failed,
+        because otherwise an application that uses only short timeouts would never detect a node that hangs."""
         now = self.clock()
         if now - self.silent.setdefault(node, now) >= PATIENCE:
             self.failed(node, "timed out waiting for a response", silent=True)
 
     def answered(self, node: str) -> None:
         self.silent.pop(node, None)
-        if self.resting.pop(node, None) and node in self.said:
-            self.said.discard(node)
+        if self.resting.pop(node, None) and node in self.logged_as_failing:
+            self.logged_as_failing.discard(node)
             log.info("node %s is responding again", node)
 
 

@@ -1,4 +1,4 @@
-"""Which nodes to ask for a key."""
+"""Routes keys to nodes, using the client's copy of the ring."""
 from __future__ import annotations
 
 import bisect
@@ -10,11 +10,11 @@ from . import _api as api
 from ._codec import Fields
 from ._token import token
 
-REMEMBERED = 10_000  # keys
+REMEMBERED = 10_000  # the number of keys whose routes are cached
 
 
 def readable(address: str) -> bool:
-    """Whether it is host:port. A node gives none for a member that it has not heard since its start."""
+    """Whether the address has the form host:port. A node reports no address for a member that it has not heard from since it started."""
     host, _, port = address.rpartition(":")
     return bool(host) and port.isdecimal() and port.isascii() and 0 < int(port) < 65536
 
@@ -24,9 +24,9 @@ def text(data: object) -> str:
 
 
 class Ring:
-    """One state of the ring; it never changes. Without an answer of a node it has the addresses that the program gave.
+    """An immutable snapshot of the ring. Without a node's response, it contains only the seeds.
 
-    What cannot be read is passed over: then it is not `whole`, and to be asked for again.
+    Malformed members and claims are skipped. The ring is then not `whole`, and should be fetched again.
     """
 
     def __init__(self, seeds: Sequence[str], answer: Optional[Fields] = None, centre: str = "", reached: Optional[Mapping[str, str]] = None) -> None:
@@ -35,25 +35,25 @@ class Ring:
         self.epoch: int = answer.get(api.RING_RESPONSE_EPOCH, 0)
         self.addresses: int = answer.get(api.RING_RESPONSE_ADDRESSES, 0)
         self.partitioner = text(answer.get(api.RING_RESPONSE_PARTITIONER))
-        told = [text(one.get(api.RING_MEMBER_ADDRESS)) for one in members]
+        advertised = [text(one.get(api.RING_MEMBER_ADDRESS)) for one in members]
         if reached:
-            told = [reached_at(one, reached) for one in told]
-        usable = [at for at, one in enumerate(told) if readable(one)]
-        self.nodes: List[str] = list(dict.fromkeys(told[at] for at in usable))
-        near = {told[at] for at in usable if text(members[at].get(api.RING_MEMBER_DATACENTRE)) == centre}
+            advertised = [reached_at(one, reached) for one in advertised]
+        usable = [at for at, one in enumerate(advertised) if readable(one)]
+        self.nodes: List[str] = list(dict.fromkeys(advertised[at] for at in usable))
+        near = {advertised[at] for at in usable if text(members[at].get(api.RING_MEMBER_DATACENTRE)) == centre}
         self._near = near if len(near) < len(self.nodes) else set()
         # Any seed may be a member of another data centre whose address is missing.
         self._seeds_are_remote = bool(near) and any(
-            not readable(address) and text(one.get(api.RING_MEMBER_DATACENTRE)) != centre for address, one in zip(told, members))
+            not readable(address) and text(one.get(api.RING_MEMBER_DATACENTRE)) != centre for address, one in zip(advertised, members))
         self._firsts: List[int] = []
         self._owners: List[str] = []
         claims: List[Fields] = answer.get(api.RING_RESPONSE_CLAIMS) or []
         for one in claims:
             owner, first = one.get(api.RING_CLAIM_OWNER, 0), text(one.get(api.RING_CLAIM_FIRST))
             try:
-                if 0 <= owner < len(told) and readable(told[owner]):
+                if 0 <= owner < len(advertised) and readable(advertised[owner]):
                     self._firsts.append(int(first, 16))
-                    self._owners.append(told[owner])
+                    self._owners.append(advertised[owner])
             except ValueError:
                 pass
         self.whole = len(self.nodes) == len(members) and len(self._firsts) == len(claims)
@@ -66,7 +66,7 @@ class Ring:
         self.found(seeds)
 
     def found(self, seeds: Sequence[str]) -> None:
-        # Those that the program named come last: they find a cluster that has moved as a whole.
+        # Seeds are tried last. They are kept so that the client can find a cluster whose nodes all have new addresses.
         self.seeds = [one for one in seeds if one not in self.nodes]
         self._of_claim: Dict[Tuple[int, bool], List[str]] = {}
         self._of_key: Dict[bytes, List[str]] = {}
@@ -77,12 +77,12 @@ class Ring:
         return other
 
     def group_of(self, table: str, key: bytes) -> bytes:
-        """What places a key."""
+        """Returns the partition key: the key's group, or the whole key if it has none."""
         separator = self.separators.get(table)
         return separator and key.partition(separator)[0] or key
 
     def group_of_prefix(self, table: str, prefix: bytes) -> Optional[bytes]:
-        """What places all keys that begin so; None: they lie anywhere."""
+        """Returns the partition key that all keys with this prefix share, or None if they can be in different partitions."""
         group = self.group_of(table, prefix)
         return group if group != prefix else None
 
@@ -91,8 +91,9 @@ class Ring:
         return groups.pop() if len(groups) == 1 else None
 
     def walk(self, key: Optional[bytes], serial: bool = False) -> List[str]:
-        """The owners of the key first, those of the own data centre before others; without a key any node. In a `serial` table the first
-        owner leads, however far away it is."""
+        """Returns the nodes in the order in which to try them: the key's replicas first, and the local data centre before the others.
+        Without a key, the list starts at a random node. In a `serial` table the first replica is the leader, so it comes first in any data
+        centre."""
         near_first = not (serial and self._near)
         if key is not None and near_first:
             known = self._of_key.get(key)
@@ -114,7 +115,7 @@ class Ring:
         return bool(self._near) and node not in self._near if node in self.nodes else self._seeds_are_remote
 
     def place(self, key: bytes) -> Optional[int]:
-        """The key's token; None: it may go to any node."""
+        """Returns the key's token, or None if the client cannot compute it."""
         if not self.routed:
             return None
         return int.from_bytes(key[:8].ljust(8, b"\0"), "big") if self.partitioner == "ordered" else token(key)
@@ -130,7 +131,7 @@ class Ring:
 
 
 def reached_at(address: str, reached: Mapping[str, str]) -> str:
-    """Where the program reaches a node that calls itself so: the map has host:port, or the host alone."""
+    """Translates an advertised address with the `addresses` option, whose keys are either host:port or a host alone."""
     host, _, port = address.rpartition(":")
     other = reached.get(address) or reached.get(host.strip("[]")) or address
     return other if readable(other) else f"{other}:{port}"

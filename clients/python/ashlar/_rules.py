@@ -1,6 +1,7 @@
-"""How often a call is tried, where, and how long. No socket, no thread: both kinds of program are driven by these rules.
+"""The rules for routing, retries and timeouts. This module does no I/O, so the blocking and the asyncio client share it.
 
-A call is a generator. It yields a Try, and gets back what the node answered or the exception Lost; or it yields a Wait, or seconds to wait.
+A call is a generator of steps. It yields a Try, and then receives the node's response or has Lost thrown into it. It can also yield a Wait,
+or a number of seconds to sleep.
 """
 from __future__ import annotations
 
@@ -22,20 +23,20 @@ from .errors import (CLOSED, CORRUPT, IO, NO_SPACE, NOT_AUTHORIZED, NOT_FOUND, O
                      Rejected, Unavailable, rejection)
 
 T = TypeVar("T")
-# An operation is a change of a value that merges: only the node that took it knows it again. An overwrite has no context: a repeat could
-# replace what others wrote since the first try.
+# The kinds of request differ in how they may be retried. Only the node that received a CRDT OPERATION recognises its retry. An OVERWRITE
+# has no causal context, so its retry could replace what others have written since the first attempt.
 READ, WRITE, OPERATION, OVERWRITE = 0, 1, 2, 3
 LATER, ELSEWHERE = (UNAVAILABLE, TIMED_OUT, OVERLOADED), (IO, CORRUPT, CLOSED)
-REPEATS = 1000.0      # that a store may have under way or behind it without a success; each success gives back a tenth
-LATER_MIN, LATER_MAX = 1.0, 60.0  # seconds until a ring that is not whole is asked for again
+RETRY_BUDGET = 1000.0      # The store's retry budget. Each retry costs 1, and each success refunds 0.1.
+LATER_MIN, LATER_MAX = 1.0, 60.0  # the first and the longest delay, in seconds, before an incomplete ring is fetched again
 TOO_LATE = "the timeout expired before the request could be sent"
-TAIL = 0.1            # seconds that an answer may take to travel, beyond what the node was told
+TAIL = 0.1            # seconds that the client waits beyond the timeout that it sends to the node, so that the response can arrive
 TOUCH_SINCE = 7       # the first API version with touches
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
             b"put": api.PUT_RESPONSE_ACHIEVED, b"remove": api.REMOVE_RESPONSE_ACHIEVED,
-            b"increment": api.INCREMENT_RESPONSE_ACHIEVED}  # the field of the answer that has the ring's epoch
+            b"increment": api.INCREMENT_RESPONSE_ACHIEVED}  # For each call, the response field that carries the ring's epoch.
 
 
 class Event(NamedTuple):
@@ -46,13 +47,13 @@ class Event(NamedTuple):
     node: str
     attempt: int      # 1 for the first
     seconds: float
-    code: int         # 0: it worked; -1: no answer; else ERROR_* of the API
-    sent: int         # bytes
+    code: int         # 0 for success, -1 for no response, and otherwise the API's ERROR_* code
+    sent: int         # the size of the request in bytes
     received: int
 
 
 class Lost(Exception):
-    """There is no answer. `sent`: the node may have read the request. `busy`: nothing is wrong with the node."""
+    """An attempt got no response. `sent` means that the node may have received the request, and `busy` that the node is not at fault."""
 
     def __init__(self, why: str, sent: bool, failure: Optional[Fields] = None, busy: bool = False) -> None:
         super().__init__(why)
@@ -60,7 +61,7 @@ class Lost(Exception):
 
 
 class Elsewhere(Lost):
-    """Nothing was sent, and another node is the better one to ask by now."""
+    """The request was not sent, because another node has become the better choice in the meantime."""
 
     def __init__(self) -> None:
         super().__init__("", False, busy=True)
@@ -71,19 +72,21 @@ class Stopped(Exception):
 
 
 def given_up(request: Optional[Try], why: BaseException) -> None:
-    """The program ended the call itself. Of a write that was sent, the cause of its exception says so."""
+    """Handles a call that the application has cancelled. If the call was a write, its exception gets an OutcomeUnknown as its cause."""
     if request and request.kind and why.__cause__ is None:
         unknown = why.__cause__ = OutcomeUnknown("the write may or may not have been applied: the call was cancelled")
         unknown._settle = request.settle
 
 
 def new_id() -> bytes:
-    """The field. It begins with the time, by which a serial table knows whether it can still remember the write."""
+    """Returns an encoded request ID field. The ID begins with the time, from which a serial table can tell whether it still remembers the
+    write."""
     return codec.text(api.REQUEST_OPTIONS_REQUEST_ID, (time.time_ns() // 10**6).to_bytes(6, "big") + b"ms" + os.urandom(8))
 
 
 class Limits(NamedTuple):
-    """What a call may take. `level` is its Consistency as it is sent, and `first` a node to ask before the key's owners."""
+    """The limits of a call. `end` is its deadline, `share` the seconds for one attempt, `level` its encoded consistency level, and `first`
+    a node to try before the key's replicas."""
 
     end: float
     share: float
@@ -92,7 +95,7 @@ class Limits(NamedTuple):
 
 
 class Try:
-    """A call on its way, changed for each try."""
+    """A request in progress. The same object is updated for each attempt."""
 
     __slots__ = ("name", "table", "before", "place", "level", "rid", "after", "kind", "node", "number", "began", "span", "whole", "end", "opening", "trace",
                  "landed", "repeated", "settle", "sent", "received", "wait")
@@ -100,15 +103,16 @@ class Try:
     def __init__(self, name: bytes, table: str, before: bytes, place: int, kind: int = READ, rid: bytes = b"", after: bytes = b"") -> None:
         self.name, self.table, self.before, self.place = name, table, before, place
         self.kind, self.rid, self.after, self.trace = kind, rid, after, b""
-        self.landed = ""  # the first node where a write may have been made without an answer that says so
-        self.repeated = False  # an earlier call with its id may have made a part of it
-        self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None  # of the write of one key in a serial table
+        self.landed = ""  # the first node that may have applied the write without confirming it
+        self.repeated = False  # whether an earlier call with the same request ID may have applied part of this batch
+        # Settles the write. It is set only for a single-key write to a serial table.
+        self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
-        self.opening = NEVER  # seconds that it waits for a connection at most
+        self.opening = NEVER  # the longest wait for a connection, in seconds
         self.wait = 0.0  # the part of `span` for which the node may hold a long poll
 
     def frame(self, span: float) -> bytes:
-        """The node hears less time than the socket waits: what it says in the end arrives."""
+        """Encodes the request. The node gets a shorter timeout than the socket's `span`, so that its own timeout error still arrives."""
         if not self.place:
             return codec.frame(self.name, self.number, self.before)
         if self.wait:
@@ -123,7 +127,7 @@ Steps = Generator[Step, Any, T]
 
 
 class Core(Nodes):
-    """What all calls of a store share."""
+    """The state that all calls of a store share: the ring, the health of the nodes, the retry budget and what is known about tables."""
 
     def __init__(self, nodes: Sequence[str], timeout: float, centre: str, on_call: Optional[Callable[[Event], object]],
                  trace: Optional[Callable[[], Optional[str]]], reached: Optional[Mapping[str, str]] = None,
@@ -131,26 +135,29 @@ class Core(Nodes):
         super().__init__(nodes, timeout, clock)
         self.centre, self.on_call, self.trace, self.reached = centre, on_call, trace, reached
         self.mapped = False
-        self.asking = 0.0  # until then another call gets the first ring
-        self.learning = 0.0  # until then another call renews it
+        self.asking = 0.0  # Until this time, some call is fetching the first ring.
+        self.learning = 0.0  # Until this time, some call is refreshing the ring.
         self.later = LATER_MIN
-        self.budget, self.numbers = REPEATS, itertools.count(1)
+        self.budget, self.numbers = RETRY_BUDGET, itertools.count(1)
         self.closed = False
-        self.answer: Optional[Callable[[bytes], Tuple[Optional[Fields], Optional[Fields]]]] = None  # where no node is asked: _memory.py
-        self.left: Callable[[Set[str]], None] = lambda nodes: None  # told of nodes that are not in the ring any more
+        # If this is set, the in-memory store handles all requests instead of a node.
+        self.answer: Optional[Callable[[bytes], Tuple[Optional[Fields], Optional[Fields]]]] = None
+        self.left: Callable[[Set[str]], None] = lambda nodes: None  # called with the nodes that have left the ring
         self.batch_max, self.frame_max, self.first = 1000, 1 << 20, b""
-        self.latest_wins: Dict[str, bool] = {}  # tables, as their gets tell
-        self.serial: Set[str] = set()  # tables, as their gets and the ring tell
-        self.run: Callable[[Steps[Any]], Any]  # as the program makes its calls
-        self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
+        self.latest_wins: Dict[str, bool] = {}  # whether each table that has been read is a last_write_wins table
+        self.serial: Set[str] = set()  # the tables that a read or the ring has reported as serial
+        self.run: Callable[[Steps[Any]], Any]  # runs steps with the blocking or the asyncio client
+        self.unread: Dict[str, float] = {}  # for each table that has denied a read, the time until which writes skip their initial read
         self.without_touch: Set[str] = set()  # nodes whose last hello had an API version before TOUCH_SINCE
         self.polls_until = 0.0  # a node did not know wait_for_write, so watches and lock waiters poll until then
         self.contention, self.lock_waiters = Contention(clock), Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
-        self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
+        # For each table that this store has created, the time until which some nodes may not know it yet.
+        self.new_tables: Dict[str, float] = {}
 
     def after_fork(self) -> None:
-        self.lock, self.learning, self.asking = threading.Lock(), 0.0, 0.0  # a thread that the child does not have may be at it
+        # A thread that does not exist in the child may have held the lock or been fetching the ring.
+        self.lock, self.learning, self.asking = threading.Lock(), 0.0, 0.0
         self.contention, self.lock_waiters = Contention(self.clock), Contention(self.clock)
 
     # Connections.
@@ -163,7 +170,7 @@ class Core(Nodes):
         return True
 
     def greeted(self, node: str, good: Optional[Fields], bad: Optional[Fields]) -> None:
-        """The answer to the hello of a new connection."""
+        """Processes the response to `hello` on a new connection. Raises Lost if the node cannot serve requests."""
         if node not in self.known:
             self.known.add(node)
             self.resting.pop(node, None)
@@ -185,7 +192,7 @@ class Core(Nodes):
     # Calls.
 
     def call(self, request: Try, key: Optional[bytes], limits: Limits) -> Steps[Fields]:
-        """Asks until there is an answer that stands, or the deadline has come."""
+        """Sends the request, retrying and failing over until it succeeds, fails permanently or reaches its deadline."""
         if self.closed:
             raise Rejected("the store is closed")
         end, share, request.level, first = limits
@@ -226,14 +233,14 @@ class Core(Nodes):
                 if type(lost) is Elsewhere:
                     walk, turn = self.walk(key, serial), 0
                     continue
-                took = self.clock() - request.began  # waiting for a connection has moved that
+                took = self.clock() - request.began  # `began` may have advanced while the attempt waited for a connection.
                 if lost.busy or code == NOT_AUTHORIZED:
                     pass
                 elif request.span < whole and took > 0.9 * request.span:
-                    self.unanswered(node)  # the call had no time to wait until the node is late
+                    self.unanswered(node)  # The attempt was too short to show that the node hangs.
                 else:
                     self.failed(node, sentence, silent=took > 0.9 * min(request.span, request.opening))
-                if node not in self.known:  # others may be as far out of reach
+                if node not in self.known:  # Other addresses that have never responded may be unreachable too, so they are tried last.
                     walk = walk[:turn + 1] + sorted(walk[turn + 1:], key=lambda one: one not in self.known)
             else:
                 if bad:
@@ -252,17 +259,18 @@ class Core(Nodes):
             if good is not None:
                 if self.resting or self.silent:
                     self.answered(node)
-                if self.budget < REPEATS:
+                if self.budget < RETRY_BUDGET:
                     self.budget += 0.1
                 achieved = good.get(ACHIEVED.get(request.name, 0))
                 if now >= self.again or achieved and achieved.get(api.ACHIEVED_EPOCH, 0) > self.ring.epoch > 0:
                     yield from self.renew(node, end, request.kind)
                 return good
             tries.append((node, sentence))
-            told = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0
+            retry_after = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0
             left = end - self.clock()
-            limited = code == OVERLOADED and told > 0 and not unanswered  # the node is well, and says when to come again
-            stay = (stay or 0.75 * left) if limited else 0.0  # for a quarter of the time: a table's limit is the same at the others
+            limited = code == OVERLOADED and retry_after > 0 and not unanswered  # The node is healthy, and has said when to retry.
+            # Stay with this node for a quarter of the remaining time, because a table's rate limit is the same on all nodes.
+            stay = (stay or 0.75 * left) if limited else 0.0
             if not limited or left < stay:
                 turn, stay = turn + 1, 0.0
                 if turn >= len(walk):
@@ -270,22 +278,25 @@ class Core(Nodes):
             if code in LATER or turn >= len(walk) or request.landed and request.kind == OPERATION and turn > 1:
                 wait, pause = random.uniform(0, pause), min(pause * 2, 1.0)
             if left > TAIL:
-                wait = min(wait, left - TAIL)  # time for one more try
-            wait = max(told, wait)
-            why = self.over(code, left - wait, request, key) or ("" if limited else self.spend())
+                wait = min(wait, left - TAIL)  # Leave time for one more attempt.
+            wait = max(retry_after, wait)
+            why = self.reason_to_stop(code, left - wait, request, key) or ("" if limited else self.spend_retry())
             if why:
-                if code == NOT_AUTHORIZED and request.kind == OVERWRITE:  # it has no right at all, and may get both
+                # A client whose overwrite is denied can neither read nor write. It may be granted both, so its next write should try to
+                # read again.
+                if code == NOT_AUTHORIZED and request.kind == OVERWRITE:
                     self.unread.pop(request.table, None)
                 raise self.failure(why, code, request.landed, tries) from None
             if wait > 0:
                 yield wait
                 if self.closed:
                     raise self.failure("the store was closed during the call", code, request.landed, tries) from None
-            if request.settle and not request.landed:  # a busy key may have forgotten requests as old as this one by now
+            # If no attempt was applied, use a new ID, because a busy key rejects IDs that are too old.
+            if request.settle and not request.landed:
                 request.rid = new_id()
 
     def report(self, request: Try, attempt: int, code: int) -> None:
-        """Tells the on_call hook of an attempt that has just ended."""
+        """Reports an attempt that has just ended to the on_call hook."""
         try:
             if self.on_call:
                 self.on_call(Event(request.name.decode(), request.table, request.node, attempt, self.clock() - request.began, code,
@@ -293,13 +304,13 @@ class Core(Nodes):
         except Exception:
             self.hook_failed("on_call")
 
-    def over(self, code: int, left: float, request: Try, key: Optional[bytes]) -> str:
-        """Why there is no other try; empty if there is one."""
+    def reason_to_stop(self, code: int, left: float, request: Try, key: Optional[bytes]) -> str:
+        """Returns the reason not to retry, or an empty string if the request may be retried."""
         if code > 0 and code not in LATER and code not in ELSEWHERE:
             return "the node rejected the request"
         if request.landed and request.kind == OPERATION and (key is None or self.ring.place(key) is None):
             return "the response was lost, and no node is certain to recognise a retry of this CRDT operation"
-        unsafe = request.landed and request.table not in self.serial  # there nothing is written twice
+        unsafe = request.landed and request.table not in self.serial  # A serial table never applies a write twice.
         if unsafe and request.kind == WRITE and self.latest_wins.get(request.table):
             return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
         if unsafe and request.kind == OVERWRITE:
@@ -310,8 +321,9 @@ class Core(Nodes):
             return "timed out waiting for a response" if code < 0 else "no attempt succeeded before the timeout"
         return ""
 
-    def spend(self) -> str:
-        """Takes one of the store's repeats, or says that there is none. Not for who waits as told: one table at its limit would use up all."""
+    def spend_retry(self) -> str:
+        """Charges a retry to the store's budget, or returns the reason to stop if the budget is exhausted. Retries after a rate limit are
+        not charged, because one throttled table would use up the whole budget."""
         if self.budget < 1:
             return "retries are suspended because too many calls are failing"
         self.budget -= 1
@@ -342,21 +354,23 @@ class Core(Nodes):
     # The ring.
 
     def first_ring(self, limits: Limits, needed: bool) -> Steps[None]:
-        """Before the first call. Others that come meanwhile go to any node, but for operations, which need the right one."""
+        """Fetches the ring before the first call. Concurrent calls do not wait for it and go to any node, unless the ring is `needed`, as
+        it is for a CRDT operation."""
         if not needed and not self.turn("asking", limits.end):
             return
         try:
-            self.take((yield from self.call(Try(b"ring", "", b"", 0), None, limits)))
+            self.adopt_ring((yield from self.call(Try(b"ring", "", b"", 0), None, limits)))
             self.mapped = True
         except NotAuthorized:
-            raise  # the ring takes no right: the node lets this program do nothing
+            raise  # Fetching the ring needs no permission, so the node rejects this client altogether.
         except Rejected:
-            self.mapped = True  # the node does not know the call: any takes any request
+            self.mapped = True  # The node is too old to report the ring, but any node accepts any request.
         finally:
             self.asking = 0.0
 
     def turn(self, what: str, end: float) -> bool:
-        """Whether this call is the one that asks. It ends by itself: an exception may come between any two steps."""
+        """Returns True if this call is the one to fetch the ring. `what` names the attribute that holds the claim. The claim lapses at
+        `end`, because an exception may keep the call from releasing it."""
         with self.lock:
             if getattr(self, what) > self.clock():
                 return False
@@ -364,8 +378,8 @@ class Core(Nodes):
             return True
 
     def renew(self, node: str, end: float, kind: int) -> Steps[None]:
-        """Asks the node that has just answered, once, however many calls see that something is new. `kind` of the call that does:
-        who gives up a write now must hear that it may be there."""
+        """Fetches the ring from the node that has just responded, unless another call is already doing so. `kind` is that of the calling
+        request, so that a write that is cancelled now still reports an unknown outcome."""
         began = self.clock()
         span = max(min(self.timeout / 4, end - began), 0.05)
         if not self.turn("learning", began + span + TAIL):
@@ -378,23 +392,25 @@ class Core(Nodes):
                 node, next(self.numbers) & 0x7FFFFFFF, began, span, max(self.timeout / 4, PATIENCE) + TAIL, end)
             good, _ = yield request
             if good:
-                self.take(good)
-        except Lost:  # the old map costs a hop at most
+                self.adopt_ring(good)
+        except Lost:  # A stale ring costs at most one extra hop.
             self.again = max(again, began + LATER_MIN)
         finally:
             self.learning = 0.0
 
-    def take(self, answer: Fields) -> None:
+    def adopt_ring(self, answer: Fields) -> None:
         members = answer.get(api.RING_RESPONSE_MEMBERS)
-        if members and answer.get(api.RING_RESPONSE_EPOCH, 0) >= self.ring.epoch:  # else nothing has changed, or the node is behind
+        # A response without members means that nothing has changed, and one with a lower epoch comes from a node that is behind.
+        if members and answer.get(api.RING_RESPONSE_EPOCH, 0) >= self.ring.epoch:
             if not self.centre:
                 self.centre = next((text(one.get(api.RING_MEMBER_DATACENTRE)) for one in members if one.get(api.RING_MEMBER_NODE) == self.first), "")
             before, self.ring = self.ring, Ring(self.seeds, answer, self.centre, self.reached)
-            self.serial = self.serial - before.serial | self.ring.serial  # a get may know of a table that is newer than the ring
+            # Keep tables that only a read has reported, since they may be newer than the ring.
+            self.serial = self.serial - before.serial | self.ring.serial
             self.left(set(before.nodes) - set(self.ring.nodes))
             if before.epoch and before.epoch != self.ring.epoch:
                 log.info("the ring has epoch %d and %d nodes", self.ring.epoch, len(self.ring.nodes))
         if self.ring.whole and self.ring.epoch:
             self.later = LATER_MIN
-        else:  # the node has not heard of all others yet
+        else:  # The node does not know all addresses yet, so fetch the ring again later.
             self.again, self.later = self.clock() + self.later, min(2 * self.later, LATER_MAX)

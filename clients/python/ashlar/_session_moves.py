@@ -1,7 +1,7 @@
-"""Moves a session to a new ID, and decides what remains of the requests that had loaded it under the old one.
+"""Moves a session to a new ID, and decides which changes survive of the requests that had loaded it under the old ID.
 
-The old ID's marker names the new one. Only requests that were already in progress follow it, and they learn neither the new ID nor anything
-that was stored after the move. So whoever knows the old ID cannot read a later login.
+The end marker of the old ID names the new ID. Only requests that were already in progress follow it, and they learn neither the new ID nor
+anything that was stored after the move. Someone who knows the old ID therefore cannot read a later login.
 """
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ._session_records import Record, is_session, joined, values_of
 from ._sessions import Found, Lifetime, Sessions, Values
 
 INHERITED = 1  # the timestamp of a key that was taken over from the old ID, and has not been written since
-READS_MAX = 8  # to follow the moves of one session
+READS_MAX = 8  # the limit on reads when following the moves of one session
 
 
 class Successor(NamedTuple):
@@ -38,7 +38,7 @@ def successors(sessions: Sessions, marker: Record) -> Steps[List[Successor]]:
 
 
 class Request:
-    """A request that loaded the parts `was` under the ID `name`, and now has the values `now`."""
+    """A web request that loaded the session `name`. `was` is a snapshot of the values at that time, and `now` has the current values."""
 
     def __init__(self, sessions: Sessions, name: str, was: Values, now: Mapping[str, Any], lifetime: Lifetime) -> None:
         self.sessions, self.name, self.was, self.now, self.lifetime = sessions, name, was, now, lifetime
@@ -79,8 +79,8 @@ class Request:
         return stored
 
     def left_after(self, marker: Record) -> Steps[Tuple[Values, Values]]:
-        """Another request has ended the old ID, as when a login is sent twice. Returns the values that this request may take from the
-        session that continues it, and those that it may replace."""
+        """Handles an old ID that another request has already ended, as when a login is sent twice. Returns the values that this request may
+        inherit from the successor session, and those that it may replace."""
         for entry, record, _ in (yield from successors(self.sessions, marker)):
             values, is_next = values_of(record), entry.key in marker["next"]
             known = {key: value for key, value in values.items() if is_next and record["keys"][key][0] == INHERITED or self.is_as_loaded(key, values)}

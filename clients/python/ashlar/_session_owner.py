@@ -21,8 +21,8 @@ def mark_by(secret: bytes, name: str) -> str:
 
 
 class Owner:
-    """The first of `secrets` marks what is written, and the others are still accepted. Sessions without a mark are accepted by an
-    application that `adopts` them, and by one without a secret key."""
+    """Computes and checks the marks of one application. The first of `secrets` marks new sessions, and the others are still accepted.
+    Sessions without a mark are accepted if `adopts` is set or the application has no secret key."""
 
     def __init__(self, secrets: Iterable[object] = (), adopts: bool = False, path: str = "/") -> None:
         # Starlette's Secret reveals its value to str().
@@ -44,6 +44,6 @@ class Owner:
         return any(mark == mark_by(secret, name) for secret in self.secrets) if mark else self.adopts
 
     def candidates(self, names: Sequence[str]) -> List[str]:
-        """Orders the values of a request's cookies with the session's name, the most likely first. Browsers begin with the longest path."""
+        """Orders the session IDs in a request's cookies, the most likely first. Browsers send the cookie with the longest path first."""
         ordered = [name for name in dict.fromkeys(names if self.path else reversed(names)) if name]
         return sorted(ordered, key=lambda name: not (mark_in(name) and self.accepts(name, mark_in(name))))[:CANDIDATES_MAX]

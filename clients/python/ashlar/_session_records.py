@@ -20,7 +20,7 @@ Keys = Dict[str, List[Any]]
 Codec = Tuple[Callable[[Record], bytes], Callable[[bytes], Record]]
 TOMBSTONE_AGE = 3600 * 10**6  # microseconds; every write that read the key before its removal has ended by then
 TOMBSTONE_BYTES = 1024        # for all tombstones of a session
-TOMBSTONE_OVERHEAD = 24       # bytes of one in addition to its name
+TOMBSTONE_OVERHEAD = 24       # the bytes of a tombstone in addition to its name
 COMPRESSED = b"\0z"           # no serializer's output starts with this
 EXPANDED_MAX = 16 << 20
 
@@ -58,7 +58,7 @@ def record_of(life: float, keys: Keys, floor: int, owner: str) -> Record:
 
 
 def joined_moves(markers: List[Record]) -> Record:
-    """A logout wins over a move."""
+    """Merges the moves of concurrent end markers. A logout wins over a move."""
     if not all(one.get("next") for one in markers):
         return {}
     return {"next": sorted({name for one in markers for name in one["next"]}), "emptied": all(one.get("emptied") for one in markers)}

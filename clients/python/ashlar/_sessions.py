@@ -1,7 +1,7 @@
-"""Sessions of web frameworks in a table: what `ashlar.django`, `ashlar.flask` and `ashlar.starlette` have in common.
+"""The session storage that `ashlar.django`, `ashlar.flask` and `ashlar.starlette` share.
 
-The operations are steps, so that blocking and asyncio adapters share them. A session that has ended leaves a marker that wins over anything
-a request still in progress writes, so it never comes back.
+The operations are written as steps, so that both blocking and asyncio adapters can run them. A session that has ended leaves a marker,
+which wins over any write from a request that is still in progress, so the session never comes back.
 """
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ ADOPTED = "owner of "  # precedes the ID in the key that records who has adopted
 
 
 class Life(NamedTuple):
-    """How long a session lasts. A sliding one is stored with a quarter more, so that most requests need not extend it."""
+    """The lifetime of a session. A sliding session is stored with a TTL that is 25% longer, so that most requests need not extend it."""
 
     seconds: float
     slides: bool
@@ -33,7 +33,7 @@ class Life(NamedTuple):
         return max(int(self.seconds * (SPARE if self.slides else 1)), 1)
 
 
-# It gets the values that will be stored, which include what other requests have changed in the meantime.
+# Computes the lifetime from the values that will be stored, which include the concurrent changes of other requests.
 Lifetime = Callable[[Values], Life]
 
 
@@ -49,7 +49,8 @@ class Found(NamedTuple):
 
 
 class Sessions:
-    """`snapshot` turns a value into something that can be compared after the application has changed the value."""
+    """The sessions in one table. `snapshot` copies a value into a form that can later be compared, to detect changes that were made in
+    place."""
 
     def __init__(self, calls: Calls[Record], snapshot: Callable[[Any], Any], owner: Owner = Owner()) -> None:
         self.calls, self.snapshot, self.owner = calls, snapshot, owner
@@ -71,10 +72,10 @@ class Sessions:
 
     def read(self, name: str, touch: Optional[float] = None) -> Steps[Entry[Record]]:
         entry = yield from self.calls.get(name, touch, None, None)
-        yield from self.settle_marker(entry)
+        yield from self.merge_marker_siblings(entry)
         return entry
 
-    def settle_marker(self, entry: Entry[Record]) -> Steps[None]:
+    def merge_marker_siblings(self, entry: Entry[Record]) -> Steps[None]:
         if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
             with contextlib.suppress(AshlarError):  # The next reader tries again.
                 yield from self.calls.save(entry, None, None, None)  # The marker must live as long as its siblings.
@@ -92,7 +93,7 @@ class Sessions:
         mark = record.get("owner") or mark_in(name) or (yield from self.adopter(name, record))
         if not self.owner.accepts(name, mark):
             return None
-        # Of siblings with different TTLs, the longer-lived one would outlast the other's changes.
+        # If siblings have different TTLs, the changes in the shorter-lived one would be lost when it expires, so they are merged now.
         is_uneven = len(entry._versions) > 1 and len({one.get("life") for one in entry.siblings}) > 1
         if is_uneven or self.owner.has_key and mark != self.owner.mark(name):
             with contextlib.suppress(AshlarError):  # The next request tries again.
@@ -101,8 +102,8 @@ class Sessions:
         return found if found and lifetime(found.values).seconds > 0 else None
 
     def adopter(self, name: str, record: Record) -> Steps[str]:
-        """The mark of a session whose ID has none. It is kept under a key of its own, because a library before 0.13.0 removes the record's
-        "owner" when it writes."""
+        """Returns the owner's mark for a session whose ID contains none. The mark is kept under a separate key, because libraries before
+        0.13.0 drop the record's "owner" when they write."""
         if not self.owner.has_key:
             return ""
         entry = yield from self.calls.get(ADOPTED + name, None, None, None)
@@ -146,7 +147,9 @@ class Sessions:
         yield from self.write(entry, self.changes(was or {}, now, current), [key for key in (current if was is None else was) if key not in now], lifetime)
         stored = self.found(entry) or Found({}, {}, 0, 0)
         if not new and stored.given != there.get("life"):
-            with contextlib.suppress(AshlarError):  # The write stands. A marker or a sibling beside it has another TTL.
+            # The TTL has changed, so load() merges any concurrent sibling or marker that has the old TTL. The write is valid even if that
+            # fails.
+            with contextlib.suppress(AshlarError):
                 yield from self.load(name, lifetime)
         return stored
 
@@ -164,8 +167,8 @@ class Sessions:
         return (yield from self.save(name, {}, {}, lifetime, entry=entry))
 
     def mark_ended(self, entry: Entry[Record], move: Optional[Record] = None) -> Steps[List[Record]]:
-        """`move` has the marker's fields for a session that continues under a new ID. Returns the record that was read, and those that other
-        requests wrote at the same moment. A record that this application cannot read is left alone."""
+        """Replaces a session with an end marker. `move` has the marker's extra fields if the session continues under a new ID. Returns the
+        record that was read and any that other requests wrote concurrently. A record that this application cannot read is left alone."""
         records = [entry.value or {}]
         if not is_session(records[0]):
             return records
@@ -174,8 +177,8 @@ class Sessions:
         yield from self.calls.save(entry, life, None, None)
         with contextlib.suppress(AshlarError):
             entry = yield from self.calls.get(entry.key, None, None, None)
-            records += entry.siblings  # A write that came between the read and the marker stands beside it.
-            yield from self.settle_marker(entry)
+            records += entry.siblings  # A write between the read and the marker has become a sibling.
+            yield from self.merge_marker_siblings(entry)
         return records
 
     def end(self, name: str) -> Steps[List[Record]]:

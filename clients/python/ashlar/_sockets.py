@@ -1,7 +1,7 @@
-"""The connections of a blocking program: one for each call under way, for any number of threads.
+"""The thread-safe connection pool of the blocking client. Each call in progress has a connection to itself.
 
-An exception may come between any two steps, from a signal handler for instance. So nothing is counted that a lost step would leave
-wrong: a connection that nobody has any more is closed, and makes room for another one.
+An exception, for example from a signal handler, can interrupt the code at any point. The pool therefore keeps no counters that an
+interruption could leave wrong: a connection that is no longer referenced closes itself, which makes room for another.
 """
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ from ._contention import Wait
 from ._rules import OPERATION, Core, Elsewhere, Lost, Steps, Stopped, T, Try, given_up
 from .errors import AshlarError
 
-IDLE_MAX = 300.0  # seconds; nodes close a connection after 600
-SLICE = 0.25  # seconds until a call that waits looks itself
+IDLE_MAX = 300.0  # seconds for which an idle connection is reused; nodes close it after 600
+SLICE = 0.25  # A call that waits for a connection checks the pool at this interval in seconds, in case it missed its wake-up.
 
 
 class Turn:
@@ -39,12 +39,12 @@ class Turn:
     def comes(self) -> None:
         try:
             self.lock.release()
-        except RuntimeError:  # it was told already
+        except RuntimeError:  # The call has already been woken.
             pass
 
 
 class Latch:
-    """Like threading.Event, whose lock an exception from a signal handler can leave held, so that all later waits hang."""
+    """Replaces threading.Event, whose internal lock can be left held by an exception from a signal handler, so that all later waits hang."""
 
     def __init__(self) -> None:
         self.is_set, self.turn = False, Turn()
@@ -55,7 +55,7 @@ class Latch:
 
     def wait(self, seconds: float) -> None:
         if not self.is_set and self.turn.lock.acquire(True, max(seconds, 0)):
-            self.turn.comes()  # for the next thread that waits
+            self.turn.comes()  # Wake the next waiting thread.
 
 
 class Peer:
@@ -65,11 +65,12 @@ class Peer:
 
     def __init__(self) -> None:
         self.idle: List[Connection] = []
-        self.parked: List[Connection] = []  # by calls whose time was over: they are being opened, or an answer is still to come
+        # Connections abandoned by calls that timed out. They are still being opened, or a response is outstanding.
+        self.parked: List[Connection] = []
         self.all: "weakref.WeakSet[Connection]" = weakref.WeakSet()
         self.lock = threading.RLock()
         self.queue: Deque[Turn] = collections.deque()
-        self.left = False  # the ring: then no connection outlives its call
+        self.left = False  # whether the node has left the ring, in which case connections are closed after use
 
     def connections(self) -> List[Connection]:
         while True:
@@ -79,7 +80,7 @@ class Peer:
                 pass
 
     def serve(self) -> None:
-        """Gives what is free to those who wait, in their order."""
+        """Hands idle connections to the waiting calls, oldest first."""
         while self.queue and self.idle:
             try:
                 free = self.idle.pop()
@@ -98,7 +99,7 @@ class Peer:
         self.vacant()
 
     def vacant(self) -> None:
-        """There may be room for another connection."""
+        """Wakes the first waiting call, because there may be room for a new connection."""
         if self.queue:
             try:
                 self.queue.popleft().comes()
@@ -106,12 +107,12 @@ class Peer:
                 pass
 
     def vacate(self) -> None:
-        """The node has failed: who waits for it shall look for another one."""
+        """Wakes all waiting calls, so that they can leave a node that has failed."""
         for _ in range(len(self.queue)):
             self.vacant()
 
     def drop_idle(self) -> None:
-        """But for those that are being opened: perhaps to a node that is far away."""
+        """Closes the idle and the parked connections, except for those that are still being opened, which can be slow for a distant node."""
         opening = []
         for group in (self.idle, self.parked):
             while group:
@@ -126,7 +127,7 @@ class Peer:
         self.parked += opening
 
     def unparked(self) -> Optional[Connection]:
-        """One that was left by a call without time, and can go on."""
+        """Returns a parked connection that can be used again, if there is one."""
         now = time.monotonic()
         for _ in range(len(self.parked)):
             try:
@@ -137,7 +138,7 @@ class Peer:
                 one.close()
                 continue
             try:
-                if one.stage != READY or one.settled():
+                if one.stage != READY or one.drop_late_response():
                     return one
             except (OSError, codec.BadFrame, Late):
                 one.close()
@@ -154,8 +155,8 @@ def close_all(peers: Dict[str, Peer]) -> None:
 
 
 def release_frames(why: Optional[BaseException]) -> None:
-    """The program may keep an exception, whose traceback would then keep a connection from being closed. Exceptions that the program itself
-    was handling are left alone."""
+    """Clears the library's frames in a traceback, which would keep a connection open for as long as the application keeps the exception.
+    Exceptions that the application itself was handling are left alone."""
     while why and why.__traceback__ and why.__traceback__.tb_frame.f_globals.get("__name__", "").startswith(__name__.rpartition(".")[0] + "."):
         traceback.clear_frames(why.__traceback__)
         why = why.__context__
@@ -169,7 +170,7 @@ class Pool:
         if is_main:
             core.left, core.rests, core.run = self.left, self.rests, self.run
         POOLS.add(self)
-        weakref.finalize(self, close_all, self.peers)  # also at the end of the program, which need not close() the store
+        weakref.finalize(self, close_all, self.peers)  # This also runs at exit, so a program need not close() the store.
 
     def left(self, nodes: Set[str]) -> None:
         for node, peer in list(self.peers.items()):
@@ -185,7 +186,7 @@ class Pool:
             peer.vacate()
 
     def run(self, steps: Steps[T]) -> T:
-        """Does what the rules of a call want."""
+        """Executes the steps of a call, and returns its result."""
         request: Optional[Try] = None
         try:
             step = next(steps)
@@ -215,7 +216,7 @@ class Pool:
         except BaseException as why:
             if not isinstance(why, AshlarError):
                 given_up(request, why)
-                steps.close()  # now: the program may keep the exception, and with it what the steps hold
+                steps.close()  # Clean up now, because the application may keep the exception and thus the generator.
             raise
 
     def wait(self, step: Wait) -> None:
@@ -231,10 +232,10 @@ class Pool:
             try:
                 connection = peer.idle.pop()
             except IndexError:
-                connection = self.take(peer, request)
+                connection = self.acquire(peer, request)
                 span = max(request.began + request.span - time.monotonic(), 0.001)
             else:
-                if request.began > connection.until:  # idle for some time
+                if request.began > connection.until:  # The connection has been idle for some time.
                     connection.user = request
                     connection = self.checked(peer, connection, request)
                     span = min(span, max(request.began + span - time.monotonic(), 0.001))
@@ -252,14 +253,16 @@ class Pool:
         except Late:
             assert connection
             connection.user, connection.owed = None, request.number
-            if span < 0.9 * request.whole:  # too little time, and the node may be well: its answer is dropped when it comes
+            # If the attempt was cut short, the node may be healthy, so keep the connection and discard the response when it arrives.
+            if span < 0.9 * request.whole:
                 connection.begun = time.monotonic()
                 peer.parked.append(connection)
             else:
                 connection.close()
                 peer.drop_idle()
             raise Lost("timed out waiting for a response", True) from None
-        except BaseException as why:  # also a KeyboardInterrupt: the answer is still to come, and would be taken for the next one
+        # After any exception, even KeyboardInterrupt, the connection must be closed, or the next call would receive this call's response.
+        except BaseException as why:
             used = connection and connection.user is request
             if connection and used:
                 connection.close()
@@ -269,21 +272,22 @@ class Pool:
             raise
 
     def checked(self, peer: Peer, connection: Connection, request: Try) -> Connection:
-        """One that was idle: the node may have closed it, or been away. Then a new one, with its hello, must show that it is there."""
+        """Returns the idle connection if it is still usable, and otherwise another one. Also closes connections that have been idle for too
+        long."""
         old = [one for one in list(peer.idle) if request.began - one.until > IDLE_MAX]
         for one in old:
             try:
                 peer.idle.remove(one)
-            except ValueError:  # another thread has it
+            except ValueError:  # Another thread has taken it.
                 continue
             one.close()
         if request.began - connection.until <= IDLE_MAX and not connection.broken():
             return connection
         connection.close()
-        return self.take(peer, request)
+        return self.acquire(peer, request)
 
-    def take(self, peer: Peer, request: Try) -> Connection:
-        """One that a call has left, a new one, or the next that is free if there are as many as allowed."""
+    def acquire(self, peer: Peer, request: Try) -> Connection:
+        """Returns a parked connection or a new one. At the connection limit, it waits for one to become free."""
         turn: Optional[Turn] = None
         try:
             while True:
@@ -309,10 +313,10 @@ class Pool:
                     turn = Turn()
                     peer.queue.append(turn)
                     peer.serve()
-                elif turn not in peer.queue:  # it was woken, and somebody else was faster
+                elif turn not in peer.queue:  # This call was woken, but another one took the free slot.
                     peer.queue.appendleft(turn)
                 turn.lock.acquire(True, min(left, SLICE))
-            if turn:  # the time of a try begins when it has a connection
+            if turn:  # The attempt's timeout starts once it has a connection.
                 request.began = time.monotonic()
                 request.span = min(request.whole, max(request.end - request.began, 0.001))
             if found.stage != READY:
@@ -335,18 +339,18 @@ class Pool:
                 raise Elsewhere
             name = host_and_port(core.names.get(node, node))[0]
             made.open(addresses, name, self.tls(), core.hello(), lambda *answer: core.greeted(node, *answer), until)
-            if self.closed.is_set:  # close() may not have seen it
+            if self.closed.is_set:  # A concurrent close() may have missed this connection.
                 raise Lost(CLOSED, False, busy=True)
         except Late:
             if time.monotonic() < made.begun + OPENING:
-                peer.parked.append(made)  # connecting may take longer than this call
+                peer.parked.append(made)  # Connecting may take longer than this call, so a later call continues it.
             else:
                 made.close()
             raise Lost("timed out while connecting", False) from None
         except (OSError, codec.BadFrame) as why:
             made.close()
             if isinstance(why, OSError) and why.errno is None:
-                raise  # it comes from the program
+                raise  # The application raised this error, for example in a signal handler.
             raise Lost(sentence(why), False) from None
         except BaseException:
             made.close()
@@ -360,7 +364,7 @@ class Pool:
                 channel.close()
 
     def abort(self) -> None:
-        """Ends what is under way."""
+        """Aborts all calls in progress."""
         self.closed.set()
         for peer in list(self.peers.values()):
             for one in peer.connections():
@@ -373,7 +377,7 @@ class Pool:
             peer.drop_idle()
 
     def after_fork(self) -> None:
-        """In the child: the parent goes on with the connections, so only the copies are closed."""
+        """Closes the child's copies of the sockets without shutting them down, because the parent still uses the connections."""
         close_all(self.peers)
         self.peers.clear()
         if not self.closed.is_set:

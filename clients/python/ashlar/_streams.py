@@ -1,4 +1,4 @@
-"""Connections of asyncio programs: few for each node, with many calls on each."""
+"""The connections of the asyncio client. It opens few connections to each node, and pipelines many calls on each."""
 from __future__ import annotations
 
 import asyncio
@@ -17,20 +17,20 @@ from ._dialing import dial
 from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, Stopped, T, Try, given_up
 from .errors import AshlarError
 
-CALLS_MAX = 128  # on one connection; nodes answer in the order of the requests, so a slow call holds up those behind it
+CALLS_MAX = 128  # The limit of concurrent calls per connection. Nodes respond in order, so a slow call delays all those behind it.
 
 
 class Connection(asyncio.Protocol):
     def __init__(self) -> None:
         self.waiting: Dict[int, "asyncio.Future[bytes]"] = {}
-        self.given_up: Set[int] = set()  # numbers of calls whose answers are still to come
+        self.given_up: Set[int] = set()  # the sequence numbers of abandoned calls whose responses are outstanding
         self.load, self.closed, self.heard = 0, False, 0.0
-        self.asked = 0.0  # when the first request was sent after that
+        self.asked = 0.0  # when the first request was sent since data was last received
         self.transport: Optional[asyncio.Transport] = None
         self.plug: Optional[socket.socket] = None
-        self.ready: Optional["asyncio.Task[Optional[Exception]]"] = None  # while it is being opened
+        self.ready: Optional["asyncio.Task[Optional[Exception]]"] = None  # the task that opens the connection, until it has succeeded
         self._rest, self._wanted = bytearray(), 4
-        self._unsent: List[Tuple[bytes, int, float]] = []  # requests, their numbers, and until when somebody waits for them
+        self._unsent: List[Tuple[bytes, int, float]] = []  # queued requests, each with its sequence number and deadline
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)
@@ -39,7 +39,7 @@ class Connection(asyncio.Protocol):
         self.end(sentence(why) if why else "the node closed the connection")
 
     def end(self, why: str) -> None:
-        """No call on it will be answered any more."""
+        """Closes the connection and fails all calls that wait on it."""
         self.closed = True
         if self.transport:
             self.transport.abort()
@@ -80,14 +80,15 @@ class Connection(asyncio.Protocol):
         now = time.monotonic()
         for _, number, end in unsent:
             call = self.waiting.pop(number, None) if now >= end else None
-            if call and not call.done():  # the program did something else meanwhile
+            if call and not call.done():  # The event loop was blocked until after the deadline.
                 call.set_exception(Lost(TOO_LATE, False, busy=True))
         if self.transport and not self.closed:
             self.transport.write(b"".join([frame for frame, _, end in unsent if now < end]))
 
     async def exchange(self, frame: bytes, number: int, silence: float, end: float) -> Answer:
-        """`silence`: how long nothing at all may be heard. Answers to other calls show that the node is busy, not gone."""
-        if self.closed:  # while this call waited for it
+        """Sends a request and awaits its response. The connection is closed if nothing at all arrives for `silence` seconds. Responses to
+        other calls count, because they show that the node is busy rather than down."""
+        if self.closed:  # The connection was closed while this call waited for it.
             raise Lost("the node closed the connection", False)
         loop = asyncio.get_running_loop()
         call: "asyncio.Future[bytes]" = loop.create_future()
@@ -95,7 +96,7 @@ class Connection(asyncio.Protocol):
         self.waiting[number] = call
         if self.asked <= self.heard:
             self.asked = sent
-        if not self._unsent:  # what is asked at the same time goes in one system call
+        if not self._unsent:  # Requests from one iteration of the event loop are sent in one system call.
             loop.call_soon(self.flush)
         self._unsent.append((frame, number, end))
 
@@ -124,26 +125,26 @@ class Connection(asyncio.Protocol):
             if self.waiting.pop(number, None):
                 self.given_up.add(number)
                 if self.asked > self.heard and time.monotonic() - self.asked >= silence:
-                    self.end("timed out waiting for a response")  # to any of the calls that were given up one after the other
+                    self.end("timed out waiting for a response")  # The node has stayed silent across a series of abandoned calls.
 
 
 class Peer:
-    """The connections to one node, and the calls that wait for a place on them."""
+    """The connections to one node, and the calls that wait because all of them are full."""
 
     __slots__ = ("connections", "queue")
 
     def __init__(self) -> None:
         self.connections: List[Connection] = []
-        # In the order in which their times end: a call that has read already writes before others begin.
+        # A heap ordered by deadline, so that a put that has finished its read is sent before newer calls.
         self.queue: List[Tuple[float, int, "asyncio.Future[None]"]] = []
 
 
 class Loop:
-    """What the store has in one event loop: connections serve no other. A program may have one in each thread."""
+    """The store's connections in one event loop. They cannot be used from another loop, and a program may run one loop per thread."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, parent: Optional[Loop] = None) -> None:
         self.loop, self.process, self.parent = loop, os.getpid(), parent
-        self.children: Set[Loop] = set()  # those of the store's channels, which end with this one
+        self.children: Set[Loop] = set()  # the Loop objects of the store's channels, which are closed with this one
         if parent:
             parent.children.add(self)
         self.peers: Dict[str, Peer] = {}
@@ -151,17 +152,17 @@ class Loop:
         self.guard = self.until_the_end()
 
     def run(self, work: Callable[..., None], *arguments: Any) -> None:
-        """From any thread."""
+        """Runs `work` in this object's event loop. It may be called from another thread's loop."""
         if self.loop is asyncio.get_running_loop():
             work(*arguments)
             return
         try:
             self.loop.call_soon_threadsafe(work, *arguments)
-        except RuntimeError:  # it has ended meanwhile
+        except RuntimeError:  # The loop has been closed in the meantime.
             pass
 
     def rests(self, node: str) -> None:
-        """It has failed: who waits for it shall look for another one."""
+        """Wakes the calls that wait for a node that has failed, so that they can try another node."""
         peer = self.peers.get(node)
         for _, _, place in list(peer.queue) if peer else ():
             if not place.done():
@@ -174,7 +175,8 @@ class Loop:
                     one.end("")
 
     def end(self) -> None:
-        if self.process != os.getpid():  # The child shares the loop's selector, from which this would remove the parent's sockets.
+        # A forked child shares the loop's selector, so closing connections there would unregister the parent's sockets.
+        if self.process != os.getpid():
             return
         if not self.closed.done():
             self.closed.set_result(None)
@@ -190,7 +192,7 @@ class Loop:
             self.rests(node)
 
     async def until_the_end(self) -> AsyncGenerator[None, None]:
-        """asyncio.run() ends such generators last, and with this one the connections: a program need not close() the store."""
+        """Closes the connections when asyncio.run() finalises its asynchronous generators, so that a program need not close() the store."""
         try:
             yield
         finally:
@@ -207,8 +209,8 @@ class Streams:
         STREAMS.add(self)
 
     def after_fork(self) -> None:
-        """The child leaves the parent's loops and sockets alone for good. If it is a daemon, it closes their descriptors itself, and the
-        garbage collector would later close whatever files have reused the numbers."""
+        """Detaches the child from the parent's loops and sockets. A daemon closes inherited descriptors itself, and the garbage collector
+        would otherwise close whatever files have since reused their numbers."""
         for one in self.loops.values():
             INHERITED.append(one)
             for connection in (connection for peer in one.peers.values() for connection in peer.connections):
@@ -218,7 +220,7 @@ class Streams:
         self.core.after_fork()
 
     def alive(self) -> List[Loop]:
-        """Without loops that have ended."""
+        """Forgets the event loops that have been closed, and returns the others."""
         for one in list(self.loops.values()):
             if one.loop.is_closed():
                 self.loops.pop(one.loop, None)
@@ -239,7 +241,7 @@ class Streams:
             one.run(one.rests, node)
 
     async def run(self, steps: Steps[T]) -> T:
-        """Does what the rules of a call want."""
+        """Executes the steps of a call, and returns its result."""
         request: Optional[Try] = None
         try:
             step = next(steps)
@@ -270,7 +272,7 @@ class Streams:
         except BaseException as why:
             if not isinstance(why, AshlarError):
                 given_up(request, why)
-                steps.close()  # now: the program may keep the exception, and with it what the steps hold
+                steps.close()  # Clean up now, because the application may keep the exception and thus the generator.
             raise
 
     async def wait(self, step: Wait) -> None:
@@ -278,7 +280,7 @@ class Streams:
 
     async def ask(self, request: Try) -> Answer:
         if self.core.answer:
-            await asyncio.sleep(0)  # others go on meanwhile, as with a node
+            await asyncio.sleep(0)  # Let other tasks run, as a real request would.
             return self.core.answer(request.frame(request.span))
         loop = asyncio.get_running_loop()
         here = self.loops.get(loop) or await self.begin(loop)
@@ -294,7 +296,7 @@ class Streams:
             try:
                 await place
             except asyncio.CancelledError:
-                self.give_place(peer)  # perhaps it had just got one
+                self.give_place(peer)  # This call may just have been given a slot, so pass it on.
                 raise
             finally:
                 timer.cancel()
@@ -304,7 +306,7 @@ class Streams:
             if not (request.landed and request.kind == OPERATION) and self.core.is_resting(request.node):
                 self.give_place(peer)
                 raise Elsewhere
-        if waits:  # the time of a try begins when it has a connection
+        if waits:  # The attempt's timeout starts once it has a connection.
             request.began = time.monotonic()
             request.span = min(request.whole, max(request.end - request.began, 0.001))
         until = request.began + request.span
@@ -320,7 +322,7 @@ class Streams:
                 failure = ready.result()
                 if failure:
                     raise failure
-            if time.monotonic() >= request.end:  # the program did something else meanwhile
+            if time.monotonic() >= request.end:  # The event loop was blocked until after the deadline.
                 raise Lost(TOO_LATE, False, busy=True)
             frame = request.frame(request.span)
             answer = await connection.exchange(frame, request.number, request.whole, request.end)
@@ -338,7 +340,7 @@ class Streams:
                 return place.set_result(None)
 
     def pick(self, peer: Peer, request: Try) -> Optional[Connection]:
-        """The least busy connection; another one only if all are busy."""
+        """Returns the least busy connection, or a new one if none is idle and the limit allows it. Returns None if all are full."""
         if self.core.closed:
             raise Lost(CLOSED, False, busy=True)
         best: Optional[Connection] = None
@@ -356,7 +358,8 @@ class Streams:
         return made
 
     async def failure_to_open(self, made: Connection, node: str, until: float) -> Optional[Exception]:
-        """As a value: asyncio prints what a task raises that is still under way when the program ends."""
+        """Opens the connection, and returns any failure instead of raising it, because asyncio logs the exception of a task that nobody
+        awaits."""
         try:
             await self.open(made, node, until)
         except Lost as why:
@@ -364,7 +367,7 @@ class Streams:
         return None
 
     async def open(self, made: Connection, node: str, until: float) -> None:
-        """Its time is its own: the call that wants it may have less."""
+        """Opens the connection with its own deadline, which may be later than that of the call that needs it."""
         host, port = host_and_port(node)
         loop = asyncio.get_running_loop()
         try:
@@ -379,7 +382,8 @@ class Streams:
             assert made.transport
             keep_alive(made.transport.get_extra_info("socket"))
             left = max(until - time.monotonic(), 0.001)
-            self.core.greeted(node, *await made.exchange(self.core.hello(), 0, left, until))  # a process that hangs takes connections, too
+            # A process that hangs still accepts connections, so wait for its response to `hello`.
+            self.core.greeted(node, *await made.exchange(self.core.hello(), 0, left, until))
             made.ready = None
         except (OSError, UnicodeError, asyncio.TimeoutError) as why:
             made.end("")

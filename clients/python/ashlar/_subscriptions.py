@@ -83,7 +83,7 @@ class TaskSubscription(Generic[T]):
         """Ends the iteration, even if another task is waiting in it."""
         await self._channel.close()
 
-    aclose = close  # as asynchronous generators call it
+    aclose = close  # the name that asynchronous generators use
 
     async def __aenter__(self) -> TaskSubscription[T]:
         return self

@@ -7,7 +7,7 @@ from typing import NamedTuple, Optional
 from . import _api as api
 from ._codec import Fields
 
-# The field of a batch's response that has its items, and the field of an item that has its Achieved.
+# For each batch call, the ID of the response's list of items, and the ID of an item's Achieved field.
 ITEMS = {b"multi_get": (api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_ACHIEVED),
          b"multi_put": (api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_ACHIEVED)}
 
@@ -15,14 +15,15 @@ ITEMS = {b"multi_get": (api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_ACHIEVE
 class Timing(NamedTuple):
     """Where a request spent its time in the cluster. Nodes report this if the request was slow or its trace is sampled."""
 
-    seconds: float  # from its arrival at the node until the response
-    cause: str      # of the longest wait: queue, disk, stall, network, silent, ring or unknown; empty if no wait exceeded a millisecond
-    node: str       # the name of the node at which, or for which, it waited
+    seconds: float  # from the request's arrival at the node until the response
+    # The cause of the longest wait: queue, disk, stall, network, silent, ring or unknown. It is empty if no wait exceeded a millisecond.
+    cause: str
+    node: str       # the name of the node at which, or for which, the request waited
     waited: float   # the length of that wait in seconds
 
 
 class CallName(NamedTuple):
-    name: str   # get, put, update, ...: each page of a scan is a `scan`
+    name: str   # such as get, put or update; each page of a scan is a separate `scan`
     table: str
 
 
@@ -48,7 +49,7 @@ def note_timing(call: Call, achieved: Optional[Fields]) -> None:
 
 
 def note_response(call: Call, name: bytes, good: Fields, place: int) -> None:
-    """`place` is the number of the response's own Achieved field, if it has one."""
+    """Records the timing in a response. `place` is the ID of the response's own Achieved field, if it has one."""
     if name not in ITEMS:
         return note_timing(call, good.get(place))
     items, achieved = ITEMS[name]

@@ -1,6 +1,6 @@
-"""Where a key lies on the ring: XXH3, 64 bits, seed 0, of up to 240 bytes. Longer keys may go to any node.
+"""Computes the token of a key with 64-bit XXH3 and seed 0. Only keys of up to 240 bytes are hashed; longer keys are sent to any node.
 
-The same numbers as libxxhash's XXH3_64bits: tests/clients has a list of them.
+The results equal those of libxxhash's XXH3_64bits, which tests/clients/tokens.txt lists.
 """
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the values of a table are to the program, and the arguments that every call takes."""
+"""Converts between stored bytes and the application's values, and validates and encodes the arguments that many calls share."""
 from __future__ import annotations
 
 import base64
@@ -19,7 +19,7 @@ ANY_MERGE = Callable[[List[Any]], Any]
 
 
 class Module(Protocol):
-    """`json`, `pickle`, `msgpack`, ...: whatever has these two functions."""
+    """Any object with `dumps` and `loads`, such as the modules `json`, `pickle` and `msgpack`."""
 
     def dumps(self, __value: Any) -> Any: ...
     def loads(self, __data: Any) -> Any: ...
@@ -54,7 +54,7 @@ def in_milliseconds(seconds: float) -> float:
 
 
 def ttl_fields(ttl: Optional[Ttl], seconds_field: int, ms_field: int) -> bytes:
-    """Nodes before 0.13.0 read only the seconds, which are rounded up."""
+    """Encodes a TTL in seconds, rounded up, and also in milliseconds if it has a fraction. Nodes before 0.13.0 read only the seconds."""
     if ttl is None:
         return b""
     seconds = in_milliseconds(ttl_seconds(ttl))
@@ -77,7 +77,7 @@ def duration(name: str, given: Ttl) -> float:
 
 
 def level(consistency: Optional[Consistency]) -> bytes:
-    """The field `consistency` of the options; empty: as the table says."""
+    """Encodes the `consistency` field of the request options. None gives no bytes, which selects the table's default."""
     if consistency is None:
         return b""
     if isinstance(consistency, int) and not isinstance(consistency, bool) and consistency > 0:
@@ -92,7 +92,7 @@ ONE, ANY = level("one"), level("any")
 
 
 def both_ways(values: Any) -> Tuple[Callable[[Any], bytes], Callable[[bytes], Any]]:
-    """To bytes, and back."""
+    """Returns the functions (encode, decode) for a table's `values` option."""
     if values is None:
         return _only(bytes), bytes
     if values == "text":
@@ -117,7 +117,7 @@ def _only(kind: type) -> Callable[[Any], Any]:
     return check
 
 
-# Values that merge: docs/crdt.md has their bytes.
+# CRDT operations. docs/client_author.md describes their encoding.
 
 MARK = b"\xcdcrdt\1"
 VERBS = {"increment": 1, "add": 2, "remove": 3, "assign": 4, "clear": 5}
@@ -149,12 +149,12 @@ def step(verb: str, argument: Union[Data, int, None], path: Path = ()) -> bytes:
 
 
 def nothing(kind: str) -> Any:
-    """What a value that merges is before anybody has written it."""
+    """Returns the value of a CRDT that has never been written."""
     return {"counter": 0, "set": set(), "map": _plain_map({}), "register": None}[kind]
 
 
 def merged(kind: str, data: bytes) -> Any:
-    """What a reader gets of a counter, a set or a map. Text that is not UTF-8 is as in keys."""
+    """Decodes the JSON of a counter, a set or a map. As in keys, bytes that are not valid UTF-8 become surrogate escapes."""
     found = json.loads(data)
     return {_plain(one) for one in found} if kind == "set" else _plain_map(found) if kind == "map" else found
 

@@ -1,2 +1,2 @@
-"""The release: the same as the nodes have."""
+"""The version of the library, which is that of the Ashlar release it belongs to."""
 VERSION = "0.13.0"

@@ -1,4 +1,4 @@
-"""The rules of long polls, which are the calls that a node may hold until something is written."""
+"""Long polls, which are calls that a node holds until something is written. Watches, followers and lock waiters use them."""
 from __future__ import annotations
 
 import math
@@ -18,13 +18,14 @@ from .errors import NOT_AUTHORIZED, NOT_FOUND, UNAVAILABLE, UNSUPPORTED, Rejecte
 
 LONG_POLLS = (b"wait_for_write", b"changes")
 WAIT = 10.0  # seconds that one call waits at a node. A node that hangs goes unnoticed for this long.
-LOCK_WAIT = 0.5  # the same for a lock waiter, which must leave a node that hangs within a second
+LOCK_WAIT = 0.5  # seconds that a lock waiter's call waits, so that it notices a node that hangs within a second
 PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds; the limits of the random pause between polls or retries
 POLLING = 30.0  # seconds for which a store polls after a node did not know wait_for_write
 RING_AGE = 60.0  # seconds until the ring is checked, since the response to a long poll has no epoch
 OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that has expired by this machine's clock but not by the node's
-CROWD_PAUSES = (0.05, 0.3, 0.65)  # seconds; the longest pause of a lock waiter after its first, second and later lost turns
-WATCH_EVERY = 12  # lost turns, so that waiters that only watch cannot starve one that polls
+# The longest pause of a lock waiter, in seconds, after it has lost the race for the lock once, twice, and more often.
+CROWD_PAUSES = (0.05, 0.3, 0.65)
+WATCH_EVERY = 12  # A polling waiter watches again after every so many lost races, so that waiters that always watch cannot starve it.
 NEXT_WRITE = -1  # The in-memory store cannot hold a call, so it responds with a future in this field, which no node can send.
 
 
@@ -49,15 +50,16 @@ class LongPolls:
     def __init__(self, calls: Calls[Any], timeout: Optional[float], key: Optional[bytes], stays_local: bool = False) -> None:
         self.calls, self.core, self.key, self.stays_local = calls, calls.core, key, stays_local
         self.timeout = calls._timeout if timeout is None else timeout
-        calls.limits(timeout, None)  # rejects a wrong timeout
+        calls.limits(timeout, None)  # This only validates the timeout.
         self.node, self.failures, self.retry_after, self.quiet_until = "", 0, 0.0, 0.0
         self.tried: Set[str] = set()
         self.left: Set[str] = set()
-        # A call is given up so many seconds after the end of its wait, if that is sooner than the timeout.
+        # A call is abandoned this many seconds after its wait should have ended, if that is sooner than the timeout.
         self.grace = self.least_grace = math.inf
 
     def attempt(self, request: Try) -> Steps[Optional[Fields]]:
-        """Returns None after a failure that may pass; the caller then pauses for at least `retry_after`. Raises a permanent error."""
+        """Sends one long poll. Returns None after a transient failure, and the caller must then pause for at least `retry_after`. Permanent
+        errors are raised."""
         core, self.retry_after = self.core, 0.0
         try:
             if core.closed:
@@ -83,12 +85,12 @@ class LongPolls:
         return good
 
     def move_on(self) -> None:
-        """Leaves a node that responds but does not help. It is not asked again until all others have been left too."""
+        """Switches away from a node that responds but makes no progress. It is not used again until all other nodes have been left too."""
         self.left.add(self.node)
         self.node = ""
 
     def warn(self, why: Unavailable) -> None:
-        """The program hears of no error while it is retried, so the log does, once a minute."""
+        """Logs a failure at most once a minute, because the application never sees the errors that are retried."""
         if self.core.clock() >= self.quiet_until and not self.core.closed:
             self.quiet_until = self.core.clock() + 60
             log.warning("waiting for changes in table %s failed and will be retried: %s", self.calls.table, why)
@@ -171,7 +173,7 @@ class Waiter:
             yield min(max(self.backoff.pause(), polls.retry_after), seconds)
             return True
         has_waited = self.marked_at == request.node
-        if has_waited:  # A node that refuses waits still issues marks, so only this shows that waiting works.
+        if has_waited:  # A node that refuses to wait still issues marks, so only a second response from the same node shows that waiting works.
             self.backoff.reset()
         self.mark, self.marked_at = good.get(api.WAIT_RESPONSE_MARK, b""), request.node
         return bool(good.get(api.WAIT_RESPONSE_CHANGED)) or not has_waited
@@ -190,7 +192,8 @@ class LockWaiter(Waiter):
         self.rival, self.losses, self.is_polling = b"", 0, False
 
     def observe(self, rival: Optional[bytes]) -> None:
-        """`rival` identifies the store that holds the lock. It is None if the lock was free, but another client was faster."""
+        """Records the result of an attempt, and decides whether to poll or to watch. `rival` identifies the store that holds the lock, and
+        is None if the lock was free."""
         has_lost = self.is_polling if rival is None else self.rival not in (b"", rival)
         self.rival, self.losses = rival or self.rival, self.losses + has_lost
         self.is_polling = has_lost and self.losses % WATCH_EVERY != 0
@@ -211,12 +214,13 @@ class LockWaiter(Waiter):
 
 
 def until_expiry(entries: Iterable[Entry[Any]]) -> float:
-    """Seconds after which entries that were just read must be read again, because the expiry of a value ends no wait."""
+    """Returns the seconds after which entries that were just read must be read again, because the expiry of a value does not end a long
+    poll."""
     soonest, now = math.inf, time.time()
     for version in (one for entry in entries for one in entry._versions if one.get(EXPIRES)):
         left, life = version[EXPIRES] / 1e6 - now, (version[EXPIRES] - version.get(WRITTEN, 0)) / 1e6
         if left <= 0:
             left = min(max(-left, OVERDUE_MIN), OVERDUE_MAX)
-        # However far this machine's clock is behind, a value cannot have more time left than its whole life.
+        # However far this machine's clock is behind, a value cannot have more time left than its full TTL.
         soonest = min(soonest, left, max(life, OVERDUE_MIN) if life > 0 else math.inf)
     return soonest

@@ -1,4 +1,4 @@
-"""Watches of a key and of a key group, as steps."""
+"""Watches of a key and of a key group, shared by the blocking and the asyncio client."""
 from __future__ import annotations
 
 import collections
@@ -28,12 +28,12 @@ class Watch(Generic[V, T]):
 
     def __init__(self, calls: Calls[V], key: Key, timeout: Optional[float], consistency: Optional[Consistency], is_group: bool) -> None:
         self.calls, self.key, self.timeout, self.consistency = calls, key_bytes(key), timeout, consistency
-        calls.limits(timeout, consistency)  # rejects wrong arguments before the first iteration
+        calls.limits(timeout, consistency)  # This rejects invalid arguments before the first iteration.
         if not self.key:
             raise Rejected("the prefix of a watch must name a key group, such as \"ann/\"" if is_group else "the key must not be empty")
         self.waiter, self.backoff = Waiter(calls, self.key, timeout, is_group), Backoff()
         self.ready: Deque[T] = collections.deque()
-        self.states: Optional[Dict[bytes, State]] = None  # of the keys that existed at the last read
+        self.states: Optional[Dict[bytes, State]] = None  # the state of each key that existed at the last read
         self.must_read, self.expires_at = False, 0.0
 
     def read(self) -> Steps[List[Entry[V]]]:
@@ -45,7 +45,7 @@ class Watch(Generic[V, T]):
     def watch(self) -> Steps[None]:
         clock = self.calls.core.clock
         if not self.must_read:
-            self.must_read = True  # An interruption must not separate a new mark from its read.
+            self.must_read = True  # If the wait is interrupted after it has received a new mark, the next run must still read.
             self.must_read = (yield from self.waiter.wait(max(self.expires_at - clock(), 0.0))) or clock() >= self.expires_at
             if not self.must_read:
                 return
@@ -64,7 +64,7 @@ class Watch(Generic[V, T]):
             self.ready.append(self.item(differing))
         self.states, self.must_read = states, False
 
-    advance = watch  # The `around` hook is told the name of the function.
+    advance = watch  # The `around` hook reports the generator's name, so the method is defined as `watch`.
 
 
 class KeyWatch(Watch[V, Entry[V]]):

@@ -227,8 +227,8 @@ class Table(Generic[V]):
         return await self._run(_lists.remove_all(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
 
     def watch(self, key: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[Entry[V]]:
-        """`async for entry in table.watch("checkout"):` yields the key's current entry, and then each one that differs from the last, also after
-        a removal or expiry. States in quick succession may be skipped. Failures that may pass are retried without limit."""
+        """`async for entry in table.watch("checkout"):` yields the key's current entry, and then a new entry after each change, including a
+        removal or expiry. Changes in quick succession may be coalesced. Transient failures are retried indefinitely."""
         return self._subscribe(KeyWatch(self._calls, key, timeout, consistency))
 
     def watch_group(self, prefix: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[List[Entry[V]]]:
@@ -238,9 +238,9 @@ class Table(Generic[V]):
 
     def changes(self, since: Optional[bytes] = None, *, share: Share = None, from_now: bool = False, follow: bool = True,
                 timeout: Seconds = None, consistency: Level = None) -> Subscription[Change[V]]:
-        """Iterates over the table's change feed, from the `position` of the last event that was processed. Without `since`, the feed begins
-        with a snapshot of the table, or with `from_now` at the present. `share=(3, 8)` follows the third of eight shares of the keys. With
-        `follow=False`, the iteration ends once it has caught up. Failures that may pass are retried without limit."""
+        """Iterates over the table's change feed. `since` is the `position` of the last event that was processed. Without it, the feed
+        begins with a snapshot of the table, or at the present if `from_now` is set. `share=(3, 8)` follows the third of eight shares of the
+        keys. With `follow=False`, the iteration ends once it has caught up. Transient failures are retried indefinitely."""
         return self._subscribe(Feed(self._calls, since, share, from_now, follow, timeout, consistency))
 
     def _subscribe(self, source: Source[W]) -> Subscription[W]:
@@ -322,7 +322,8 @@ def connect(nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = N
             tls: Tls = None, on_call: Optional[Callable[[Event], Any]] = None,
             trace: Optional[Callable[[], Optional[str]]] = None, around: Optional[Around] = None,
             addresses: Optional[Mapping[str, str]] = None) -> Store:
-    """Like ashlar.connect(), and not awaited. Each of the `connections` to a node carries up to 128 concurrent calls; further calls wait."""
+    """Like ashlar.connect(); it is not a coroutine. Each of the `connections` to a node carries up to 128 concurrent calls, and further
+    calls wait."""
     return Store(nodes, timeout=timeout, consistency=consistency, datacentre=datacentre, connections=connections, tls=tls,
                  on_call=on_call, trace=trace, around=around, addresses=addresses)
 

@@ -221,8 +221,8 @@ class Table(Generic[V]):
         return self._run(_lists.remove_all(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
 
     def watch(self, key: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[Entry[V]]:
-        """`for entry in table.watch("checkout"):` yields the key's current entry, and then each one that differs from the last, also after
-        a removal or expiry. States in quick succession may be skipped. Failures that may pass are retried without limit."""
+        """`for entry in table.watch("checkout"):` yields the key's current entry, and then a new entry after each change, including a
+        removal or expiry. Changes in quick succession may be coalesced. Transient failures are retried indefinitely."""
         return self._subscribe(KeyWatch(self._calls, key, timeout, consistency))
 
     def watch_group(self, prefix: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[List[Entry[V]]]:
@@ -232,9 +232,9 @@ class Table(Generic[V]):
 
     def changes(self, since: Optional[bytes] = None, *, share: Share = None, from_now: bool = False, follow: bool = True,
                 timeout: Seconds = None, consistency: Level = None) -> Subscription[Change[V]]:
-        """Iterates over the table's change feed, from the `position` of the last event that was processed. Without `since`, the feed begins
-        with a snapshot of the table, or with `from_now` at the present. `share=(3, 8)` follows the third of eight shares of the keys. With
-        `follow=False`, the iteration ends once it has caught up. Failures that may pass are retried without limit."""
+        """Iterates over the table's change feed. `since` is the `position` of the last event that was processed. Without it, the feed
+        begins with a snapshot of the table, or at the present if `from_now` is set. `share=(3, 8)` follows the third of eight shares of the
+        keys. With `follow=False`, the iteration ends once it has caught up. Transient failures are retried indefinitely."""
         return self._subscribe(Feed(self._calls, since, share, from_now, follow, timeout, consistency))
 
     def _subscribe(self, source: Source[W]) -> Subscription[W]:
@@ -255,7 +255,7 @@ class Table(Generic[V]):
             raise KeyError(key)
 
     def __contains__(self, key: Key) -> bool:
-        return self._run(self._calls.glance(key_bytes(key), self._calls.limits(None, None))).exists
+        return self._run(self._calls.read_context(key_bytes(key), self._calls.limits(None, None))).exists
 
     def counter(self, key: Key) -> Counter:
         return Counter(self, key)

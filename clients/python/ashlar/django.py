@@ -2,7 +2,7 @@
 
 The ASHLAR_SESSIONS setting is a dict that takes `table` ("sessions" by default), `nodes` and the options of `ashlar.connect`.
 """
-# Django has no types, and need not be there to check these.
+# Django has no type annotations, and mypy must also pass where it is not installed.
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def opened(kind: Any, options: Dict[str, Any]) -> Tuple[Run, Sessions]:
 
 
 class SessionStore(SessionBase):  # type: ignore
-    """The async methods are those of SessionBase, which run these in a thread."""
+    """The session engine. It inherits the async methods of SessionBase, which run the blocking methods in a thread."""
 
     def __init__(self, session_key: Optional[str] = None) -> None:
         super().__init__(session_key)
@@ -97,7 +97,7 @@ class SessionStore(SessionBase):  # type: ignore
     def save(self, must_create: bool = False) -> None:
         if self.session_key is not None:
             now = self._get_session(no_load=must_create)
-        if self.session_key is None:  # also if there was nothing to load
+        if self.session_key is None:  # _get_session() also clears the key if the session was not found.
             self.create()
             return
         run, sessions = self._opened()
@@ -115,8 +115,8 @@ class SessionStore(SessionBase):  # type: ignore
         self._found = stored._replace(parts=parts)
 
     def cycle_key(self) -> None:
-        """Also takes along what other requests have changed since this one loaded the session. If one of them has logged out, only the
-        keys that this request has added remain."""
+        """Moves the session to a new key, together with what other requests have changed since this one loaded it. If one of them has
+        logged out, only the keys that this request has added remain."""
         values = self._get_session()
         old, found, (run, sessions) = self.session_key, self._found, self._opened()
         if not (old and found):

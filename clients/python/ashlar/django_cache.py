@@ -2,7 +2,7 @@
 
 LOCATION lists the nodes. OPTIONS takes `table` ("cache" by default), `ignore_unavailable`, `atomic_incr` and the options of `ashlar.connect`.
 """
-# Django has no types, and need not be there to check these.
+# Django has no type annotations, and mypy must also pass where it is not installed.
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ from ._shared import Shared
 from .blocking import connect
 
 Version = Optional[int]
-OF_DJANGO = ("MAX_ENTRIES", "CULL_FREQUENCY")  # options of its own backends: here values leave when they expire
+# These options of Django's own backends are ignored, because values are never evicted before they expire.
+OF_DJANGO = ("MAX_ENTRIES", "CULL_FREQUENCY")
 
 OPENED: Shared[_cache.Cache] = Shared()
 
@@ -81,11 +82,12 @@ class Cache(BaseCache):  # type: ignore
 
     def clear(self) -> None:
         """Removes the keys with this cache's KEY_PREFIX, in every version."""
-        # A KEY_FUNCTION decides where the prefix goes. If its keys do not start with it, they cannot be told from those of other caches.
+        # A KEY_FUNCTION decides where the prefix goes. If its keys do not start with the prefix, they cannot be distinguished from those of
+        # other caches, so all are cleared.
         common = os.path.commonprefix([self.make_key(key, version=version) for key, version in (("a", 1), ("b", 2), ("0", 30), ("~", 456))])
         self._cache.clear(common if self.key_prefix in common and (self.key_prefix or common == ":") else "")
 
-    # BaseCache builds the following from single gets and sets, which would lose increments, TTLs and batching.
+    # BaseCache implements these methods with single gets and sets, which would lose increments, TTLs and batching.
 
     async def aincr(self, key: Any, delta: int = 1, version: Version = None) -> Any:
         return await sync_to_async(self.incr)(key, delta, version)

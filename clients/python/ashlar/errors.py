@@ -6,7 +6,7 @@ from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 from . import _api as api
 from ._entry import Entry
 
-# What the numbers mean is in ashlar.thrift, at ERROR_*.
+# The API's error codes. ashlar.thrift documents them as ERROR_*.
 INVALID_REQUEST = api.ERROR_INVALID_REQUEST
 UNAVAILABLE = api.ERROR_UNAVAILABLE
 TIMED_OUT = api.ERROR_TIMED_OUT
@@ -72,7 +72,7 @@ class NotANumber(Rejected):
 
 
 def rejection(why: str, code: int, tries: Sequence[Tuple[str, str]] = ()) -> Rejected:
-    """For a node's code that stands."""
+    """Returns the exception for a permanent error from a node."""
     return (NotAuthorized if code == NOT_AUTHORIZED else Rejected)(why, code, tries)
 
 
@@ -96,7 +96,7 @@ class OutcomeUnknown(AshlarError):
         return self._settle(self, timeout)
 
     def __reduce__(self) -> Any:
-        """Queues of tasks pickle errors. The store stays in its process."""
+        """Leaves out the reference to the store, which cannot be pickled. Task queues pickle errors to pass them between processes."""
         return type(self), self.args, {name: one for name, one in vars(self).items() if name != "_settle"}
 
 

@@ -2,7 +2,7 @@
 
     app.session_interface = ashlar.flask.Sessions()
 """
-# Flask need not be there to check these.
+# mypy must also pass where Flask is not installed.
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
@@ -65,11 +65,11 @@ class Sessions(SessionInterface):  # type: ignore
         response.vary.add("Cookie")
         if session.modified:
             session.fill()
-        if session._load or not session.before and not session:  # It was not needed, could not be loaded, or does not exist.
+        if session._load or not session.before and not session:  # The session was never used, could not be loaded, or does not exist.
             return
         life = self._life(app)
         outcome = self._run(_cookie_sessions.save(self._sessions_of(app), session, dict(session), life, session.modified))
-        stored = SecureCookieSession(outcome.values)  # Another request may have made it permanent.
+        stored = SecureCookieSession(outcome.values)  # Another request may have made the session permanent.
         stored.modified = session.modified or outcome.name != session.before or outcome.written and not life.slides
         if outcome.ended:
             response.delete_cookie(self.get_cookie_name(app), **self._cookie(app))

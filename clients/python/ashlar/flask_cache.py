@@ -3,7 +3,7 @@
 CACHE_OPTIONS takes `table` ("cache" by default), `nodes`, `ignore_unavailable`, `atomic_incr` and the options of `ashlar.connect`.
 The class also works wherever a cache of cachelib is expected.
 """
-# Flask-Caching need not be there to check these.
+# mypy must also pass where Flask-Caching is not installed.
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .blocking import connect
 from .errors import AshlarError
 
 Timeout = Union[int, timedelta, None]
-PREFIX = "flask_cache_"  # as Flask-Caching has it
+PREFIX = "flask_cache_"  # Flask-Caching's default prefix
 
 
 class Cache(BaseCache):  # type: ignore
@@ -44,7 +44,7 @@ class Cache(BaseCache):  # type: ignore
         return cls(*args, **kwargs)
 
     def _life(self, timeout: Timeout) -> _cache.Life:
-        """Here 0 is for ever."""
+        """Converts a timeout of Flask-Caching, where 0 means no expiry and None the default."""
         given = self.default_timeout if timeout is None else timeout
         return (given.total_seconds() if isinstance(given, timedelta) else given) or None
 
@@ -71,7 +71,7 @@ class Cache(BaseCache):  # type: ignore
     def inc(self, key: str, delta: int = 1) -> Optional[int]:
         """A missing key counts as 0, and is created with the default timeout."""
         life = self._life(None)
-        for _ in range(_cache.TOUCHES):  # of several that find nothing, one adds it
+        for _ in range(_cache.TOUCHES):  # If several callers find no value, one add() succeeds and the others increment again.
             total = self._cache.increase(key, delta, None if _cache.is_over(life) else life or 0)
             if total is not None:
                 return total

@@ -44,7 +44,7 @@ def is_static(app: object) -> bool:
 
 
 def mounted(route: object) -> object:
-    """The application of a mount, without the middleware of the mount."""
+    """Returns the application of a mount, without the mount's middleware."""
     return getattr(route, "_base_app", None) or getattr(route, "app", None)
 
 
@@ -53,7 +53,8 @@ def has_static(app: object) -> bool:
 
 
 def leads_to_static(app: object, scope: Message) -> bool:
-    """Chooses a route as Starlette's router does, because StaticFiles at the root get only what no other route takes."""
+    """Whether the request is routed to StaticFiles. It matches routes as Starlette does, because StaticFiles at the root get only the
+    requests that no other route matches."""
     for route in getattr(app, "routes", ()):
         match, changes = route.matches(dict(scope))
         if match.name == "FULL":
@@ -127,7 +128,8 @@ class SessionMiddleware:
 
     async def _save(self, session: Session, current: object) -> str:
         """Returns the Set-Cookie header that the response needs, if any. `current` is what the scope now holds as the session."""
-        # An application may replace the whole session with a dictionary. Any other object belongs to the middleware of a mounted one.
+        # The application may have replaced the session with a plain dictionary. Any other object was put there by a mounted application's
+        # middleware.
         if isinstance(current, dict) and not hasattr(current, "mark_accessed"):
             session.clear()
             session.update(current)

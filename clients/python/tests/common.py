@@ -1,4 +1,4 @@
-"""What both test programs say in the same way."""
+"""Parses commands and formats replies for both test programs, program.py and program_aio.py."""
 import contextlib
 import json
 import logging
@@ -7,7 +7,7 @@ import ashlar
 
 
 class Own(Exception):
-    """Raised by the program's own functions."""
+    """Raised by the test program's own callbacks."""
 
 
 log_lines = []
@@ -23,7 +23,7 @@ logging.getLogger("ashlar").setLevel(logging.DEBUG)
 
 
 whole_calls = []
-unknown = []  # the last write whose outcome is
+unknown = []  # the most recent OutcomeUnknown, for the command `settle`
 
 
 @contextlib.contextmanager
@@ -67,7 +67,7 @@ def key_of(c):
 
 
 def listed(c):
-    """Which keys, of a command that lists some."""
+    """Returns the range and paging arguments of a command that scans."""
     out = {name: c[name].encode("latin-1") for name in ("prefix", "from_key", "to_key") if name in c}
     return {**out, **{name: c[name] for name in ("reverse", "limit", "after") if name in c}}
 
@@ -77,12 +77,12 @@ def lock_of(c):
 
 
 def increment_of(c):
-    """Its numbers travel as text, which no JSON parser rounds."""
+    """Returns the arguments of an increment. They are sent as strings, so that no JSON parser rounds them."""
     return {name: int(c[name]) for name in ("by", "min", "max") if name in c}
 
 
 def settled(made):
-    """Of an increment that was applied, the result."""
+    """Returns the reply to `settle`: the result of an increment that was applied, and otherwise whether the write was applied."""
     return str(unknown[0].value) if made and unknown[0].value is not None else made
 
 
@@ -91,12 +91,12 @@ def pair(entry):
 
 
 def raw(made, value):
-    """A value as the table takes it."""
+    """Converts a command's value to the type that the table expects."""
     return value.encode("latin-1") if made["values"] is None and isinstance(value, str) else value
 
 
 def changing(made, c, later):
-    """The value of a put, which changes soon if it shall and can: bytes cannot."""
+    """Returns the value for a put. With `then` and JSON values, it is a list that is mutated while the call is in progress."""
     if "then" not in c or made["values"] != "json":
         return raw(made, c["value"])
     value = [c["value"]]
@@ -126,7 +126,7 @@ def subscribed(table, c, how):
 
 
 def item_answer(item):
-    """Of a watch or a feed."""
+    """Formats an item of a watch or a change feed."""
     if isinstance(item, list):
         return [item_answer(one) for one in item]
     if isinstance(item, ashlar.Change):
@@ -149,7 +149,7 @@ def data(argument):
 
 
 def changed(merging, steps, how):
-    """All steps have the same verb."""
+    """Applies the steps, which must all have the same verb, to a CRDT in one call."""
     return getattr(merging, {"increment": "add"}.get(steps[0][0], steps[0][0]))(*[data(argument) for _, argument in steps], **how)
 
 

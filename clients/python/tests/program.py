@@ -1,4 +1,4 @@
-"""The test program of the blocking client: tests/clients/README.md says what it reads and answers."""
+"""The shared suite's test program for the blocking client. tests/clients/README.md describes its commands and replies."""
 import itertools
 import json
 import os
@@ -20,11 +20,11 @@ locks = {}
 subscriptions = {}
 started = []
 events = []
-given_up = []  # a program may keep its exceptions, and with them all that their frames hold
+given_up = []  # Keeps the exceptions and their frames alive, as an application might.
 
 
 class GivenUp(BaseException):
-    """What the signal handler raises: the way to end a blocking call from outside."""
+    """Raised by the signal handler, which is how a blocking call is cancelled."""
 
 
 def do(c):

@@ -1,4 +1,4 @@
-"""The test program of the asyncio client: as program.py."""
+"""The shared suite's test program for the asyncio client. tests/clients/README.md describes its commands and replies."""
 import asyncio
 import json
 import pathlib
@@ -16,7 +16,7 @@ locks = {}
 subscriptions = {}
 started = []
 events = []
-given_up = []  # a program may keep its exceptions, and with them all that their frames hold
+given_up = []  # Keeps the exceptions and their frames alive, as an application might.
 
 
 async def do(c):

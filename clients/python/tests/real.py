@@ -1,4 +1,4 @@
-"""What the library does on a real node; the process test cases_libraries.PythonOnANode runs it with ASHLAR_ENDPOINTS."""
+"""Tests the library against the real node in ASHLAR_ENDPOINTS. The process test cases_libraries.PythonOnANode runs this script."""
 import asyncio
 import datetime
 import time
@@ -27,7 +27,7 @@ def two_write_at_once(key, values):
         texts.save(entry)
 
 
-# Siblings: an error without `merge`, which has what settles them.
+# Without `merge`, siblings raise an error whose entry can be used to resolve them.
 two_write_at_once("cup", ["tea", "milk"])
 try:
     texts.get("cup")
@@ -41,7 +41,7 @@ two_write_at_once("pot", ["b", "a"])
 merging = store.table("playground", "text", merge=lambda values: "+".join(sorted(values)))
 assert merging["pot"] == "a+b" and merging.update("pot", lambda value: value + "!").value == "a+b!" and texts["pot"] == "a+b!"
 
-# Conditions, and a time to live that a save keeps.
+# Conditional writes, and a save that keeps the value's expiry time.
 first, second = texts.get("new"), texts.get("new")
 first.value = second.value = "mine"
 assert texts.save_if_unchanged(first) and not texts.save_if_unchanged(second)
@@ -54,15 +54,15 @@ texts.put("shorter", "tea", ttl=datetime.timedelta(seconds=1))
 time.sleep(1.2)
 assert "shorter" not in texts
 entry = texts.get("shorter")
-while not entry.exists:  # a busy machine may read it too late
+while not entry.exists:  # On a busy machine, the value may expire before it is read.
     texts.put("shorter", "tea", ttl=datetime.timedelta(seconds=3))
     entry = texts.get("shorter")
 time.sleep(3.2)
-texts.save(entry)  # too late: it stays one more second, not for ever
+texts.save(entry)  # The value has expired by now, so the save must give it one more second rather than no expiry.
 time.sleep(1.2)
 assert "shorter" not in texts
 
-# Any key, any value.
+# Keys and values may be arbitrary bytes.
 for key in ("ä€", b"\xff\0\1", "k" * 241):
     raw.put(key, b"")
     assert raw.get(key).exists and raw[key] == b""
