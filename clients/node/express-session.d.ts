@@ -1,9 +1,9 @@
 import type { Store } from './index.js'
 
 export interface SessionStoreOptions {
-  /** Default: `connect()`. */
+  /** The Ashlar store to use. Defaults to `connect()`. */
   store?: Store | undefined
-  /** `'sessions'` by default. */
+  /** The name of the table, `'sessions'` by default. */
   table?: string | undefined
   /** The idle time, in milliseconds, after which a session expires if its cookie has no `maxAge`. Defaults to one day. */
   ttlMs?: number | undefined

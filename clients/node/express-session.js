@@ -1,6 +1,7 @@
-// Sessions of express-session in a table. The store takes that package's exports as an argument, so nobody else needs to install it.
+// A session store for express-session. It takes that package's exports as an argument, so the library does not depend on the package.
 //
-// A session that has ended leaves a marker that wins over anything a request still in progress writes, so it never comes back.
+// A session that has ended leaves a marker, which wins over any write from a request that is still in progress, so the session never comes
+// back.
 
 const { AshlarError, CODES, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
@@ -10,11 +11,11 @@ const { connect } = require('./lib/store.js')
 
 /** @typedef {import('./lib/session-records.js').SessionRecord} SessionRecord */
 /**
- * @typedef {object} Loaded what a request has seen of its session
- * @property {Map<string, string>} parts its keys as JSON, without the cookie
+ * @typedef {object} Loaded a snapshot of a session as a request loaded it
+ * @property {Map<string, string>} parts the session's keys and their values as JSON, without the cookie
  * @property {any} cookie
- * @property {number} until when it expires
- * @property {number} life the lifetime that it was written with
+ * @property {number} until when the session expires
+ * @property {number} life the lifetime in milliseconds that the session was stored with
  */
 
 const DAY_MS = 86_400_000
@@ -24,7 +25,7 @@ const MARGIN_MS = 120_000
 const EXACT_BELOW_MS = 4000
 /** express-session recomputes originalMaxAge from the clock at each request, so the number drifts. */
 const DRIFT_MS = 50
-/** A login that was sent twice waits about a second for its twin to save the new session. */
+/** If a login is sent twice, the second request waits about a second for the first to save the new session. */
 const [SUCCESSOR_READS, SUCCESSOR_PAUSE_MS] = [20, 50]
 
 /** The number of sessions that clear() ends with one request. */
@@ -37,7 +38,7 @@ const BATCH = 1000
 const secondsOf = ms => Math.ceil(ms / 1000)
 
 /**
- * The marker that takes the place of a session.
+ * Returns the end marker that replaces a session.
  * @param {SessionRecord} record
  * @returns {SessionRecord}
  */
@@ -72,12 +73,12 @@ function sessionStore(session, options = {}) {
   const table = store.table(name, { values: codec, merge: joined })
   /** @type {WeakMap<object, Loaded>} */
   const loaded = new WeakMap()
-  /** @type {WeakMap<object, Predecessor>} until the new session is first saved */
+  /** @type {WeakMap<object, Predecessor>} for each regenerated session that has not been saved yet, the session that it replaces */
   const predecessors = new WeakMap()
 
   /**
-   * In milliseconds. A cookie that lasts until the browser closes has null or false for both of its times.
-   * @param {any} cookie as JSON has it
+   * Returns a session's lifetime in milliseconds. A cookie that lasts until the browser closes has neither `originalMaxAge` nor `expires`.
+   * @param {any} cookie the cookie as parsed from JSON
    */
   function lifeOf(cookie) {
     if (typeof cookie?.originalMaxAge === 'number') return cookie.originalMaxAge
@@ -90,7 +91,7 @@ function sessionStore(session, options = {}) {
     const entry = await table.get(id, { touchMs })
     /** @type {SessionRecord[]} */
     const siblings = entry.siblings
-    // Siblings that expire at different times are merged at once, or the last one would stand alone. If that fails, the next reader does it.
+    // Siblings with different TTLs are merged at once, or only the longest-lived one would remain. If that fails, the next reader does it.
     if (siblings.length > 1 && entry.value.ended) await table.save(entry).catch(unlessOurs)
     else if (siblings.some(one => one.life !== siblings[0].life) && isLive(entry)) await write(entry, new Map(), []).catch(unlessOurs)
     return entry
@@ -130,14 +131,14 @@ function sessionStore(session, options = {}) {
     await read(entry.key).catch(unlessOurs)
   }
 
-  /** @param {any} entry of a live session @returns {number} */
+  /** @param {any} entry the entry of a live session @returns {number} */
   const untilOf = entry => entry.value.until ?? entry.expires?.getTime() ?? Infinity
 
-  /** @param {any} entry of a live session */
+  /** @param {any} entry the entry of a live session */
   function dataOf(entry) {
     const data = valuesOf(entry.value)
     const age = data.cookie?.originalMaxAge
-    // Requests have moved the expiry since the cookie was stored.
+    // Touches have extended the session since the cookie was stored, so its stored expiry is out of date.
     if (typeof age === 'number') data.cookie.expires = new Date(Math.min(untilOf(entry), Date.now() + age)).toISOString()
     return data
   }
@@ -152,7 +153,7 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Both set() and touch(): express-session calls the second if only the cookie has changed.
+   * Implements both set() and touch(). express-session calls touch() if only the cookie has changed.
    * @param {string} id
    * @param {any} data
    * @param {boolean} withKeys
@@ -180,7 +181,7 @@ function sessionStore(session, options = {}) {
     await write(entry, written, missing(was?.parts.keys() ?? Object.keys(current)))
     if (!isLive(entry)) return
     if (withKeys || was) loaded.set(data, { ...now, ...was && !withKeys && { parts: was.parts }, until: untilOf(entry), life: entry.value.life })
-    // The write stands. A marker or a sibling beside it has another TTL.
+    // The TTL has changed, so read() merges any concurrent sibling or marker that has the old TTL. The write is valid even if that fails.
     if (lifeBefore !== undefined && lifeBefore !== entry.value.life) await read(id).catch(unlessOurs)
   }
 
@@ -209,7 +210,7 @@ function sessionStore(session, options = {}) {
     try {
       await save(id, data, true)
     } catch (why) {
-      // The old ID has ended and the browser gets the new one, so a login that stores too much would lose what it has copied.
+      // The old ID has already ended, so if the new session is too large, keep at least the keys that it copied from the old one.
       const kept = why instanceof Rejected && predecessor.storedPartOf(data)
       if (kept) await save(id, kept, true).catch(unlessOurs)
       throw why
@@ -217,7 +218,7 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Ends a session, and returns what the one with the ID `next` may keep of it.
+   * Ends a session, and returns the Predecessor that decides what the new session `next` may keep of it.
    * @param {string} id
    * @param {any} data
    * @param {string} next
@@ -269,30 +270,30 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * An error of the program's own function is the program's, as with any callback.
+   * Passes the outcome of a promise to a callback. If the callback throws, that is an uncaught exception, as with any Node.js callback.
    * @param {Promise<any>} work
    * @param {((why: any, found?: any) => void) | undefined} done
    */
-  function tell(work, done = () => {}) {
+  function toCallback(work, done = () => {}) {
     work.then(found => done(null, found), done).catch(why => process.nextTick(() => { throw why }))
   }
 
   /** @typedef {(why: any, found?: any) => void} Done */
   return new class AshlarStore extends session.Store {
     /** @param {string} id @param {Done} done */
-    get(id, done) { tell(get(id), done) }
+    get(id, done) { toCallback(get(id), done) }
     /** @param {string} id @param {any} data @param {Done} [done] */
-    set(id, data, done) { tell(set(id, data), done) }
+    set(id, data, done) { toCallback(set(id, data), done) }
     /** @param {string} id @param {any} data @param {Done} [done] */
-    touch(id, data, done) { tell(save(id, data, false), done) }
+    touch(id, data, done) { toCallback(save(id, data, false), done) }
     /** @param {string} id @param {Done} [done] */
-    destroy(id, done) { tell(table.get(id).then(markEnded), done) }
-    /** @param {Done} done gets an object with the sessions by their IDs */
-    all(done) { tell(all(), done) }
+    destroy(id, done) { toCallback(table.get(id).then(markEnded), done) }
+    /** @param {Done} done receives an object that maps IDs to sessions */
+    all(done) { toCallback(all(), done) }
     /** @param {Done} done */
-    length(done) { tell(length(), done) }
+    length(done) { toCallback(length(), done) }
     /** @param {Done} [done] */
-    clear(done) { tell(clear(), done) }
+    clear(done) { toCallback(clear(), done) }
 
     /**
      * As in the base class, the request gets a new session even if the old one could not be ended.
@@ -304,7 +305,7 @@ function sessionStore(session, options = {}) {
       this.generate(req) // The marker needs the new ID, but the request keeps its old session until the callback.
       const fresh = { sessionID: req.sessionID, session: req.session }
       Object.assign(req, old)
-      tell(retire(old.sessionID, old.session, fresh.sessionID), (why, predecessor) => {
+      toCallback(retire(old.sessionID, old.session, fresh.sessionID), (why, predecessor) => {
         Object.assign(req, fresh)
         if (predecessor) predecessors.set(req.session, predecessor)
         done(why)
@@ -312,7 +313,7 @@ function sessionStore(session, options = {}) {
     }
 
     /**
-     * Express makes of what get() gave the session that it hands to set().
+     * express-session turns the result of get() into a new object, which it later passes to set(), so the snapshot must follow that object.
      * @param {any} req
      * @param {any} data
      */

@@ -19,7 +19,7 @@ export interface CallOptions {
   timeout?: number | undefined
   /** Aborts the call. If a write had already been sent, the error's `cause` is an `OutcomeUnknown`. */
   signal?: AbortSignal | undefined
-  /** Defaults to the table's setting. */
+  /** The consistency level of this call. Defaults to the table's setting. */
   consistency?: Consistency | undefined
 }
 
@@ -29,7 +29,7 @@ export interface WriteOptions extends CallOptions {
    * It is exact to the millisecond, but nodes before 0.13.0 round it up to whole seconds.
    */
   ttlMs?: number | undefined
-  /** The same in seconds. */
+  /** The TTL in seconds, as an alternative to `ttlMs`. */
   ttl?: number | undefined
 }
 
@@ -43,7 +43,7 @@ export interface IncrementOptions extends CallOptions {
    * and then even if the result is out of bounds. Without it, a new key gets the table's TTL.
    */
   ttlMs?: number | undefined
-  /** The same in seconds. */
+  /** The TTL in seconds, as an alternative to `ttlMs`. */
   ttl?: number | undefined
 }
 
@@ -84,12 +84,12 @@ export interface Entry<T> {
   /** The key as text. Use `keyBytes` for keys that are not valid UTF-8. */
   readonly key: string
   readonly keyBytes: Bytes
-  /** Undefined if the key does not exist. Siblings are resolved with the table's `merge`. */
+  /** The value, or undefined if the key does not exist. Siblings are resolved with the table's `merge`. */
   value: T | undefined
   readonly exists: boolean
   /** When the value was written, by a node's clock. */
   readonly written: Date | undefined
-  /** Undefined if the value has no TTL. */
+  /** When the value expires, or undefined if it has no TTL. */
   readonly expires: Date | undefined
   /** The distinct values that were read. There are several after concurrent writes. */
   readonly siblings: T[]
@@ -201,7 +201,7 @@ export interface ChangesOptions {
   fromNow?: boolean | undefined
   /** If false, the iterator ends once it has caught up. Defaults to true. */
   follow?: boolean | undefined
-  /** Defaults to the table's `consistency` option if that is one of these two. */
+  /** The consistency level. Defaults to the table's `consistency` option if that is one of these two. */
   consistency?: 'quorum' | 'local_quorum' | undefined
   /** Milliseconds for each page, in addition to the time that the node waits for changes. */
   timeout?: number | undefined
@@ -216,7 +216,7 @@ export type FeedEvent<T> = {
   readonly kind: 'change'
   readonly key: string
   readonly keyBytes: Bytes
-  /** Undefined if the key is gone. */
+  /** The key's current entry, or undefined if the key is gone. */
   readonly entry: StoreEntry<T> | undefined
 } | {
   /** At `snapshot_end`, every key that was not delivered since the last `snapshot_begin` is gone. `progress` only moves the position. */
@@ -243,7 +243,7 @@ export interface Lock {
   readonly signal: AbortSignal
   /** Releases the lock. Throws `LockLost` if it was not held throughout. */
   release(): Promise<void>
-  /** `await using lock = await table.lock(...)`. */
+  /** Releases the lock at the end of the scope of `await using lock = await table.lock(...)`. */
   [Symbol.asyncDispose](): Promise<void>
 }
 
@@ -311,11 +311,11 @@ export interface CallEvent {
   node: string
   /** 1 for the first attempt. */
   try: number
-  /** In milliseconds. */
+  /** The duration of the attempt in milliseconds. */
   duration: number
   /** One of `CODES`, or undefined on success. */
   code: number | undefined
-  /** The size of the request. */
+  /** The size of the request in bytes. */
   bytes: number
 }
 
@@ -376,11 +376,11 @@ export interface NewTableOptions {
   replicas?: number | undefined
   /** The default TTL of the table's values in milliseconds, which must be a whole number of seconds. */
   ttlMs?: number | undefined
-  /** The same in seconds. */
+  /** The TTL in seconds, as an alternative to `ttlMs`. */
   ttl?: number | undefined
   /** The nodes' admin addresses: `'n1:7312,n2:7312'`. Defaults to `ASHLAR_ADMIN`, or else port 7312 on the nodes. */
   admin?: string | string[] | undefined
-  /** Milliseconds: 10,000 by default. */
+  /** Milliseconds for the whole call, 10,000 by default. */
   timeout?: number | undefined
   signal?: AbortSignal | undefined
 }
@@ -391,7 +391,7 @@ export interface ConnectedStore extends Store {
   ping(options?: { timeout?: number | undefined, signal?: AbortSignal | undefined }): Promise<true>
   /** Creates a table. If it already exists, returns false and leaves it unchanged. */
   createTable(name: string, options?: NewTableOptions): Promise<boolean>
-  /** `await using store = connect()`. */
+  /** Closes the store at the end of the scope of `await using store = connect()`. */
   [Symbol.asyncDispose](): Promise<void>
 }
 
@@ -432,7 +432,7 @@ export class KeyTaken extends Rejected {}
 export class OutOfBounds extends Rejected {
   /** The key's current value, of the same type as the amount. */
   readonly value: number | bigint
-  /** As in `Counted`. */
+  /** The milliseconds until the key expires, as in `Counted`. */
   readonly expiresInMs?: number | undefined
 }
 
@@ -452,7 +452,7 @@ export class Unavailable extends AshlarError {}
 export class OutcomeUnknown extends AshlarError {
   /** The result of an increment, once `settle` has returned true. */
   readonly value?: number | bigint | undefined
-  /** With `value`: as in `Counted`. */
+  /** Set together with `value`: the milliseconds until the key expires, as in `Counted`. */
   readonly expiresInMs?: number | undefined
   /**
    * For a single-key write to a serial table: returns true if the write was applied, and false if it was not and never will be. Throws another

@@ -1,4 +1,5 @@
-// For bundlers alone, which know it by the condition `module`: Node.js itself loads index.js, also for `import`, so there is one library.
+// The entry point for bundlers, which select it by the export condition `module`. Node.js itself loads index.js even for `import`, so that
+// a program never has two copies of the library.
 import './lib/bundled.mjs'
 import ashlar from './index.js'
 

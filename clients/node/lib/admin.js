@@ -1,4 +1,4 @@
-// The one call that goes to the port for operators: a program makes the tables that it needs.
+// Implements createTable(), the only call of the library that goes to a node's admin port.
 
 const api = require('./api.js')
 const { Connection, Lost, whole } = require('./connection.js')
@@ -9,18 +9,18 @@ const { Names } = require('./names.js')
 const { refusalOf, Writer } = require('./wire.js')
 
 const PORT = 7312
-const TIMEOUT_MS = 10_000 // all members agree on a new table
+const TIMEOUT_MS = 10_000 // This is longer than for other calls, because all members must agree on a new table.
 const OPENING_MS = 2000
 const PAUSE_MS = 100
-const SHARES = 3 // of the timeout, at most: a node that hangs must leave time for the others
-const HEARD_MS = 10_000 // until every node must have heard of it
+const SHARES = 3 // Each attempt gets at least 1/SHARES of the timeout, but not all of it, so a node that hangs leaves time for the others.
+const HEARD_MS = 10_000 // the time within which every node is expected to learn of a new table
 
 /** @typedef {import('./caller.js').Caller} Caller */
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {{ resolver?: string, groupBy?: string, replicas?: number, ttl?: number, admin?: string | string[], timeout?: number, signal?: AbortSignal }} TableFacts */
 
 /**
- * As given, else as the command `ashlar` finds them, else the usual port of the nodes.
+ * Returns the admin addresses: those that were given, or else those in ASHLAR_ADMIN, or else the default admin port on each seed node.
  * @param {string | string[] | undefined} given
  * @param {string[]} nodes
  */
@@ -31,9 +31,9 @@ function portsOf(given, nodes) {
 }
 
 /**
- * Only set_table knows groups, and only create_table is known to all nodes.
+ * Encodes the request. Only set_table supports key groups, but older nodes lack that call, so create_table is used whenever possible.
  * @param {Writer} writer
- * @param {number} number of the call
+ * @param {number} number the sequence number of the request
  * @param {string} name
  * @param {TableFacts} facts
  * @param {number} ms
@@ -63,7 +63,7 @@ function write(writer, number, name, { resolver, groupBy, replicas = 0, ttl }, m
  * @param {Caller} caller
  * @param {string} name
  * @param {TableFacts} facts
- * @returns {Promise<boolean>} false: it was there
+ * @returns {Promise<boolean>} false if the table already existed
  */
 function createTable(caller, name, facts) {
   const { admin, timeout = TIMEOUT_MS, signal } = facts
@@ -73,7 +73,7 @@ function createTable(caller, name, facts) {
   let landed = false
 
   /**
-   * Each address of a name is a node of its own.
+   * Resolves the host names. Each address of a name counts as a separate node.
    * @param {Limit} limit
    * @returns {Promise<string[]>}
    */

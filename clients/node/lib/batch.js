@@ -1,4 +1,4 @@
-// Many keys at once: in parts that the node takes, and what fails of a part is sent again alone.
+// Batch calls. A batch is split into parts that fit the node's limits, and only the items that failed are retried.
 
 const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
@@ -7,7 +7,7 @@ const { Entry } = require('./entry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
 
-const ITEM_BYTES = 1024 // what the protocol adds to an item, at most
+const ITEM_BYTES = 1024 // an upper bound on the protocol overhead of one item
 const FIRST_PAUSE_MS = 20
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -18,7 +18,7 @@ const FIRST_PAUSE_MS = 20
 /** @typedef {{ item: Item, code: number, why: string, unsure: boolean }} Failed */
 
 /**
- * How many of the items the node takes at once.
+ * Returns how many of the leading items fit into one request.
  * @param {Item[]} items
  * @param {Fields} hello
  */
@@ -35,7 +35,7 @@ function fitting(items, hello) {
 }
 
 /**
- * Of an item whose call failed as a whole. What may be written stays so.
+ * Returns the failure of an item whose whole request failed. An outcome that was already unknown stays unknown.
  * @param {Item} item
  * @param {AshlarError} why
  * @param {Failed} [before]
@@ -46,7 +46,7 @@ function failure(item, why, before) {
 }
 
 /**
- * One error for all items: the one that says least about what is stored.
+ * Combines the errors of all failed items into one, whose class is that of the error with the least certain outcome.
  * @param {Failed[]} failed
  * @param {number} all
  */
@@ -55,15 +55,15 @@ function summary(failed, all) {
   const worst = failed.find(one => one.unsure) ?? failed.find(passing) ?? failed.find(one => one.code === CODES.NOT_AUTHORIZED) ?? failed[0]
   const Kind = worst.unsure ? OutcomeUnknown : passing(worst) ? Unavailable : rejectionOf(worst.code)
   const error = new Kind(`${failed.length} of ${all} keys failed (see error.failed), for example: ${worst.why}`, worst.code)
-  // Not listed: a log of the error shows no keys.
+  // The property is not enumerable, so that logging the error reveals no keys.
   Object.defineProperty(error, 'failed', {
     value: failed.map(({ item, code, why }) => ({ key: item.key.toString(), keyBytes: item.key, code, why }))
   })
   return error
 }
 
-/** @typedef {{ answers: Fields[], failed: Failed[], begun: boolean }} Outcome answers in the order of the items */
-/** @typedef {typeof GET & { id?: Buffer, overwrites?: boolean }} How multi_get or multi_put, and the numbers of its fields */
+/** @typedef {{ answers: Fields[], failed: Failed[], begun: boolean }} Outcome `answers` is in the order of the items */
+/** @typedef {typeof GET & { id?: Buffer, overwrites?: boolean }} How a batch call, multi_get or multi_put, with its Thrift field IDs */
 const GET = {
   call: 'multi_get',
   write: false,
@@ -100,7 +100,8 @@ class Batches {
   }
 
   /**
-   * Sends as many items as the node takes, and those that failed again until the time is over.
+   * Sends as many items as fit into one request, and retries those that fail until the timeout. Returns the number of items that it
+   * handled.
    * @param {Item[]} items
    * @param {How} how
    * @param {(writer: Writer, items: Item[]) => void} write
@@ -119,7 +120,7 @@ class Batches {
     for (let pause = FIRST_PAUSE_MS; ;) {
       /** @type {Fields} */
       let good
-      let lost = false // the answer to an earlier try of this call
+      let lost = false // whether the response to an earlier attempt of this request was lost
       try {
         ({ good, unsure: lost } = await this.caller.call({
           call,
@@ -140,7 +141,7 @@ class Batches {
         }, limit))
       } catch (why) {
         if (!answers.size || !(why instanceof AshlarError)) throw why
-        // Others of this part are stored: the error must name those that are not.
+        // Other items of this part have succeeded, so the error must list exactly those that have not.
         for (const item of part) failed.set(item, failure(item, why, failed.get(item)))
         break
       }
@@ -160,7 +161,7 @@ class Batches {
         return PASSING.has(answer[code]) && !(unsure && this.caller.tables.unsafe(this.kind.name, overwrites))
       })
       if (again.length < part.length) {
-        // The answer was full: the rest fits into the next ones, however many there are, and has the whole time, too.
+        // Some items are done, so the response may only have been full. The rest is retried with a fresh timeout.
         pause = FIRST_PAUSE_MS
         limit.begin()
       } else {
@@ -169,7 +170,7 @@ class Batches {
       }
       part = again
       if (!again.length || wait >= limit.left) break
-      if (wait) await limit.pause(wait).catch(() => {}) // then the next call says why it does not begin
+      if (wait) await limit.pause(wait).catch(() => {}) // If the pause is interrupted, the next call reports why.
     }
     for (const item of items.slice(0, count)) out.answers.push(/** @type {Fields} */ (answers.get(item)))
     for (const one of failed.values()) out.failed.push(one)
@@ -185,7 +186,7 @@ class Batches {
   async #all(items, how, write) {
     /** @type {Outcome} */
     const out = { answers: [], failed: [], begun: false }
-    // Each part has the whole time: nobody knows beforehand how many there are.
+    // Each part gets the full timeout, because a batch may be of any size.
     for (let from = 0; from < items.length;) {
       try {
         from += await this.caller.within(this.options, limit => this.#part(items.slice(from), how, write, out, limit))
@@ -194,7 +195,7 @@ class Batches {
           why.cause = new OutcomeUnknown('some of the keys were written', 0)
         }
         if (from === 0 || !(why instanceof AshlarError)) throw why
-        // Parts before it are stored: the error must name the others.
+        // Earlier parts have succeeded, so the error must list the remaining items.
         for (const item of items.slice(from)) out.failed.push(failure(item, why))
         break
       }
@@ -215,20 +216,20 @@ class Batches {
   }
 
   /**
-   * The items with the contexts of what is there, and those that have none.
+   * Reads the causal contexts. Returns the items with their contexts, and the items whose read failed.
    * @param {Item[]} items
    */
   async #withContexts(items) {
     const keys = items.map(({ key }) => ({ key }))
     const read = await this.read(keys)
     const unread = new Set(read.failed.map(one => one.item))
-    // Copies of the contexts: what was received lies in a larger buffer, which they would keep.
+    // The contexts are copied, because a slice would keep the whole receive buffer alive.
     const ready = items.flatMap((item, at) =>
       unread.has(keys[at]) ? [] : [{ ...item, context: Buffer.from(read.answers[at][api.MultiGetItem.context]) }])
     return { ready, failed: read.failed }
   }
 
-  /** @param {Item[]} items @param {() => Promise<void>} first what else is read before them */
+  /** @param {Item[]} items @param {() => Promise<void>} first a read to run before the contexts are read */
   async put(items, first) {
     let failed = await this.#putAll(items, first)
     const crowded = failed.filter(one => !one.unsure && isCrowded(one.code, one.why))
@@ -244,7 +245,7 @@ class Batches {
   }
 
   /**
-   * Reads the keys and replaces what it found. Returns the items that failed.
+   * Reads the causal contexts of the keys and replaces the versions that were found. Returns the items that failed.
    * @param {Item[]} items
    * @param {() => Promise<void>} first
    */

@@ -32,7 +32,7 @@ function blocksOf(given) {
 
 /**
  * @template T
- * @param {string} why the complaint if `work` fails, whose own error is dropped
+ * @param {string} why the message to report if `work` throws; the original error is dropped
  * @param {() => T} work
  */
 function unless(why, work) {

@@ -1,4 +1,4 @@
-// See system.js.
+// Imports the built-in modules of Node.js for system.js, because `require` is not available in a bundle that is an ES module.
 import * as asyncHooks from 'node:async_hooks'
 import * as crypto from 'node:crypto'
 import * as dns from 'node:dns/promises'

@@ -1,4 +1,4 @@
-// What one call does until it has an answer: which node, how often, how long. docs/client_author.md has the reasons.
+// Routing, retries and timeouts of a single call. docs/client_author.md explains the rules.
 
 const api = require('./api.js')
 const { Lost } = require('./connection.js')
@@ -17,14 +17,17 @@ const { Tables } = require('./tables.js')
 const { noteTiming } = require('./timing.js')
 const { refusalOf, unknownCall, Writer } = require('./wire.js')
 
-const BUDGET = 1000 // repeats of the whole store, so that a killed node with as many calls under way costs no error
-const BUDGET_BACK = 0.1 // for each success
+const BUDGET = 1000 // The store's retry budget. It is large enough that losing a node with this many calls in flight causes no error.
+const BUDGET_BACK = 0.1 // what each success refunds to the budget
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const TOUCH_SINCE = 7 // the first API version with touches
-const WAITS_SINCE = 9 // the first one with wait_for_write and changes
-const DEDICATED_OPENING_MS = 2000 // at least, because no later attempt takes over a connection that is still being opened
-const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
+const WAITS_SINCE = 9 // the first API version with wait_for_write and changes
+// The minimum time for opening a dedicated connection, because no later attempt takes over one that is still being opened.
+const DEDICATED_OPENING_MS = 2000
+// Once an address that has never responded has timed out, calls wait only this long to connect to any such address. The connection attempt
+// continues in the background.
+const FAR_OPENING_MS = 100
 
 /** @typedef {import('./wire.js').Fields} Fields */
 /** @typedef {import('./wire.js').Answer} Answer */
@@ -35,19 +38,20 @@ const GLANCE_MS = 100 // for a connection to an address that never answered, onc
  * @typedef {object} Request
  * @property {string} call
  * @property {string} table
- * @property {Buffer} [key] by which it is routed
- * @property {(ring: Ring) => Buffer | undefined} [group] by which one without a key is routed
- * @property {number} size bytes of what fields() writes, about
- * @property {(writer: Writer, options: (field: number) => void, hello: Fields) => void} fields writes them, in the order of their
- *   numbers; options() writes RequestOptions; hello has the limits of the node
- * @property {number} [achieved] number of that field in the response
+ * @property {Buffer} [key] the key by which the request is routed
+ * @property {(ring: Ring) => Buffer | undefined} [group] returns the partition key by which a request without a key is routed
+ * @property {number} size the approximate number of bytes that fields() writes
+ * @property {(writer: Writer, options: (field: number) => void, hello: Fields) => void} fields writes the fields in the order of their IDs;
+ *   options() writes the RequestOptions, and `hello` has the node's limits
+ * @property {number} [achieved] the ID of the response's Achieved field
  * @property {string | number} [consistency]
  * @property {boolean} [write]
- * @property {boolean} [overwrites] whatever is there: a repeat could replace what others wrote since the first try
- * @property {Buffer} [id] by which nodes know the write again, if it is part of one with other calls
- * @property {boolean} [repeated] an earlier call with that id may have made a part of it
+ * @property {boolean} [overwrites] the write has no causal context, so a retry could replace what others have written since the first
+ *   attempt
+ * @property {Buffer} [id] the request ID, if several calls share one, as the parts of a batch do
+ * @property {boolean} [repeated] an earlier call with the same ID may have applied part of this batch
  * @property {(value: bigint) => number | bigint} [settled] converts the result that `settle` reports for an increment
- * @property {boolean} [operation] on a value that merges: only the node that may have taken it knows it again
+ * @property {boolean} [operation] the write is a CRDT operation, whose retry only the node that received it can recognise
  * @property {import('./dedicated.js').Dedicated} [dedicated] makes the call a single attempt on that connection
  * @property {number} [waitMs] the part of the call's time that the node may spend waiting for a write
  * @property {boolean} [local] only a node in the client's data centre may serve it
@@ -66,7 +70,7 @@ function consistency(writer, level, write) {
   writer.stop()
 }
 
-/** The node said so to `hello`: nothing else was sent. */
+/** The node was found unusable from its response to `hello`, so the request itself was not sent. */
 class Refused extends Error {
   /** @param {Refusal} bad */
   constructor(bad) {
@@ -84,12 +88,12 @@ class Caller {
   /** @type {Set<Limit>} */
   #open = new Set()
   /**
-   * Those that have a connection, which close() must end.
+   * The dedicated connections that are open, which close() must close too.
    * @type {Set<import('./dedicated.js').Dedicated>}
    */
   dedicated = new Set()
   #learner
-  /** An address that never answered was silent: perhaps none is within reach but those that did. */
+  /** Whether an address that has never responded has timed out. If so, perhaps only those that have responded are reachable. */
   #far = false
   /** @type {string | undefined} */
   #closed
@@ -115,7 +119,7 @@ class Caller {
   }
 
   /**
-   * One try has a quarter of the time.
+   * Returns the time for one attempt, which is a quarter of the call's timeout.
    * @param {number} timeout
    */
   #tryMs(timeout) {
@@ -144,7 +148,7 @@ class Caller {
   /**
    * @param {Request} request
    * @param {Limit} limit
-   * @returns {Promise<{ good: Fields, unsure: boolean }>} unsure: an earlier try may have written, too
+   * @returns {Promise<{ good: Fields, unsure: boolean }>} `unsure` means that an earlier attempt may have been applied too
    */
   async call(request, limit) {
     const { write = false, operation = false, dedicated, waitMs = 0 } = request
@@ -158,7 +162,7 @@ class Caller {
     /** @type {Node | undefined} */
     let only
     /** @type {Node | undefined} */
-    let again // it has said when
+    let again // the node to retry at, because it has said when to come back
     let stayUntil = 0
     let pause = FIRST_PAUSE_MS
     let unsure = false
@@ -178,13 +182,13 @@ class Caller {
       const tryMs = this.#tryMs(limit.timeout - waitMs)
       const answerMs = dedicated ? limit.timeout - waitMs : tryMs // A page that is always too slow for a part of the timeout would stall its feed.
       const openingMs = dedicated ? Math.max(tryMs, DEDICATED_OPENING_MS)
-        : this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
+        : this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? FAR_OPENING_MS : tryMs
       const pool = dedicated?.poolAt(node) ?? node
       let began = performance.now()
-      let queued = false // then nothing is wrong with the node
+      let queued = false // If the call failed while it was queued in the client, the node is not at fault.
       let sent = 0
       let wait = 0
-      let told = false // the node is well, has too much to do, and says when to come again
+      let throttled = false // whether the node is healthy but overloaded, and has said when to retry
       /** @type {Refusal | undefined} */
       let bad
       try {
@@ -195,14 +199,14 @@ class Caller {
           queued = !pool.opening
           await this.#room(pool, limit, openingMs)
           if (queued) began = performance.now()
-          // It may have failed meanwhile.
+          // The node may have failed while this call waited.
           if (!moved && !only && !dedicated && node.failing && this.ring.all.some(one => !this.#node(one).failing)) {
             moved = true
             continue attempts
           }
           found = pool.pick()
         }
-        const connection = found // without a pause until it is used: the next call sees its load
+        const connection = found // Nothing may be awaited before the request is sent, so that the next call sees this connection's new load.
         const hello = /** @type {Fields} */ (connection.hello)
         node.handshakeMs = Math.min(node.handshakeMs, connection.handshakeMs)
         node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
@@ -211,16 +215,16 @@ class Caller {
         if (dedicated) node.greeted()
         if (this.#learner.outdated(seen)) {
           await this.#learner.renew(connection, seen, limit)
-          continue // perhaps another node owns the key
+          continue // With the new ring, another node may own the key.
         }
-        if (isGuess && this.ring.epoch !== 0n) continue // the ring has arrived while this call was connecting
+        if (isGuess && this.ring.epoch !== 0n) continue // The ring arrived while this call was connecting.
         if (request.local && this.ring.remote.has(String(hello[api.HelloResponse.node]))) {
           throw new Refused({ code: CODES.UNAVAILABLE, why: 'the node is in another data centre', landed: false, afterMs: 0 })
         }
         if (dedicated && hello[api.HelloResponse.api_version] < WAITS_SINCE) {
           throw new Refused(unknownCall(`${request.call} requires version 0.11.0 or later`))
         }
-        if (limit.left <= 0) { // the program did something else meanwhile
+        if (limit.left <= 0) { // The event loop was blocked until after the deadline.
           queued = true
           throw new Over('the timeout expired before the request could be sent')
         }
@@ -243,7 +247,7 @@ class Caller {
         })
         if (this.options.around) noteTiming(request, answer)
         if (answer.good) {
-          if (this.options.onCall) this.#tell(request, node, tries.length + 1, began, undefined, sent)
+          if (this.options.onCall) this.#reportAttempt(request, node, tries.length + 1, began, undefined, sent)
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)
           dedicated?.succeeded(node)
           if (node.answered()) log(node.address, 'is responding again')
@@ -260,13 +264,13 @@ class Caller {
           code = lost ? CODES.UNAVAILABLE : CODES.TIMED_OUT
           tries.push({ node: node.address, why: lost ? why.message : sent ? 'no response yet' : pool.busy })
           unsure ||= write && (lost ? why.sent : sent > 0)
-          if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
+          if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
           const silent = performance.now() - began > 0.9 * openingMs
           // A wait that is cancelled says nothing about the node.
           const blamed = dedicated ? (limit.over ? limit.left <= 0 : lost) : lost || (!queued && node.unanswered())
           if (blamed) this.#rest(node, lost ? why.message : 'timed out waiting for a response', silent || !lost)
           if (!lost && !dedicated) throw fail(why.message)
-          knownFirst ||= !node.known // others may be as far out of reach
+          knownFirst ||= !node.known // Other addresses that have never responded may be unreachable too.
         }
       }
       if (bad) {
@@ -274,14 +278,16 @@ class Caller {
         if (code === CODES.NOT_FOUND && (this.tables.made.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
         tries.push({ node: node.address, why: bad.why })
         unsure ||= write && sent > 0 && bad.landed
-        if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
+        if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
         else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
         else {
-          if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.tables.unread.delete(request.table) // it has no right at all, and may get both
+          // A client whose overwrite is denied can neither read nor write. It may be granted both, so its next write should try to read
+          // again.
+          if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.tables.unread.delete(request.table)
           throw fail('')
         }
-        told = code === CODES.OVERLOADED && bad.afterMs > 0 && sent > 0
+        throttled = code === CODES.OVERLOADED && bad.afterMs > 0 && sent > 0
       }
 
       if (dedicated) {
@@ -296,8 +302,8 @@ class Caller {
       const unsafe = unsure && this.tables.unsafe(request.table, request.overwrites)
       if (unsafe) throw fail(unsafe)
       moved = false
-      // A table's limit is the same at the others: it stays for a quarter of its time.
-      if (told && performance.now() < (stayUntil ||= performance.now() + limit.left / 4)) again = node
+      // A table's rate limit is the same on all nodes, so stay with this node for a quarter of the remaining time.
+      if (throttled && performance.now() < (stayUntil ||= performance.now() + limit.left / 4)) again = node
       else {
         stayUntil = 0
         asked.add(node.address)
@@ -311,15 +317,15 @@ class Caller {
         await limit.pause(ms).catch(why => { throw fail(why.message) })
       }
       if (limit.left <= 0) throw fail('the call timed out')
-      if (!unsure && settles()) id = newId() // a busy key may have forgotten requests as old as this one by now
-      if (told) continue // else one table at its limit would use up the repeats of all
+      if (!unsure && settles()) id = newId() // No attempt was applied, so use a new ID, because a busy key rejects IDs that are too old.
+      if (throttled) continue // This retry is not charged, or one throttled table would use up the store's whole budget.
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }
   }
 
   /**
-   * Every node has been asked, so the names may have other addresses by now.
+   * Begins another round after every node has been tried, and resolves the host names again in case their addresses have changed.
    * @param {Set<string>} asked
    */
   #startOver(asked) {
@@ -335,12 +341,12 @@ class Caller {
    * @param {number | undefined} code
    * @param {number} bytes
    */
-  #tell(request, node, attempt, began, code, bytes) {
+  #reportAttempt(request, node, attempt, began, code, bytes) {
     const { call, table } = request
     this.report({ call, table, node: node.address, try: attempt, duration: performance.now() - began, code, bytes })
   }
 
-  /** @param {object} event for the onCall hook, which may be an async function */
+  /** @param {object} event the argument for the onCall hook, which may be an async function */
   report(event) {
     try {
       const result = /** @type {unknown} */ (this.options.onCall?.(event))
@@ -369,7 +375,8 @@ class Caller {
   }
 
   /**
-   * Calls `listener` soon after the node begins to hang, until the returned function is called. With no other node to turn to, it never does.
+   * Calls `listener` soon after the node begins to hang, until the returned function is called. It does nothing if there is no other node
+   * to use.
    * @param {Node} node
    * @param {() => void} listener
    */
@@ -380,7 +387,7 @@ class Caller {
   }
 
   /**
-   * Whether the name of a node stands for several: then each address is one.
+   * Returns whether a host name has several addresses, and if so replaces it with them in the list of seeds.
    * @param {string} name
    * @param {Promise<string[]>} addresses
    * @param {Limit} limit
@@ -396,7 +403,7 @@ class Caller {
   #rest(node, why, silent = false) {
     this.#far ||= silent && !node.known
     if (node.failed(silent)) log(node.address, `is failing, so other nodes are tried first: ${why}`)
-    // It may have moved to another address, which leaves the epoch as it is.
+    // The node may have a new address, which does not change the epoch, so fetch the ring again.
     if (this.ring.has(node.address)) this.#learner.doubt()
   }
 
@@ -414,11 +421,11 @@ class Caller {
   }
 
   /**
-   * The first owner that was not asked yet; those that failed lately come last.
+   * Returns the first replica that has not been tried yet. Nodes that have failed recently come last.
    * @param {Request} request
    * @param {Set<string>} asked
-   * @param {boolean} knownFirst those that have ever answered before others
-   * @param {boolean} urgent a node that has failed comes last even if it is time to try it again
+   * @param {boolean} knownFirst prefer nodes that have responded before
+   * @param {boolean} urgent a node that has failed comes last even if it is due to be probed
    */
   #choose(request, asked, knownFirst, urgent) {
     const owners = this.#owners(request)
@@ -450,7 +457,7 @@ class Caller {
     if (answer?.bad) throw new Refused(refusalOf(answer))
   }
 
-  /** Ends open calls; later ones fail at once. */
+  /** Aborts the calls in progress. Later calls fail at once. */
   close() {
     this.#closed = 'the store was closed'
     for (const limit of this.#open) limit.end(this.#closed)

@@ -1,4 +1,4 @@
-// One connection to a node, shared by many calls. Nodes answer in the order of the requests; numbers say which answer is whose.
+// One connection to a node, on which many calls are pipelined. Nodes respond in order, and sequence numbers match responses to calls.
 
 const api = require('./api.js')
 const { Rejected } = require('./errors.js')
@@ -12,7 +12,7 @@ const { net, tls } = require('./system.js')
 const FRAME_BYTES_MAX = 512 << 20
 const IDLE_MS = 300_000
 
-/** No answer will come. `sent` tells whether the node may have got the request. */
+/** An attempt will get no response. `sent` means that the node may have received the request. */
 class Lost extends Error {
   /** @param {string} why @param {boolean} sent */
   constructor(why, sent) {
@@ -21,14 +21,14 @@ class Lost extends Error {
   }
 }
 
-/** @param {string} address @param {number} [usual] port where none is named @returns {{ host: string, port: number }} */
+/** @param {string} address @param {number} [usual] the default port @returns {{ host: string, port: number }} */
 function split(address, usual = 7311) {
   const found = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address)
   if (!found) throw new Rejected(`'${address}' is not a valid node address: use host, host:port or [IPv6 address]:port`)
   return { host: found[1] ?? found[2], port: Number(found[3] ?? usual) }
 }
 
-/** @param {string} address @param {number} [usual] @returns {string} with its port */
+/** @param {string} address @param {number} [usual] @returns {string} the address as host:port */
 function whole(address, usual) {
   const { host, port } = split(address, usual)
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
@@ -49,12 +49,12 @@ class Connection {
   #changed
 
   /**
-   * Why it is closed.
+   * Why the connection was closed, or undefined while it is open.
    * @type {string | undefined}
    */
   closed
   /**
-   * The node's facts, once it has said them.
+   * The node's response to `hello`, once it has arrived.
    * @type {import('./wire.js').Fields | undefined}
    */
   hello
@@ -62,43 +62,43 @@ class Connection {
   /**
    * @param {string} address
    * @param {object} options
-   * @param {() => import('node:tls').ConnectionOptions} [options.tls] as they are now
-   * @param {string} [options.name] under which the address was found: the certificate is for that
-   * @param {string} [options.client] name and version for the node; absent: its port for operators, which wants no `hello`
+   * @param {() => import('node:tls').ConnectionOptions} [options.tls] returns the current TLS options
+   * @param {string} [options.name] the host name that the address was resolved from, which the certificate must match
+   * @param {string} [options.client] the library's name and version for `hello`; absent for the admin port, which has no `hello`
    * @param {number} options.patience milliseconds for connecting and `hello`
    * @param {() => void} options.changed called when calls have ended
    */
   constructor(address, { tls: keys, name, client, patience, changed }) {
     const { host, port } = split(address)
-    // autoSelectFamily: `localhost` may be ::1 first where the node listens on 127.0.0.1.
+    // autoSelectFamily is needed because `localhost` may resolve to ::1 first while the node listens on 127.0.0.1.
     const where = { host, port, autoSelectFamily: true }
     this.#changed = changed
     this.#socket = keys ? tls.connect({ minVersion: 'TLSv1.2', ...name && !net.isIP(name) && { servername: name }, ...keys(), ...where }) : net.connect(where)
     this.#socket.setNoDelay(true).setKeepAlive(true, 60_000)
-    // Again once it is connected: at a second address it has another handle.
+    // unref() is repeated after connecting, because the socket gets a new handle if it falls back to a second address.
     this.#socket.unref().on('connect', () => this.#socket.unref())
-    this.#socket.on('data', piece => this.#take(piece))
+    this.#socket.on('data', piece => this.#receive(piece))
     this.#socket.on('error', why => this.close(why.message || String(/** @type {any} */ (why).code)))
     this.#socket.on('end', () => this.close('the node closed the connection'))
     this.#socket.on('close', () => this.close('the connection was closed'))
-    // A process that hangs still takes connections. So nothing is sent before this is answered.
+    // A process that hangs still accepts connections, so no request is sent until the node has answered `hello`.
     this.ready = client === undefined ? this.#connected(Boolean(keys)) : this.greet(client, patience)
     this.ready.catch(() => {})
   }
 
-  /** Calls that the node has not answered, also those that nobody waits for any more. */
+  /** The number of requests that await a response, including those whose callers have given up. */
   get load() {
     return this.#waiting.size
   }
 
-  /** The node closes connections that are idle for longer: it must not do so while a call is on its way. */
+  /** Whether the connection has been idle so long that the node might close it while a request is on its way. */
   get stale() {
     return this.#waiting.size === 0 && performance.now() - this.#heard > IDLE_MS
   }
 
-  /** Since when it is being opened. */
+  /** When the connection began to be opened. */
   begun = performance.now()
-  /** The time from then until the response to the first `hello`. */
+  /** The time from `begun` until the response to the first `hello`. */
   handshakeMs = Infinity
 
   /** @param {boolean} secure @returns {Promise<any>} */
@@ -122,16 +122,16 @@ class Connection {
     }, reject))
   }
 
-  /** The number of the next request. */
+  /** Returns the sequence number for the next request. */
   next() {
     this.#number = this.#number % 0x7fffffff + 1
     return this.#number
   }
 
   /**
-   * Sends the request that was begun with the latest number. One of the functions is called later, and may do nothing.
+   * Sends a request that carries the latest sequence number from next(). Either `resolve` or `reject` is called with the outcome.
    * @param {Writer} request
-   * @param {number} patience milliseconds until the node must have answered it, or one before it
+   * @param {number} patience milliseconds within which the node must respond to this request or an earlier one
    * @param {(answer: Answer) => void} resolve
    * @param {(why: Error) => void} reject
    */
@@ -145,7 +145,7 @@ class Connection {
 
   /** @param {number} ms @returns {NodeJS.Timeout} */
   #check(ms) {
-    // Not before what has arrived was read: see Limit.
+    // setImmediate lets responses that have already arrived be read first, since Node.js runs due timers before it reads sockets.
     return setTimeout(() => setImmediate(() => {
       this.#watch = undefined
       const [first] = this.#waiting.values()
@@ -157,8 +157,8 @@ class Connection {
   }
 
   /** @param {Buffer} piece */
-  #take(piece) {
-    this.#heard = performance.now() // a part of a large answer counts, too
+  #receive(piece) {
+    this.#heard = performance.now() // Part of a large response also shows that the node is alive.
     this.#pieces.push(piece)
     this.#have += piece.length
     if (this.#have < this.#want || this.closed !== undefined) return
@@ -191,7 +191,7 @@ class Connection {
   }
 
   /**
-   * Ends all calls under way. Gives the reason back.
+   * Closes the connection, fails all calls in progress, and returns `why`.
    * @param {string} why
    */
   close(why) {

@@ -9,22 +9,22 @@ const { pause } = require('./failure.js')
 
 const [WINDOW_MIN_MS, WINDOW_MAX_MS] = [5, 250]
 const [AGEING_MS, SHRINK_MAX] = [250, 5] // a pause is divided by 1 + age / AGEING_MS, and by SHRINK_MAX at most
-const STALL_MS = 250 // after which the caller at the head of a queue no longer holds up the others
-const FORGET_MS = 1000 // without an update, after which a key no longer counts as contended
-const REMEMBERED_MAX = 1024 // contended keys
-const TRY_MIN_MS = 50 // for one more try: with less its outcome would be unknown
+const STALL_MS = 250 // the time after which the caller at the head of a queue is skipped
+const FORGET_MS = 1000 // the time without an update after which a key no longer counts as contended
+const REMEMBERED_MAX = 1024 // the limit on remembered contended keys
+const TRY_MIN_MS = 50 // The time that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 
 /** @typedef {import('./limit.js').Limit} Limit */
 
-/** What the updates of one store share, by table and key. */
+/** The queues and backoff windows that the updates of one store share, keyed by table and key. */
 class Contention {
   /** @type {Map<string, { waiting: Set<Contender>, moved: number }>} */
   queues = new Map()
-  /** @type {Map<string, { window: number, ended: number }>} the window of the last update, and when it ended */
+  /** @type {Map<string, { window: number, ended: number }>} the backoff window of each key's last update, and when that update ended */
   windows = new Map()
 }
 
-/** One call of update(). */
+/** The place in the queue and the backoff state of one call of update(). */
 class Contender {
   #shared
   #subject
@@ -51,7 +51,7 @@ class Contender {
     while (!this.#hasTurn) {
       if (limit.left <= TRY_MIN_MS) throw this.#overtaken()
       await pause(limit, Math.max(Math.min(queue.moved + STALL_MS - performance.now(), limit.left - TRY_MIN_MS), 1), wake => { this.#wake = wake })
-      // The function of the first caller may be slow, or may itself update the key.
+      // Skip the head of the queue if it has stalled. Its update function may be slow, or may itself update the same key.
       const [first] = queue.waiting
       if (!this.#hasTurn && performance.now() >= queue.moved + STALL_MS) first.#leaveQueue()
     }

@@ -44,13 +44,13 @@ class Dedicated {
     this.options = options
   }
 
-  /** Whether the next request must find a node first. The in-memory store has none, and needs none. */
+  /** Whether the next request must choose a node first. That is never the case with the in-memory store. */
   get isAdrift() {
     return !this.node && this.#requests.caller.ring.epoch !== 0n
   }
 
   /**
-   * Makes a single attempt, which has the timeout in addition to the time that it asks the node to wait.
+   * Makes a single attempt. Its deadline is the timeout plus `waitMs`, the time that it asks the node to wait.
    * @param {import('./caller.js').Request} request
    * @param {number} waitMs
    */
@@ -91,7 +91,7 @@ class Dedicated {
   }
 
   /**
-   * Leaves a node that responds but does not help. It is not asked again until all others have been left too.
+   * Switches away from a node that responds but makes no progress. It is not used again until all other nodes have been left too.
    * @param {boolean} local only the nodes of the client's data centre count
    */
   moveOn(local) {
@@ -105,7 +105,7 @@ class Dedicated {
   }
 
   /**
-   * Logs a failure that the program does not see, because the request is retried. Throws any other error.
+   * Logs an Unavailable error, which the application never sees because the request is retried. Rethrows any other error.
    * @param {unknown} why
    */
   tolerate(why) {
@@ -121,13 +121,13 @@ class Dedicated {
     return ms
   }
 
-  /** @param {number} [most] milliseconds */
+  /** @param {number} [most] the longest pause in milliseconds */
   async backOff(most = Infinity) {
     await this.pause(Math.min(this.nextPause(), most))
   }
 
   /**
-   * Ends early if the store is closed, which the next call reports.
+   * Pauses. The pause ends early if the store is closed, which the next call reports.
    * @param {number} ms
    */
   async pause(ms) {

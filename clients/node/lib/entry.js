@@ -1,4 +1,4 @@
-// What a read found, with the context that tells the next write so.
+// The result of a read: a key's versions, and the causal context that the next write needs.
 
 const api = require('./api.js')
 const { Rejected, SiblingsError } = require('./errors.js')
@@ -7,21 +7,24 @@ const { NEVER, OF_THE_TABLE } = require('./expiry.js')
 const [VALUE, WRITTEN, EXPIRES] = [api.VersionValue.value, api.VersionValue.written_us, api.VersionValue.expires_us]
 
 /** @typedef {import('./wire.js').Fields} Fields */
-/** @typedef {{ store: import('./caller.js').Caller, name: string, values: import('./values.js').Values<any>, merge?: 'latest' | ((all: any[]) => any) }} Kind what a table is */
+/**
+ * @typedef {{ store: import('./caller.js').Caller, name: string, values: import('./values.js').Values<any>, merge?: 'latest' | ((all:
+ *   any[]) => any) }} Kind the table that an entry belongs to, and how its values are decoded and merged
+ */
 
 /**
- * What only the library sees of an entry: so a context cannot reach another key.
+ * The private state of an entry. It is hidden so that an application cannot use a causal context with another key.
  * @typedef {object} Inside
  * @property {Kind} kind
  * @property {Buffer} key
  * @property {Buffer} context
- * @property {Buffer[]} found the different values
- * @property {number} last which of them was written last; the same one wherever they are read
- * @property {bigint | undefined} written in microseconds
- * @property {bigint | undefined} expires in microseconds, NEVER or OF_THE_TABLE
- * @property {any[] | undefined} siblings `found` as the program sees them
+ * @property {Buffer[]} found the distinct values
+ * @property {number} last the index in `found` of the latest value; every client picks the same one
+ * @property {bigint | undefined} written the write time in microseconds since 1970
+ * @property {bigint | undefined} expires the expiry time in microseconds since 1970, NEVER or OF_THE_TABLE
+ * @property {any[] | undefined} siblings the decoded values of `found`
  * @property {any} value
- * @property {boolean} settled whether `value` is set
+ * @property {boolean} hasValue whether `value` has been computed or assigned
  */
 
 /** @type {(entry: Entry) => Inside} */
@@ -44,11 +47,11 @@ class Entry {
   /**
    * @param {Kind} kind
    * @param {Buffer} key
-   * @param {Fields[]} versions VersionValues
+   * @param {Fields[]} versions the VersionValue structs of the response
    * @param {Buffer} context
    */
   constructor(kind, key, versions, context) {
-    // Copies: what was received lies in a larger buffer, which they would keep.
+    // The values are copied, because a slice would keep the whole receive buffer alive.
     const found = versions.map(one => Buffer.from(one[VALUE]))
     this.#inside = {
       kind,
@@ -60,10 +63,10 @@ class Entry {
       expires: versions.length ? versions[0][EXPIRES] ?? NEVER : OF_THE_TABLE,
       siblings: undefined,
       value: undefined,
-      settled: false
+      hasValue: false
     }
     if (versions.length > 1) {
-      // A write that was repeated may stand there twice.
+      // A retried write may have been stored twice, so equal values are deduplicated.
       this.#inside.found = found.filter((one, at) => found.findIndex(other => one.equals(other)) === at)
       const last = versions.reduce((a, b) =>
         (b[WRITTEN] ?? 0n) > (a[WRITTEN] ?? 0n) || (b[WRITTEN] === a[WRITTEN] && Buffer.compare(b[VALUE], a[VALUE]) > 0) ? b : a)
@@ -102,13 +105,13 @@ class Entry {
   }
 
   get value() {
-    if (!this.#inside.settled) this.value = settled(this)
+    if (!this.#inside.hasValue) this.value = resolvedValue(this)
     return this.#inside.value
   }
 
   set value(value) {
     this.#inside.value = value
-    this.#inside.settled = true
+    this.#inside.hasValue = true
   }
 
   /** @param {any} other */
@@ -118,8 +121,8 @@ class Entry {
 
   [Symbol.for('nodejs.util.inspect.custom')]() {
     const { key, exists, siblings, written, expires } = this
-    const { settled, value } = this.#inside
-    return { key, exists, ...settled ? { value } : { siblings }, written, expires }
+    const { hasValue, value } = this.#inside
+    return { key, exists, ...hasValue ? { value } : { siblings }, written, expires }
   }
 }
 
@@ -127,11 +130,11 @@ class Entry {
 const latest = times => times.reduce((last, one) => one > last ? one : last, 0n)
 
 /**
- * The one value of an entry.
+ * Returns the entry's value, merging any siblings.
  * @param {Entry} entry
- * @param {boolean} [latest] of several the latest will do, where the program has no other way
+ * @param {boolean} [latest] if the table has no `merge`, pick the newest sibling instead of throwing a SiblingsError
  */
-function settled(entry, latest) {
+function resolvedValue(entry, latest) {
   const all = entry.siblings
   if (all.length < 2) return all[0]
   const { kind: { merge }, last } = inside(entry)
@@ -152,12 +155,12 @@ function encoded(entry) {
 }
 
 /**
- * What a write left there. The entry's value stays: the program may have set another one meanwhile.
+ * Updates an entry after a successful write. Its `value` is left alone, because the application may have assigned another in the meantime.
  * @param {Entry} entry
  * @param {Uint8Array} data
  * @param {Buffer} context
  * @param {bigint | undefined} expires
- * @param {bigint} [time] where the node tells it
+ * @param {bigint} [time] the write time, if the node has reported it
  */
 function written(entry, data, context, expires, time = BigInt(Date.now()) * 1000n) {
   Object.assign(inside(entry), {
@@ -179,8 +182,8 @@ function removed(entry, context) {
     expires: OF_THE_TABLE,
     siblings: undefined,
     value: undefined,
-    settled: true
+    hasValue: true
   })
 }
 
-module.exports = { inside, Entry, settled, encoded, written, removed }
+module.exports = { inside, Entry, resolvedValue, encoded, written, removed }

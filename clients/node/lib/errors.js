@@ -1,8 +1,8 @@
-// The errors, by what a program does next.
+// The library's errors, grouped by what the caller should do next.
 
 const api = require('./api.js')
 
-/** What the API calls its errors. */
+/** The API's error codes. */
 const CODES = Object.freeze({
   INVALID_REQUEST: api.ERROR_INVALID_REQUEST,
   UNAVAILABLE: api.ERROR_UNAVAILABLE,
@@ -42,7 +42,7 @@ class Rejected extends AshlarError {
 
 class NotAuthorized extends Rejected {
   /**
-   * Programs that tell errors by their names catch it as a Rejected, too.
+   * The name stays 'Rejected', so that programs that distinguish errors by name treat this error as a rejection.
    * @override
    */
   get name() {
@@ -73,7 +73,7 @@ class Overflow extends Rejected {}
 class NotANumber extends Rejected {}
 
 /**
- * For a code that stands.
+ * Returns the error class for a permanent error from a node.
  * @param {number} code
  */
 const rejectionOf = code => code === CODES.NOT_AUTHORIZED ? NotAuthorized : Rejected
@@ -86,7 +86,7 @@ class OutcomeUnknown extends AshlarError {
   #settle
   /** @type {number | bigint | undefined} the result of an increment, once settle() has returned true */
   value
-  /** @type {number | undefined} the time that its counter had left then */
+  /** @type {number | undefined} the milliseconds that the counter had left after that increment */
   expiresInMs
 
   /** @param {string} message @param {number} code @param {Try[]} [tries] @param {Settle} [settle] */
@@ -113,7 +113,7 @@ class SiblingsError extends AshlarError {
   constructor(message, entry) {
     super(message, 0)
     this.entry = entry
-    Object.defineProperty(this, 'entry', { enumerable: false }) // a log of the error shows no key and no value
+    Object.defineProperty(this, 'entry', { enumerable: false }) // Logging the error must reveal no key or value.
   }
 }
 

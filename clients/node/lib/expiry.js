@@ -1,26 +1,26 @@
-// When a value expires: microseconds since 1970, or one of these.
+// Expiry times, which are microseconds since 1970 or one of the two constants below.
 
-/** The program says nothing: the table's time to live counts. */
+/** No TTL was given, so the table's default applies. */
 const OF_THE_TABLE = undefined
 const NEVER = 0n
-/** Times the life that a touch asks for, as nodes give it. */
+/** Like a node, an emulated touch grants this multiple of the requested TTL. */
 const SPARE = 1.25
 
 /**
- * When a value expires, as it is sent: both fields, since nodes before 0.3.0 know only ttl_s.
+ * Returns the request fields for an expiry time. Both are sent, because nodes before 0.3.0 know only ttl_s.
  * @param {bigint | undefined} expires
  */
 function lifetime(expires) {
   if (expires === OF_THE_TABLE) return {}
   if (expires === NEVER) return { ttl: 0n }
   const left = expires - BigInt(Date.now()) * 1000n
-  // Never none: the table's would count, which may be for ever.
+  // A TTL of at least one second is always sent, because otherwise the table's default would apply, which may be no expiry.
   return { expires, ttl: left > 0n ? left / 1_000_000n + 1n : 1n }
 }
 
 /**
  * @param {{ ttl?: number, ttlMs?: number } | undefined} options as inSeconds returns them
- * @param {bigint | undefined} kept if the program says nothing
+ * @param {bigint | undefined} kept the expiry time to use if the options have no TTL
  */
 function expiry(options, kept) {
   const { ttl, ttlMs } = options ?? {}

@@ -1,13 +1,13 @@
-// What a call that has failed throws.
+// Builds the error that a failed call throws.
 
 const { CODES, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
 
 /** @typedef {import('./errors.js').Try} Try */
 /** @typedef {import('./limit.js').Limit} Limit */
 
-/** Another node may do better at once. */
+/** Errors that concern one node, so another node can be tried at once. */
 const ELSEWHERE = new Set(/** @type {number[]} */ ([CODES.IO, CODES.CORRUPT, CODES.CLOSED]))
-/** They pass by themselves. */
+/** Errors that go away with time, so the retry follows a pause. */
 const LATER = new Set(/** @type {number[]} */ ([CODES.UNAVAILABLE, CODES.TIMED_OUT, CODES.OVERLOADED]))
 const PASSING = new Set([...ELSEWHERE, ...LATER])
 
@@ -27,7 +27,7 @@ function failure(what, { code, tries, unsure, limit, settle }) {
 }
 
 /**
- * Between two tries of which none has written.
+ * Pauses between two attempts. It must be certain that nothing has been written, because an interruption is reported as Unavailable.
  * @param {Limit} limit
  * @param {number} ms
  * @param {(wake: () => void) => void} [withWake] gets a function that ends the pause early
@@ -37,7 +37,7 @@ async function pause(limit, ms, withWake) {
 }
 
 /**
- * As Node.js itself does it, with the write that may have happened as the cause.
+ * Returns the error for an aborted call, in the style of Node.js. If a write may have been applied, `cause` is its OutcomeUnknown.
  * @param {AbortSignal} signal
  * @param {Error} [cause]
  */

@@ -8,8 +8,8 @@ const { crypto } = require('./system.js')
 
 /** @type {unknown[]} */
 const FEED_LEVELS = ['quorum', 'local_quorum']
-const IDLE_MS = 50 // at least, from the start of a request that brings nothing to the start of the next
-const LACKING_MS = 10_000 // for which a follower stays with a node that delivers changes but cannot read all change logs
+const IDLE_MS = 50 // the minimum interval between requests that return nothing
+const LACKING_MS = 10_000 // how long a follower stays with a node that delivers changes but cannot read all change logs
 
 /** @typedef {import('./dedicated.js').Dedicated} Dedicated */
 /** @typedef {import('./requests.js').Requests} Requests */
@@ -28,7 +28,7 @@ function levelOf(requests, dedicated) {
  * @param {FeedOptions} options
  * @param {Buffer | undefined} position
  * @param {number} waitMs
- * @param {Buffer} route any key: the walk from it visits the nodes of the client's data centre first
+ * @param {Buffer} route an arbitrary key to route by, which makes the request try the nodes of the client's data centre first
  */
 function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
   const consistency = levelOf(requests, dedicated)
@@ -36,7 +36,7 @@ function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
     call: 'changes',
     table: requests.name,
     group: () => route,
-    local: consistency !== 'quorum', // The position may be one at local_quorum, which other data centres reject.
+    local: consistency !== 'quorum', // The position may belong to the level local_quorum, and other data centres would then reject it.
     consistency,
     size: (position?.length ?? 0) + 128,
     fields: (writer, request) => {
@@ -77,7 +77,7 @@ function eventsOf(requests, page, before, after) {
 /** @param {Requests} requests @param {Dedicated} dedicated @param {FeedOptions} options */
 async function * follow(requests, dedicated, options) {
   const since = options.since ?? undefined
-  if (since !== undefined && !(since instanceof Uint8Array && since.length)) { // An empty one is probably a truncated file.
+  if (since !== undefined && !(since instanceof Uint8Array && since.length)) { // An empty position probably comes from a truncated file.
     throw new Rejected('the position is empty or is not a Uint8Array: since must be the position of an event, or undefined to begin with a snapshot')
   }
   const follows = options.follow ?? true
@@ -87,7 +87,7 @@ async function * follow(requests, dedicated, options) {
     const began = performance.now()
     // A request without a position does not wait, because its retry would skip the changes made in the meantime.
     const waitMs = follows && position ? WAIT_MS : 0
-    const page = await requests.told('changes', () => ask(requests, dedicated, options, position, waitMs, route)).catch(why => dedicated.tolerate(why))
+    const page = await requests.withHook('changes', () => ask(requests, dedicated, options, position, waitMs, route)).catch(why => dedicated.tolerate(why))
     if (!page) {
       await dedicated.backOff()
       continue
@@ -95,7 +95,7 @@ async function * follow(requests, dedicated, options) {
     const before = position
     position = Buffer.from(page[api.ChangesResponse.position])
     const events = eventsOf(requests, page, before, position)
-    // A node that cannot catch up without the change logs of others is left, because another node may reach them.
+    // Switch to another node if this one cannot catch up because it cannot reach some change logs.
     const isLacking = !page[api.ChangesResponse.caught_up] && page[api.ChangesResponse.unreachable] > 0
     const isEmpty = !page[api.ChangesResponse.changes].length && !page[api.ChangesResponse.snapshot_begins]
     leaveAt = isLacking ? Math.min(leaveAt, performance.now() + LACKING_MS) : Infinity

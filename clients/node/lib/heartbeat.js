@@ -7,7 +7,7 @@ const { Connection } = require('./connection.js')
 const { afterIdle } = require('./limit.js')
 
 const INTERVAL_MS = 200
-/** For a response, in addition to twice the time in which the node has opened a connection. */
+/** The time allowed for a response, in addition to twice the time that it took to open a connection to the node. */
 const SLACK_MS = 200
 const UNMEASURED_MS = 2000
 
@@ -42,7 +42,10 @@ class Heartbeat {
     this.#cancel = () => clearTimeout(timer)
   }
 
-  /** Only silence counts. A node that refuses or breaks this connection is running, or else it has broken those of the waiters too. */
+  /**
+   * Sends one heartbeat. Only silence is a failure: a node that refuses or closes this connection is either running or has closed the
+   * waiters' connections too.
+   */
   #beat() {
     const { address, options, handshakeMs } = this.#node
     const ms = Math.min(SLACK_MS + 2 * handshakeMs, SLACK_MS + UNMEASURED_MS)

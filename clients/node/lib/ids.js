@@ -1,11 +1,11 @@
-// The ids by which nodes know a write again, and what a serial table tells of one.
+// Request IDs, by which nodes recognise a retried write, and the `settle` call, which asks a serial table for the outcome of a write.
 
 const api = require('./api.js')
 const { AshlarError, OutcomeUnknown } = require('./errors.js')
 const { check } = require('./options.js')
 const { crypto } = require('./system.js')
 
-/** It begins with the time, by which a serial table knows whether it can still remember the write. */
+/** Returns a request ID. It begins with the time, from which a serial table can tell whether it still remembers the write. */
 function newId() {
   const id = crypto.randomBytes(16)
   id.writeUIntBE(Date.now(), 0, 6)
@@ -14,7 +14,7 @@ function newId() {
 }
 
 /**
- * What finds out whether the write with this id was made.
+ * Returns a function that finds out whether the write with this request ID was applied.
  * @param {import('./caller.js').Caller} caller
  * @param {string} table
  * @param {Buffer} key

@@ -62,7 +62,7 @@ class Increment {
       return this.#result(good[api.IncrementResponse.outcome], good[api.IncrementResponse.value] ?? 0n, left === undefined ? undefined : Number(left))
     } catch (why) {
       if (!(why instanceof OutcomeUnknown) || why.code !== CODES.UNSUPPORTED) throw why
-      // One attempt was lost, and the next one met an older node. Older nodes can settle, which tells whether the first one counted.
+      // One attempt was lost, and the retry reached a node too old for increments. Such a node can still settle the first attempt.
       if (!await why.settle({ timeout: Math.max(limit.left, 1), signal: limit.signal })) {
         throw new Rejected(`${NOT_APPLIED} a node does not support it: ${why.tries.at(-1)?.why}`, CODES.UNSUPPORTED, why.tries)
       }

@@ -1,10 +1,10 @@
-// The certificates of a folder, as they are now: they are renewed while the program runs.
+// The TLS certificates in a directory. They are reloaded when the files change, because they may be renewed while the program runs.
 
 const { Rejected } = require('./errors.js')
 const { log } = require('./log.js')
 const { fs, path, tls } = require('./system.js')
 
-/** As `ashlar cert client` names them, and as cert-manager does. */
+/** The file names that `ashlar cert client` uses, and those that cert-manager uses. */
 const FILES = [['authority.crt', 'client.crt', 'client.key'], ['ca.crt', 'tls.crt', 'tls.key']]
 
 /** @typedef {import('node:tls').ConnectionOptions} ConnectionOptions */
@@ -21,7 +21,7 @@ function contextOf(ca, cert, key) {
 }
 
 /**
- * Asked for each new connection.
+ * Returns a function that provides the current TLS options for each new connection.
  * @param {string} folder
  * @returns {() => ConnectionOptions}
  */

@@ -1,18 +1,18 @@
-// Keeps the ring up to date: one call asks for it, however many see that there is a newer one.
+// Keeps the ring up to date. Only one call fetches it, however many notice that it has changed.
 
 const api = require('./api.js')
 const { Limit } = require('./limit.js')
 const { log } = require('./log.js')
 const { Writer } = require('./wire.js')
 
-const LATER_MS = 1000 // until a ring that is not whole is asked for again; then twice as long
+const LATER_MS = 1000 // The delay before an incomplete ring is fetched again. It doubles each time.
 const LATER_MOST_MS = 60_000
 
 /** @typedef {import('./wire.js').Answer} Answer */
 /** @typedef {import('./connection.js').Connection} Connection */
 
 class Learner {
-  /** The newest epoch for which the ring was asked, and when to ask for it all the same. */
+  /** The newest epoch for which the ring was fetched, and the time at which to fetch it again regardless of the epoch. */
   #asked = 0n
   #askAgain = Infinity
   #laterMs = LATER_MS
@@ -21,8 +21,8 @@ class Learner {
 
   /**
    * @param {import('./ring.js').Ring} ring
-   * @param {Set<string>} serial tables: gets add to them, too
-   * @param {number} patience milliseconds for an answer
+   * @param {Set<string>} serial the names of the serial tables, to which reads add too
+   * @param {number} patience the timeout for fetching the ring, in milliseconds
    */
   constructor(ring, serial, patience) {
     this.ring = ring
@@ -30,14 +30,14 @@ class Learner {
     this.patience = patience
   }
 
-  /** The next call asks, whatever the epoch. */
+  /** Makes the next call fetch the ring, whatever its epoch. */
   doubt() {
     this.#askAgain = 0
   }
 
   /**
-   * Whether to ask for the ring before going on: all wait for the first one, and only one call for each later one.
-   * @param {bigint} epoch that a node has named
+   * Whether the caller should wait for renew(). All calls wait for the first ring, but only one waits for each later ring.
+   * @param {bigint} epoch the epoch that a node has reported
    */
   outdated(epoch) {
     if (this.#learning) return this.ring.epoch === 0n
@@ -78,13 +78,13 @@ class Learner {
       this.ring.learn(good, String(connection.hello?.[api.HelloResponse.node]))
       for (const table of this.ring.serial) this.serial.add(table)
       if (this.ring.whole) this.#laterMs = LATER_MS
-      else { // the node has not heard of all others yet
+      else { // The node does not know all addresses yet, so fetch the ring again later.
         this.#askAgain = performance.now() + this.#laterMs
         this.#laterMs = Math.min(2 * this.#laterMs, LATER_MOST_MS)
       }
       if (this.ring.epoch !== before) log('', `the ring has epoch ${this.ring.epoch} and ${this.ring.all.length} addresses`)
     } catch {
-      this.#askAgain = performance.now() + 1000 // until then the old ring costs a hop
+      this.#askAgain = performance.now() + 1000 // Until then, the stale ring costs at most one extra hop.
     } finally {
       limit.done()
     }

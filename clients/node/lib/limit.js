@@ -1,16 +1,16 @@
-// How long a call may take, and what ends it before.
+// The deadline of a call, and the other events that can end the call early.
 
 const { events, timers } = require('./system.js')
 
-/** Waited for longer by the client, so that it hears what the node says about a time-out. */
+/** The client waits this much longer than the node, so that the node's own timeout error still arrives. */
 const GRACE_MS = 100
 
 /** The call must end now: its time is over, its signal was aborted, or the store was closed. */
 class Over extends Error {}
 
 /**
- * Calls `work` after so long, unless the program was busy with something else for most of it: then it has as long again. The result
- * stops it.
+ * Calls `work` after `ms`. If the timer fires late because the event loop was blocked, it waits for `ms` once more. Returns a function that
+ * cancels the timer.
  * @param {number} ms
  * @param {() => void} work
  */
@@ -36,11 +36,11 @@ class Limit {
   /** @type {NodeJS.Timeout | undefined} */
   timer
   until = 0
-  /** The call never serves as the probe of whether a node that has failed is back, because that may take a quarter of its time. */
+  /** If set, the call is never used to probe a node that has failed, because a probe may take a quarter of its time. */
   urgent = false
-  /** The call ends as soon as heartbeats show that its node hangs. None is sent if the node responds promptly. */
+  /** If set, the call ends as soon as heartbeats show that its node hangs. No heartbeat is sent if the node responds promptly. */
   endsAtHang = false
-  /** A pause that nothing can end early only yields. The in-memory store needs no back-off, and a test's timers may never run. */
+  /** If set, a pause that cannot be woken only yields. The in-memory store needs no backoff, and a test's mocked timers may never run. */
   skipsPauses = false
 
   /**
@@ -53,20 +53,20 @@ class Limit {
     this.begin()
     if (signal?.aborted) this.#abort()
     else if (signal) {
-      events.setMaxListeners(0, signal) // one signal may end any number of calls, and Node.js warns of more than ten
+      events.setMaxListeners(0, signal) // One signal may abort any number of calls, and Node.js warns about more than ten listeners.
       signal.addEventListener('abort', this.#abort, { once: true })
     }
   }
 
-  /** Gives the whole time, from now on. */
+  /** Starts or restarts the timeout. */
   begin() {
     clearTimeout(this.timer)
-    this.until = performance.now() + this.timeout // not by the clock of the system, which may be set
-    // While a call is under way its timer keeps the program running; sockets never do.
+    this.until = performance.now() + this.timeout // The monotonic clock is used, because the system clock may be changed.
+    // This timer keeps the program running while a call is in progress; the sockets never do.
     this.timer = setTimeout(() => this.#due(), this.timeout + GRACE_MS)
   }
 
-  /** Node.js runs timers that are due before it reads what has long arrived: after other work of the program that comes first. */
+  /** Ends the call, but first lets responses that have already arrived be read, since Node.js runs due timers before it reads sockets. */
   #due() {
     const late = performance.now() - this.until - GRACE_MS
     this.timer = setTimeout(() => this.end('the call timed out'), late > GRACE_MS / 2 ? GRACE_MS : 0)
@@ -99,7 +99,7 @@ class Limit {
   }
 
   /**
-   * What `begin` hands to its first argument, unless the call must end before. A call waits for one thing at a time.
+   * Like `new Promise(begin)`, but rejects with Over if the call ends first. A call can wait for only one thing at a time.
    * @template T
    * @param {(resolve: (value: T) => void, reject: (why: Error) => void) => void} begin
    * @returns {Promise<T>}

@@ -1,4 +1,4 @@
-// Lists of keys: those of a prefix or a range, page by page. In a group they come in order, and from its owner.
+// Scans of a prefix or a key range, page by page. A scan within one key group is sorted, and is sent to a replica of that group.
 
 const api = require('./api.js')
 const { Entry } = require('./entry.js')
@@ -6,7 +6,7 @@ const { AshlarError, Rejected } = require('./errors.js')
 const { Removal } = require('./removal.js')
 const { keyBytes } = require('./values.js')
 
-const ASKED_MOST = 2 ** 31 - 1 // entries; a node gives as many as its pages have
+const ASKED_MOST = 2 ** 31 - 1 // The largest limit that a request can carry. The node's own page size still applies.
 
 /** @typedef {import('./wire.js').Fields} Fields */
 /** @typedef {string | Uint8Array} Key */
@@ -16,7 +16,7 @@ const ASKED_MOST = 2 ** 31 - 1 // entries; a node gives as many as its pages hav
 const unlessEmpty = key => key === undefined || key?.length === 0 ? undefined : keyBytes(key)
 
 /**
- * What both ends begin with, all keys between them do: that may name a group.
+ * Returns the common prefix of a range's bounds. All keys in the range share it, so it may identify a key group.
  * @param {Buffer} from
  * @param {Buffer} to
  */
@@ -25,11 +25,11 @@ function common(from, to) {
   return unlessEmpty(differs < 0 ? from : from.subarray(0, differs))
 }
 
-/** How far a list has come. Each page has the whole time. */
+/** The progress of a scan. Each page gets the full timeout. */
 class Cursor {
   /** @type {Buffer | undefined} */
   #place
-  /** The node sends keys outside the range. */
+  /** Whether the node returns keys outside the range, as older nodes do. */
   #sifts = false
 
   /** @param {import('./requests.js').Requests} requests @param {ListOptions} [options] @param {true} [keysOnly] */
@@ -45,8 +45,8 @@ class Cursor {
   }
 
   /**
-   * The ScanEntries of the node's next page: perhaps none.
-   * @param {boolean} [exact] the place shall be right behind the last one that is wanted
+   * Fetches the ScanEntry structs of the next page, which may be empty.
+   * @param {boolean} [exact] whether the page token must end up directly after the last entry returned
    * @returns {Promise<Fields[]>}
    */
   async next(exact) {
@@ -104,7 +104,7 @@ class Cursor {
     return found
   }
 
-  /** Each key with the context that the list has for it: what others write meanwhile stays. */
+  /** Removes each key with the causal context from the scan, so that concurrent writes survive. */
   async removeAll() {
     const { requests, options } = this
     if (!(this.prefix || this.from || this.to)) {

@@ -8,8 +8,8 @@ const { cancelled } = require('./failure.js')
 const { Crowd } = require('./lock-crowd.js')
 const { Waiter } = require('./waiter.js')
 
-const POLL_MS = 250 // between two attempts while no node has promised to report the release
-const SLEEP_MOST_MS = 2 ** 30 // Node.js runs a timer at once if it is more than twice as long
+const POLL_MS = 250 // the interval between attempts while no node is watching the key for this queue
+const SLEEP_MOST_MS = 2 ** 30 // Node.js runs a timer at once if its delay is 2 ** 31 ms or more.
 
 /** @typedef {import('./requests.js').Requests} Requests */
 
@@ -84,7 +84,7 @@ class LockWaiter {
     this.#queue.waiters.add(this)
     this.#signal = signal
     this.#end = performance.now() + waitMs
-    // The timer decides, as well as the clock, because a test may mock only one of them.
+    // Both a timer and the clock can end the wait, because a test may mock only one of them.
     this.#deadline = waitMs > SLEEP_MOST_MS ? undefined : setTimeout(() => {
       this.#end = 0
       this.wake()
@@ -100,12 +100,12 @@ class LockWaiter {
     return this.#queue.waiter.isSubscribed
   }
 
-  /** Whether it has paused instead of waiting at a node, so that no heartbeat has checked the nodes. */
+  /** Whether the caller paused instead of waiting at a node, so that no heartbeat has checked the nodes. */
   get hasPaused() {
     return this.#crowd.hasPaused
   }
 
-  /** Returns once this caller is the first or its time is over, and tells whether it had to wait. */
+  /** Waits until this caller is first in the queue or its time is over. Returns whether it had to wait. */
   async awaitTurn() {
     const waits = this.#queue.first !== this
     while (this.#queue.first !== this && !this.isOver) await this.#sleep(Infinity)
@@ -114,12 +114,13 @@ class LockWaiter {
 
   /**
    * Returns when another attempt may succeed.
-   * @param {number} expiry of the holder's lease
+   * @param {number} expiry when the holder's lease expires
    * @param {Buffer | undefined} holder the lock's value, if the last attempt has read it
    * @param {boolean} hasRead whether that attempt began with a read
    */
   async awaitChange(expiry, holder, hasRead) {
-    const pause = this.#caller.isInMemory ? 0 : this.#crowd.pauseAfter(holder, hasRead) // A test's timers may never run.
+    // The in-memory store never pauses, because a test's mocked timers may never run.
+    const pause = this.#caller.isInMemory ? 0 : this.#crowd.pauseAfter(holder, hasRead)
     if (pause) return this.#sleep(Math.min(pause, expiry - performance.now()))
     if (this.#queue.takeNews()) return
     this.#queue.watch(expiry)
@@ -133,7 +134,7 @@ class LockWaiter {
   }
 
   /**
-   * Ends early at wake(), and if the store is closed, which the next call reports.
+   * Sleeps for `ms`, or until wake() is called or the store is closed. The next call reports a closed store.
    * @param {number} ms
    */
   async #sleep(ms) {

@@ -1,6 +1,6 @@
-// Locks in a serial table: a value with a time to live, which its holder renews and removes.
+// Locks in a serial table. A lock is a value with a TTL, which its holder renews and finally removes.
 //
-// The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is.
+// The value identifies the holder, so after a write with an unknown outcome a read shows who has the lock.
 
 const api = require('./api.js')
 const { Entry, inside } = require('./entry.js')
@@ -11,10 +11,10 @@ const { inSeconds } = require('./options.js')
 const { crypto } = require('./system.js')
 const { expiryOf } = require('./waiter.js')
 
-const PAUSE_MOST_MS = 500 // before a failed renewal is repeated, or an attempt that did not see the holder's lease
-const SLOW_MS = 300 // a node waits longer than this for a leader that hangs
-const TIMER_MOST_MS = 2 ** 31 - 1 // a longer one runs at once
-const RELEASES = 3 // tries while renewals that were under way arrive
+const PAUSE_MOST_MS = 500 // the longest pause after a failed renewal, or after an attempt that did not see the holder's lease
+const SLOW_MS = 300 // An attempt that takes longer than this may have waited for a leader that hangs.
+const TIMER_MOST_MS = 2 ** 31 - 1 // Node.js runs a timer with a longer delay at once.
+const RELEASES = 3 // the number of attempts to release a lock, since renewals still in flight can change the key
 const GONE = 'it was removed or has expired'
 
 /** @typedef {import('./limit.js').Limit} Limit */
@@ -26,13 +26,13 @@ class Lock {
   #key
   #ttlMs
   #timeout
-  /** Text and JSON, whatever values the table has. Its first half names the store. */
+  /** The lock's value, which is readable both as text and as JSON. Its first half identifies the store. */
   #holder
   /** @type {Buffer} */
   #context = Buffer.alloc(0)
-  /** Counted from before the write was sent, so never later than at the nodes. */
+  /** When the lock expires. It is counted from before the write was sent, so it is never later than on the nodes. */
   #until = 0
-  /** The last renewal failed. */
+  /** Why the last renewal failed, or empty if it succeeded. */
   #why = ''
   /** @type {OutcomeUnknown | undefined} the last attempt to take the lock that may have been applied */
   #unknown
@@ -57,7 +57,7 @@ class Lock {
   }
 
   /** @param {Requests} requests @param {Buffer} key @param {LockOptions} options */
-  static async take(requests, key, options) {
+  static async acquire(requests, key, options) {
     if (!options.ttl) throw new Rejected('lock requires a positive ttlMs option: the time after which the lock expires if its holder dies')
     const lock = new Lock(requests, key, options.ttlMs ?? 1000 * options.ttl, options.timeout)
     const waitMs = options.waitMs ?? 2000 * options.ttl
@@ -67,7 +67,7 @@ class Lock {
       return lock
     } catch (why) {
       const unknown = why instanceof Error && why.cause instanceof OutcomeUnknown ? why.cause : lock.#unknown
-      if (unknown) lock.#abandon(unknown).catch(() => {}) // Otherwise the lock ends with its TTL.
+      if (unknown) lock.#abandon(unknown).catch(() => {}) // If this fails, the lock expires with its TTL.
       throw why
     } finally {
       waiter?.leave()
@@ -75,7 +75,7 @@ class Lock {
   }
 
   /**
-   * Frees a lock that was taken for a caller who has given up.
+   * Releases a lock that was acquired after its caller had given up.
    * @param {OutcomeUnknown} unknown
    */
   async #abandon(unknown) {
@@ -87,7 +87,7 @@ class Lock {
   }
 
   /**
-   * A caller whose time ends in the queue makes one attempt too, so that its error tells a lock that is held from an outage.
+   * Even a caller that times out in the queue makes one attempt, so that its error distinguishes a held lock from an outage.
    * @param {LockOptions} options
    * @param {number} waitMs
    * @param {LockWaiter | undefined} waiter
@@ -116,7 +116,11 @@ class Lock {
     }
   }
 
-  /** @param {boolean} looks first, which is cheaper where it is likely held @param {boolean} hasPaused @param {Limit} limit */
+  /**
+   * @param {boolean} looks whether to read first, which is cheaper if the lock is probably held
+   * @param {boolean} hasPaused
+   * @param {Limit} limit
+   */
   async #try(looks, hasPaused, limit) {
     limit.urgent = true
     limit.endsAtHang = hasPaused
@@ -146,7 +150,7 @@ class Lock {
     return this.#lost.signal
   }
 
-  /** Another one each time: a renewal and the release may be under way at once. */
+  /** Returns a new entry for the held lock. Entries are not shared, because a renewal and the release may run concurrently. */
   #mine() {
     return new Entry(this.#requests.kind, this.#key, [{ [api.VersionValue.value]: this.#holder }], this.#context)
   }
@@ -162,7 +166,7 @@ class Lock {
   }
 
   /**
-   * Gives until when it is held; 0: the key has changed.
+   * Writes the lock if the key is unchanged. Returns the time until which the lock is held, or 0 if the key has changed.
    * @param {Entry} entry
    * @param {Limit} limit
    */
@@ -173,7 +177,7 @@ class Lock {
     return began + this.#ttlMs
   }
 
-  /** Renews it after a third of the ttl, or soon if that has failed. The timer keeps no program running. */
+  /** Schedules the next renewal after a third of the TTL, or soon after a failed renewal. The timer does not keep the program running. */
   #keep() {
     if (this.#released) return
     if (!this.held) return this.#lose()
@@ -182,7 +186,7 @@ class Lock {
     this.#timer = setTimeout(async () => {
       if (this.held) {
         const timeout = Math.min(this.#timeout, this.#until - performance.now())
-        await this.#requests.told('renew', () => this.#requests.limited({ timeout }, limit => this.#renew(limit)))
+        await this.#requests.withHook('renew', () => this.#requests.limited({ timeout }, limit => this.#renew(limit)))
           .catch(why => { this.#why = why.message })
       }
       this.#keep()
@@ -193,7 +197,7 @@ class Lock {
   async #renew(limit) {
     const until = await this.#claim(this.#mine(), limit)
     if (until) {
-      if (this.held) [this.#until, this.#why] = [until, ''] // who has seen it lost must not see it held again
+      if (this.held) [this.#until, this.#why] = [until, ''] // A lock that the application may have seen as lost must never become held again.
       return
     }
     const entry = await this.#read(limit)
@@ -219,8 +223,8 @@ class Lock {
     const { held } = this
     this.#released = true
     clearTimeout(this.#timer)
-    const removed = await this.#requests.told('release', () => this.#requests.limited({ timeout: this.#timeout }, limit => this.#remove(limit)))
-      .catch(why => { // the program's work is done, and it could do nothing about this
+    const removed = await this.#requests.withHook('release', () => this.#requests.limited({ timeout: this.#timeout }, limit => this.#remove(limit)))
+      .catch(why => { // The application's work is done and the lock will expire, so this is only logged.
         if (!(why instanceof AshlarError)) throw why
         log(`table ${this.#requests.name}`, `has a lock that could not be released, and will expire within ${this.#ttlMs / 1000} s: ${why.message}`)
         return true
@@ -232,7 +236,7 @@ class Lock {
   }
 }
 
-// `await using lock = await table.lock(...)`, where the language has it.
+// Supports `await using lock = await table.lock(...)` in the versions of Node.js that have it.
 if (Symbol.asyncDispose) Object.defineProperty(Lock.prototype, Symbol.asyncDispose, { value: Lock.prototype.release })
 
 module.exports = { Lock }

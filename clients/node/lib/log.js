@@ -1,4 +1,4 @@
-// NODE_DEBUG=ashlar shows when a node fails or is back and when the ring changes. Never a key, a value or a password.
+// With NODE_DEBUG=ashlar, the library logs node failures, recoveries and ring changes. It never logs a key, a value or a password.
 
 const { util } = require('./system.js')
 
@@ -7,7 +7,7 @@ const write = util.debuglog('ashlar')
 const written = new Map()
 
 /**
- * At most a line for each node and minute.
+ * Logs at most one line a minute for each node.
  * @param {string} node
  * @param {string} what
  */

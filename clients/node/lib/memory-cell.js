@@ -17,14 +17,14 @@ function seen(context) {
 const sawNothing = context => !context?.length || String(context) === '0'
 
 /**
- * The changes that a version consists of.
+ * Returns the numbers of the changes that a version consists of.
  * @param {Version} version
  */
 const numbersOf = version => version.leaves ? [...version.leaves.values()].map(leaf => leaf.number) : [version.number]
 
 /**
- * As on a node, tombstones and expired values stay until a write has seen them. A context consists of the number of the last change, and
- * those of the earlier changes that its holder has not seen.
+ * The versions of a key. As on a node, tombstones and expired values stay until a write replaces them. A causal context consists of the
+ * number of the last change, followed by the numbers of the earlier changes that the client has not seen.
  */
 class Cell {
   last = 0n
@@ -47,7 +47,7 @@ class Cell {
   }
 
   /**
-   * Puts a value or a tombstone in the place of what the context has seen, and returns the context of that write.
+   * Replaces the versions that the context covers with a value or a tombstone, and returns the context of that write.
    * @param {Buffer | undefined} context
    * @param {Omit<Version, 'number'>} version
    */

@@ -1,8 +1,11 @@
-// Values that merge, for memory.js: where all changes are made at one place they only follow one another.
+// The CRDTs of the in-memory store. With a single node, operations are applied in sequence and never need to be merged.
 
 const { CODES, Rejected } = require('./errors.js')
 
-/** @typedef {{ path: string[], kind: string, element: Buffer, number: bigint, value?: any }} Leaf a field, or an element of a set; number: of its last change */
+/**
+ * @typedef {{ path: string[], kind: string, element: Buffer, number: bigint, value?: any }} Leaf a field or an element of a set, with the
+ *   number of its last change
+ */
 /** @typedef {Map<string, Leaf>} Leaves */
 /** @typedef {{ path: string[], verb: number, argument: any }} Step */
 
@@ -16,7 +19,7 @@ const NOTHING = Buffer.alloc(0)
 const refused = why => new Rejected(why, CODES.INVALID_REQUEST)
 
 /**
- * docs/crdt.md has the form.
+ * Decodes a CRDT operation. docs/client_author.md describes the encoding.
  * @param {Buffer} data
  * @returns {Step[]}
  */
@@ -82,7 +85,7 @@ function changed(before, steps, number) {
 }
 
 /**
- * An estimate. A node stores everything twice: as facts, and as the text for readers.
+ * Estimates the size of a CRDT on a node, which stores everything twice: as CRDT state, and as the text that reads return.
  * @param {Leaves} leaves
  */
 function storedBytes(leaves) {
@@ -94,7 +97,7 @@ function storedBytes(leaves) {
 }
 
 /**
- * Text, or what stands for bytes that are none.
+ * Returns the data as text, or as a base64 object if it is not valid UTF-8.
  * @param {Buffer} data
  */
 function plain(data) {
@@ -106,7 +109,7 @@ function plain(data) {
 const byName = ([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 /**
- * As JSON, also of numbers with 64 bits.
+ * Like JSON.stringify, but also handles bigints and Maps.
  * @param {any} value
  * @returns {string}
  */
@@ -118,7 +121,7 @@ function json(value) {
 }
 
 /**
- * What is under this name, or this from now on.
+ * Returns the map's value for `name`, after inserting `made` if there is none.
  * @template T
  * @param {Map<string, any>} map
  * @param {string} name
@@ -131,7 +134,7 @@ function under(map, name, made) {
 }
 
 /**
- * As a reader gets it.
+ * Renders a CRDT as a read returns it.
  * @param {Leaves} leaves
  * @returns {Buffer}
  */

@@ -1,5 +1,5 @@
-// The nodes behind the address `memory://`, for tests of programs: one, in this process, without a socket or a file. It takes the same
-// requests as a real one, so all else is the library itself. tests/process/cases_memory.py compares the two.
+// The in-memory store behind the address `memory://`, which simulates a single node for the tests of applications. It handles the same
+// requests as a real node, so the rest of the library runs unchanged. tests/process/cases_memory.py compares the two.
 
 const api = require('./api.js')
 const { GET, PUT } = require('./batch.js')
@@ -28,8 +28,8 @@ const TTL_MAX = 1000n * 366n * 86_400n
 
 const MAGIC = Buffer.from('cd6372647401', 'hex')
 const HELLO = { [api.HelloResponse.batch_max]: 1000, [api.HelloResponse.frame_bytes_max]: 4 << 20 }
-const TABLE = api.GetRequest.table // as in every request
-const KEY = api.GetRequest.key // as in every request for one key
+const TABLE = api.GetRequest.table // The table's name has this field ID in every request.
+const KEY = api.GetRequest.key // The key has this field ID in every single-key request.
 const NOTHING = Buffer.alloc(0)
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -84,7 +84,7 @@ class Kept {
   }
 
   /**
-   * Of two keys. As on nodes it means something within a group alone.
+   * Compares two keys for a scan. As on real nodes, keys are in order only within a key group.
    * @param {string} a
    * @param {string} b
    */
@@ -125,7 +125,7 @@ class Kept {
 }
 
 /**
- * An item of a batch stands for itself.
+ * Processes one item of a batch. Its failure does not affect the other items.
  * @param {() => Fields} work
  * @param {import('./batch.js').How} at
  * @returns {Fields}
@@ -139,7 +139,7 @@ function each(work, at) {
   }
 }
 
-/** All that the stores of one address share. The methods with the names of the API are its calls. */
+/** The simulated node, which all stores with the same address share. Methods that are named after API calls implement those calls. */
 class Place {
   tables = new Map([['default', new Kept()]])
   written = 0n
@@ -182,7 +182,7 @@ class Place {
     return table
   }
 
-  /** Later than before: the latest write is the last one. */
+  /** Returns a strictly increasing timestamp in microseconds, so that a later write always wins. */
   now() {
     const time = now()
     this.written = time > this.written ? time : this.written + 1n
@@ -241,7 +241,7 @@ class Place {
     ++cell.last
     table.feed.record(wanted[KEY])
     cell.versions = leaves.size ? [{ number: cell.last, written: this.now(), expires: 0n, leaves }] : []
-    // An operation that only removes leaves a tombstone.
+    // An operation that only removes elements or fields creates a tombstone.
     if (![...leaves.values()].some(leaf => leaf.number === cell.last)) cell.versions.push({ number: cell.last, written: 0n, expires: 0n })
     const sum = kindOf(leaves) === 'counter' ? BigInt(String(shown(leaves))) : undefined
     return { [api.PutResponse.context]: cell.context(), [api.PutResponse.sum]: sum }
@@ -308,7 +308,7 @@ class Place {
   }
 
   /**
-   * A page is known by its last key. The library itself leaves out what is beyond the range.
+   * The page token contains the last key returned. Range bounds are ignored here, because the library filters by them itself.
    * @param {Fields} wanted
    * @returns {Fields}
    */
@@ -365,7 +365,7 @@ const interrupted = (limit, why) => limit.signal?.aborted ? cancelled(limit.sign
 /** @type {Map<string, Place>} */
 const places = new Map()
 
-/** Every store of an address in this process has the same tables. */
+/** Sends requests to the simulated node of an address. Each address has one such node per process. */
 class MemoryCaller extends Caller {
   isInMemory = true
   #place
@@ -394,7 +394,7 @@ class MemoryCaller extends Caller {
    */
   async call(request, limit) {
     const { call, table, waitMs = 0 } = request
-    // Others go on meanwhile, as with a node.
+    // Let other tasks run, as a real request would.
     await limit.wait((/** @type {(done: any) => void} */ resolve) => { nextTurn().then(resolve) }).catch(why => { throw interrupted(limit, why) })
     const writer = new Writer(request.size + 64)
     writer.begin(call, 0)

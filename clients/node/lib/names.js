@@ -1,4 +1,4 @@
-// The nodes that the program named. A name may have several addresses: then each of them is a node.
+// Resolves the host names of the seeds. If a name has several addresses, each counts as a separate node.
 
 const { split } = require('./connection.js')
 const { dns, net } = require('./system.js')
@@ -9,7 +9,7 @@ class Names {
   /** @type {Map<string, Promise<string[]>>} */
   #found = new Map()
   /**
-   * Of an address the name under which it was found: certificates are for that.
+   * The host name that each address was resolved from, which its certificate must match.
    * @type {Map<string, string>}
    */
   #names = new Map()
@@ -26,7 +26,7 @@ class Names {
   }
 
   /**
-   * The addresses of a node that the program named; undefined: it is one already.
+   * Resolves a seed's host name. Returns undefined if `node` is an IP address or is not a seed.
    * @param {string} node
    * @returns {Promise<string[]> | undefined}
    */
@@ -42,14 +42,14 @@ class Names {
   async #ask(node) {
     this.#looked = performance.now()
     const { host, port } = split(node)
-    const all = await dns.lookup(host, { all: true, verbatim: true }).catch(() => []) // the connection says why
+    const all = await dns.lookup(host, { all: true, verbatim: true }).catch(() => []) // The attempt to connect will report the error.
     if (all.length < 2) return [node]
     const addresses = all.map(({ address, family }) => family === 6 ? `[${address}]:${port}` : `${address}:${port}`)
     for (const one of addresses) if (!this.named.includes(one)) this.#names.set(one, host)
     return [...new Set(addresses)]
   }
 
-  /** Nobody answers: perhaps the names have other addresses now. True if they are looked up again. */
+  /** Drops the cached addresses when no node responds, at most once a second. Returns whether the names will be resolved again. */
   forget() {
     if (!this.#found.size || performance.now() - this.#looked < AGAIN_MS) return false
     this.#found.clear()

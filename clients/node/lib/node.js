@@ -1,31 +1,32 @@
-// One node as a client sees it: its connections, and how long it is left alone after a failure.
+// The client's view of one node: its connections, and how long it is avoided after a failure.
 
 const { Connection, Lost } = require('./connection.js')
 const { afterIdle } = require('./limit.js')
 
-const CALLS_MAX = 128 // a node reads no further while it has so many of a connection (limits.pipeline_depth)
+const CALLS_MAX = 128 // A node stops reading from a connection that has this many requests in progress (limits.pipeline_depth).
 const LEAST_TRY_MS = 250
 const REST_MS = 1000
 const REST_MOST_MS = 30_000
-// After the silence of an address that has never answered: behind published ports none does.
+// The pauses after a timeout at an address that has never responded. Behind published ports, no advertised address is reachable.
 const FAR_MS = 30_000
 const FAR_MOST_MS = 600_000
-const OPENING_MS = 2000 // however little time each call has
+const OPENING_MS = 2000 // the time allowed for opening a connection, however short the timeouts of the calls are
 
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./wire.js').Answer} Answer */
 
 class Node {
-  /** Its last hello had an API version without touches. */
+  /** Whether the node's last `hello` reported an API version without touches. */
   withoutTouch = false
-  /** The shortest time in which a connection to it was opened, which tells how far away it is. */
+  /** The shortest time that it has taken to open a connection to the node, which indicates its distance. */
   handshakeMs = Infinity
   /** @type {import('./heartbeat.js').Heartbeat | undefined} */
   heartbeat
   /** @type {Connection[]} */
   #open = []
   /**
-   * Calls that wait for a place, in the order in which their times end: one that has read already writes before others begin.
+   * The calls that wait for room on a connection. They are ordered by deadline, so a put that has finished its read goes before newer
+   * calls.
    * @type {{ limit: Limit, go: () => void }[]}
    */
   #queue = []
@@ -35,7 +36,7 @@ class Node {
   #known = false
   #openedAt = -Infinity
   /**
-   * It has answered nothing since a call was given up then.
+   * When a call to this node was first abandoned, if the node has not responded since.
    * @type {number | undefined}
    */
   #silent
@@ -50,7 +51,7 @@ class Node {
   }
 
   /**
-   * Whether to ask others first. After each pause one call tries it, while others go on without it.
+   * Whether other nodes should be tried first. After each pause one call probes this node, while the others still avoid it.
    * @param {number} now
    */
   resting(now) {
@@ -61,12 +62,12 @@ class Node {
     return false
   }
 
-  /** Whether it has failed, and not answered since. */
+  /** Whether the node has failed and not responded since. */
   get failing() {
     return this.#restMs !== 0
   }
 
-  /** Whether it has ever answered. */
+  /** Whether the node has ever responded. */
   get known() {
     if (!this.#known && this.#open.some(one => one.hello !== undefined)) this.greeted()
     return this.#known
@@ -79,23 +80,23 @@ class Node {
   }
 
   /**
-   * A try there came to nothing. True if it was well before.
-   * @param {boolean} silent nothing at all was heard
+   * Records a failed attempt. Returns true if the node was healthy until now.
+   * @param {boolean} silent whether the attempt timed out without any response
    */
   failed(silent) {
     const first = this.#restMs === 0
     const now = performance.now()
-    if (!first && !this.#tried && now < this.#restUntil) return false // calls that fail together are one failure
+    if (!first && !this.#tried && now < this.#restUntil) return false // Calls that were in flight together count as one failure.
     this.#tried = false
     const [least, most] = silent && !this.known ? [FAR_MS, FAR_MOST_MS] : [REST_MS, REST_MOST_MS]
     this.#restMs = Math.min(Math.max(2 * this.#restMs, least), most)
     this.#restUntil = now + this.#restMs
     for (const one of this.#open) if (one.load === 0) one.close('another connection to the node broke')
-    for (const waiting of this.#queue.splice(0)) waiting.go() // they shall look for another node
+    for (const waiting of this.#queue.splice(0)) waiting.go() // Wake the waiting calls, so that they can try another node.
     return first
   }
 
-  /** True if it had failed before. */
+  /** Records a response. Returns true if the node had been failing. */
   answered() {
     const back = this.#restMs !== 0
     this.#restMs = 0
@@ -103,14 +104,20 @@ class Node {
     return back
   }
 
-  /** A call was given up before the node was late. True if it hangs: where all calls end so soon, nobody else finds out. */
+  /**
+   * Records a call that ended too early to blame the node. Returns true once the node has been silent for long enough to count as hanging,
+   * which an application that uses only short timeouts would otherwise never detect.
+   */
   unanswered() {
     const now = performance.now()
     this.#silent ??= now
     return now - this.#silent >= LEAST_TRY_MS
   }
 
-  /** The connection with the fewest calls, if one is ready and has room. Send at once: its load counts what was sent. */
+  /**
+   * Returns the least busy connection that is ready and has room, if any. The caller must send at once, because only sent requests count as
+   * load.
+   */
   pick() {
     let closed = false
     /** @type {Connection | undefined} */
@@ -122,7 +129,7 @@ class Node {
     }
     if (closed) this.#open = this.#open.filter(one => one.closed === undefined)
     if (!least?.load && least) return least
-    // A node that takes no more connections must not be asked for one by each call.
+    // Open at most one extra connection a second, so that not every call tries a node that is at its connection limit.
     const now = performance.now()
     if (this.#open.length < this.options.connections && (!least || now > this.#openedAt + REST_MS)) {
       this.#openedAt = now
@@ -133,9 +140,9 @@ class Node {
   }
 
   /**
-   * Waits until pick() may find one. The answer is that of `hello`, for who must know why the node refuses it.
+   * Waits until pick() may succeed. If that meant waiting for a new connection, it returns the response to `hello`, which may be a refusal.
    * @param {Limit} limit
-   * @param {number} ms for a connection that is being opened. It goes on for the next call
+   * @param {number} ms how long to wait for a connection that is being opened; the opening continues afterwards for later calls
    * @returns {Promise<Answer | undefined>}
    */
   async room(limit, ms) {
@@ -170,14 +177,14 @@ class Node {
     return this.#open.some(one => !one.hello && one.closed === undefined)
   }
 
-  /** Why a call has still connecting. */
+  /** Explains why a call is still waiting for a connection. */
   get busy() {
-    // Also where one has come just as the call's time was over.
+    // This includes a connection that became ready just as the call timed out.
     if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'still connecting'
     return `all ${this.options.connections} connections are busy with ${CALLS_MAX} calls each`
   }
 
-  /** Calls that have just been answered go on first, with their next request. */
+  /** Wakes waiting calls, but only after the calls that have just received a response could send their next request. */
   #vacant() {
     if (this.#queue.length) setImmediate(() => this.#wake())
   }

@@ -1,4 +1,4 @@
-// Values that merge: docs/crdt.md has the bytes of their operations.
+// CRDTs. docs/client_author.md describes the encoding of their operations.
 
 const { AshlarError, CODES, OutcomeUnknown, Rejected } = require('./errors.js')
 const { keyBytes } = require('./values.js')
@@ -46,15 +46,16 @@ function encodeSteps(steps) {
 }
 
 /**
- * @typedef {object} Place where a value that merges is: its key
- * @property {(steps: Step[], options?: object, kind?: string) => Promise<Buffer | undefined>} change gives what read() of this kind
- *   would give then; nothing without one
- * @property {(kind: string, options?: object) => Promise<Buffer | undefined>} read what a reader gets; undefined: nothing is there
- * @property {import('./values.js').Values<any>} values of the table
+ * @typedef {object} Place access to the key that holds a CRDT
+ * @property {(steps: Step[], options?: object, kind?: string) => Promise<Buffer | undefined>} change sends an operation; if `kind` is
+ *   given, it returns the new value as read() would
+ * @property {(kind: string, options?: object) => Promise<Buffer | undefined>} read reads the encoded value, or undefined if the key does
+ *   not exist
+ * @property {import('./values.js').Values<any>} values the table's encoding of values
  */
 
 /**
- * The error of a call that made its change, and then could not read what came of it.
+ * Returns the error for a call that applied its change but could not read the result.
  * @param {any} why
  */
 function afterChange(why) {
@@ -69,7 +70,7 @@ function afterChange(why) {
 const own = (object, name) => object && Object.hasOwn(object, name) ? object[name] : undefined
 
 /**
- * An element or a register of a map. The node writes {"base64": ...} for bytes that are no text.
+ * Returns a set's element or a map's register as a string. Throws if it is not UTF-8, which the node sends as {"base64": ...}.
  * @param {any} value
  */
 function text(value) {
@@ -81,7 +82,7 @@ function text(value) {
 class Merging {
   /**
    * @param {Place} place
-   * @param {string[]} path to a field of a map; none: the value itself
+   * @param {string[]} path the path to a field of a map, or empty for the key's whole value
    */
   constructor(place, path) {
     this.place = place
@@ -89,7 +90,7 @@ class Merging {
   }
 
   /**
-   * Several changes that take effect together, once `change` has made them all: it gets what it is called on.
+   * Collects the changes that `change` makes to its argument, and then sends them as one atomic operation.
    * @param {(it: any) => unknown} change
    * @param {object} [options]
    */
@@ -102,7 +103,7 @@ class Merging {
   }
 
   /**
-   * What a reader gets, or this part of the map.
+   * Reads the decoded value of this CRDT, or of this field of a map.
    * @param {string} kind
    * @param {object} [options]
    * @returns {Promise<any>}
@@ -113,7 +114,7 @@ class Merging {
 
   /**
    * @param {string} kind
-   * @param {Buffer | undefined} data of the whole value
+   * @param {Buffer | undefined} data the encoded value of the whole key
    */
   part(kind, data) {
     if (data === undefined) return undefined
@@ -173,7 +174,7 @@ class MergingSet extends Merging {
   }
 }
 
-/** Alone it has a value of the table; in a map, text. */
+/** A top-level register holds a value of the table's type, while a register in a map holds text. */
 class Register extends Merging {
   /**
    * @param {any} value
@@ -220,7 +221,7 @@ class MergingMap extends Merging {
   }
 
   /**
-   * Removes this field of each kind.
+   * Removes the field, whatever its type.
    * @param {string} field
    * @param {object} [options]
    */

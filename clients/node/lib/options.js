@@ -1,4 +1,4 @@
-// What a program may choose. A misspelt option would be lost without a word, and with it a time to live.
+// Validates options. An unknown option is an error, because a misspelt TTL would otherwise be ignored silently.
 
 const api = require('./api.js')
 const { Rejected } = require('./errors.js')
@@ -7,7 +7,7 @@ const TIMEOUT_MOST_MS = 60_000
 const SHARES_MAX = 65_536
 
 /**
- * The numbers of the API.
+ * The API's numbers for the consistency levels.
  * @type {Map<unknown, number>}
  */
 const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three', api.LEVEL_THREE], ['quorum', api.LEVEL_QUORUM],
@@ -16,7 +16,7 @@ const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three'
 
 const OF_A_CALL = ['timeout', 'signal', 'consistency']
 const OF_A_RANGE = [...OF_A_CALL, 'prefix', 'from', 'to']
-/** Where options are given, and which. */
+/** The options that each kind of call accepts. */
 const OPTIONS = {
   connect: ['timeout', 'consistency', 'datacentre', 'connections', 'tls', 'user', 'password', 'onCall', 'trace', 'around', 'addresses'],
   table: ['values', 'merge', 'timeout', 'consistency'],

@@ -75,7 +75,7 @@ class Removal {
   }
 
   /**
-   * Returns the entries that one batch could read. Any other key is read when it is removed, if that is needed, which reports the error.
+   * Returns the entries that one batch could read. Any other key is read again when it is removed, which then reports its error.
    * @param {Buffer[]} keys
    */
   async #read(keys) {
@@ -98,7 +98,7 @@ class Removal {
     } catch (why) {
       if (!(why instanceof AshlarError)) throw why
       this.#failed.set(key, failure({ key }, why))
-      // A permission applies to the whole table, and after an outage the other keys would have to wait as long.
+      // Stop here: permissions apply to the whole table, and during an outage the remaining keys would time out too.
       if (why instanceof NotAuthorized) this.#stopped ??= why
       else if (!(why instanceof Rejected)) this.#stopped ??= new AshlarError('not sent', CODES.UNAVAILABLE)
     }

@@ -1,4 +1,4 @@
-// The requests for one key of a table, of which the program's calls are made.
+// The single-key requests from which the calls of a table are built.
 
 const api = require('./api.js')
 const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
@@ -15,9 +15,9 @@ const { valuesOf } = require('./values.js')
 
 const NOTHING = Buffer.alloc(0)
 const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that no hook may prevent
-const TOUCHES = 3 // tries at a node that does not touch, while others write the key
+const TOUCHES = 3 // the number of attempts to emulate a touch while other clients keep changing the key
 
-// The calls that put a value in the place of another, and the numbers of their fields.
+// The names and the Thrift field IDs of the calls that replace a value.
 const PUT = {
   call: 'put',
   value: api.PutRequest.value,
@@ -54,22 +54,22 @@ class Requests {
     this.kind = { store: caller, name, values: valuesOf(options.values), merge: options.merge }
   }
 
-  /** As far as is known: ready() finds out. */
+  /** Whether the table is known to be serial. This may be wrongly false until ready() has run. */
   get serial() {
     return this.caller.tables.serial.has(this.name)
   }
 
   /**
-   * A whole call of the program.
+   * Runs a whole call of the application: it validates the options, applies the `around` hook and sets the deadline.
    * @template T
    * @param {string} name
-   * @param {keyof typeof import('./options.js').OPTIONS} kind of the options
+   * @param {keyof typeof import('./options.js').OPTIONS} kind which options the call accepts
    * @param {CallOptions | undefined} options
    * @param {(limit: Limit) => Promise<T>} work
    */
   within(name, kind, options, work) {
     check(options, kind)
-    return this.told(name, () => this.limited(options, work))
+    return this.withHook(name, () => this.limited(options, work))
   }
 
   /**
@@ -82,15 +82,15 @@ class Requests {
   }
 
   /**
-   * With what the program does around its calls.
+   * Runs `work` inside the application's `around` hook, if there is one.
    * @template T
    * @param {string} name
    * @param {() => Promise<T>} work
    * @returns {Promise<T>}
    */
-  told(name, work) {
+  withHook(name, work) {
     const { around } = this.caller.options
-    return around ? this.#around(around, name, work) : work() // not async: that would cost each call a promise more
+    return around ? this.#around(around, name, work) : work() // This method is not async, because that would cost each call another promise.
   }
 
   /**
@@ -125,7 +125,8 @@ class Requests {
    * @param {Partial<import('./caller.js').Request> & Pick<import('./caller.js').Request, 'fields' | 'achieved'>} more
    */
   call(call, key, options, limit, more) {
-    const { fields, achieved, write, overwrites, operation, settled, size = 0 } = more // by name: spreading them is slow
+    // The properties are named, because spreading them is slow.
+    const { fields, achieved, write, overwrites, operation, settled, size = 0 } = more
     return this.caller.call({
       call,
       table: this.name,
@@ -138,7 +139,7 @@ class Requests {
       settled,
       size: this.nameBytes.length + key.length + size,
       fields: (writer, request, hello) => {
-        writer.bytes(api.GetRequest.table, this.nameBytes) // as in every request for one key
+        writer.bytes(api.GetRequest.table, this.nameBytes) // These field IDs are the same in every single-key request.
         writer.bytes(api.GetRequest.key, key)
         fields(writer, request, hello)
       }
@@ -149,7 +150,7 @@ class Requests {
    * @param {Buffer} key
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
-   * @param {true} [withoutValues] they come empty: what a write has to know of the key
+   * @param {true} [withoutValues] fetch only the causal context and the metadata, which is all that a write needs
    * @param {number} [touchMs]
    */
   async find(key, options, limit, withoutValues, touchMs) {
@@ -172,7 +173,7 @@ class Requests {
   }
 
   /**
-   * Before a write that no get came before: only a get tells whether the latest write wins.
+   * Ensures that the table has been read once before a write, because only a read reveals whether it is a last_write_wins table.
    * @param {Buffer} key
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
@@ -203,7 +204,7 @@ class Requests {
    */
   async touch(key, ms, options, limit) {
     for (let tries = 1; ; ++tries) {
-      const wanted = Date.now() + ms - Math.min(ms / 10, 1000) // clocks differ a little
+      const wanted = Date.now() + ms - Math.min(ms / 10, 1000) // Allow for a little clock skew.
       const entry = await this.read(key, options, limit, undefined, ms)
       const { expires, found } = inside(entry)
       if (!expires || Number(expires / 1000n) >= wanted || !this.caller.mayIgnoreTouches) return entry
@@ -212,13 +213,13 @@ class Requests {
         if (await this.replaceIfUnchanged(entry, data, { ...options, ttl: Math.ceil(SPARE * ms / 1000) }, limit) || tries === TOUCHES) return entry
       } catch (why) {
         if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
-        return entry // the read stands, as when too few replicas take a touch: `expires` tells
+        return entry // The read is still valid, and the entry's `expires` shows that the TTL was not extended.
       }
     }
   }
 
   /**
-   * What a put or a remove replaces; undefined: whatever is there.
+   * Reads the entry that a put or a remove will replace, or returns undefined if the write should overwrite unconditionally.
    * @param {Buffer} key
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
@@ -245,32 +246,34 @@ class Requests {
   }
 
   /**
-   * What `replace` gives with these options. The node refuses an end that has passed, by its clock: one more second is the least that
-   * it takes then.
+   * Calls `replace`, which keeps the entry's expiry time unless the options have a TTL. A node rejects an expiry time that has passed by
+   * its own clock, so the write is then retried with a TTL of one second.
    * @template T
    * @param {Entry} entry
    * @param {WriteOptions | undefined} options
    * @param {(options: WriteOptions | undefined) => Promise<T>} replace
    */
-  async inLife(entry, options, replace) {
+  async writeWithExpiry(entry, options, replace) {
     const { expires } = inside(entry)
     try {
       return await replace(options)
     } catch (why) {
       if (options?.ttl !== undefined || !expires || !(why instanceof Rejected) || why.code !== CODES.INVALID_REQUEST) throw why
-      // In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
+      // A serial table may have rejected the request ID instead, so the remaining TTL is sent. It would not replace an expired value
+      // anyway.
       return replace({ ...options, ttl: this.serial ? Number(lifetime(expires).ttl) : 1 })
     }
   }
 
   /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async write(entry, data, options, limit) {
-    await this.inLife(entry, options, inLife => this.#replace(entry, data, inLife, limit))
+    await this.writeWithExpiry(entry, options, adjusted => this.#replace(entry, data, adjusted, limit))
   }
 
   /**
-   * Sends a value in the place of what the entry has read.
-   * @param {{ call: string, value: number, context: number, ttl: number, ttlMs: number, options: number, expires: number, achieved: number }} at
+   * Sends a write that replaces the versions that the entry was read from.
+   * @param {{ call: string, value: number, context: number, ttl: number, ttlMs: number, options: number, expires: number, achieved: number
+   *   }} at
    * @param {Entry} entry
    * @param {Uint8Array} data
    * @param {WriteOptions | undefined} options
@@ -303,7 +306,7 @@ class Requests {
   /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async #replace(entry, data, options, limit) {
     await this.ready(entry.keyBytes, options, limit)
-    if (this.serial) { // a put with the context of nothing would replace whatever has come since
+    if (this.serial) { // A plain put with an empty context would overwrite any value written since the read.
       if (await this.replaceIfUnchanged(entry, data, options, limit)) return
       throw new Rejected('nothing was written, because the key has changed since the entry was read: read it again, or use update()', CODES.CONFLICT)
     }
@@ -323,7 +326,7 @@ class Requests {
     const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit, onlySerial)
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
-    else if (unsure && !this.serial) { // there a repeat is answered as the first try was
+    else if (unsure && !this.serial) { // A serial table answers a retry with the result of the first attempt.
       throw new OutcomeUnknown('the write may or may not have been applied: the response to the first attempt was lost, ' +
         'and the key has changed since', CODES.CONFLICT)
     }
@@ -349,7 +352,7 @@ class Requests {
 
   /**
    * @param {Buffer} key
-   * @param {Entry | undefined} entry whose context says what; undefined: whatever is there
+   * @param {Entry | undefined} entry the entry whose versions to remove, or undefined to remove the current value unconditionally
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
    * @returns {Promise<boolean>}
@@ -373,7 +376,7 @@ class Requests {
       return good[api.RemoveResponse.found] || (unsure && !this.serial)
     } catch (why) {
       if (!(why instanceof Rejected || why instanceof OutcomeUnknown) || why.code !== CODES.CONFLICT || !this.serial) throw why
-      // What was read is not there any more: perhaps by a try whose answer was lost.
+      // The version that was read is gone, perhaps because an attempt whose response was lost removed it.
       const mine = why instanceof OutcomeUnknown && await why.settle({ timeout: Math.max(limit.left, 1), signal: limit.signal })
       if (mine && entry) removed(entry, NOTHING)
       return mine
@@ -381,7 +384,8 @@ class Requests {
   }
 
   /**
-   * Before anything is written: an older node would not refuse it, and let two clients win.
+   * Rejects the call unless the table is serial. The client must check this, because an older node would accept the write and could let two
+   * clients succeed.
    * @param {string} call
    * @param {Buffer} key
    * @param {CallOptions | undefined} options

@@ -1,4 +1,4 @@
-// Which nodes own a key. Without a ring, or for a key that has no place on it, all nodes are alike.
+// Routes keys to their replicas. Without a ring, or for a key whose token the client cannot compute, any node will do.
 
 const api = require('./api.js')
 const { ordered, xxh3 } = require('./token.js')
@@ -8,7 +8,7 @@ const HASHED_BYTES_MAX = 240
 /** @typedef {{ address: string, node: string, datacentre: string }} Member */
 
 /**
- * Whether it is host:port. A node may give none for a member that it has not heard since its start.
+ * Whether the address has the form host:port. A node may report no address for a member that it has not heard from since it started.
  * @param {string} address
  */
 function readable(address) {
@@ -17,7 +17,7 @@ function readable(address) {
 }
 
 /**
- * Where the program reaches a node that calls itself so: the map has host:port, or the host alone.
+ * Translates an advertised address with the `addresses` option, whose keys are either host:port or a host alone.
  * @param {string} address
  * @param {{ [address: string]: string }} reached
  */
@@ -42,7 +42,7 @@ class Ring {
    */
   remote = new Set()
   /**
-   * Of the tables that have groups.
+   * The separator byte of each table that has key groups.
    * @type {Map<string, number>}
    */
   #separators = new Map()
@@ -50,20 +50,20 @@ class Ring {
   #longest = HASHED_BYTES_MAX
 
   /**
-   * Tables.
+   * The names of the serial tables.
    * @type {string[]}
    */
   serial = []
   epoch = 0n
-  /** Stands for the addresses of the members. */
+  /** A value from the node that changes whenever a member's address does. */
   addresses = 0n
-  /** Whether all that the node told could be read. Else it is to be asked again. */
+  /** Whether all members and claims were usable. If not, the ring should be fetched again. */
   whole = false
 
   /**
-   * @param {string[]} seeds addresses that the program named: asked where the ring has no others
-   * @param {string} [datacentre] whose owners are asked first
-   * @param {{ [address: string]: string }} [reached] where the program reaches nodes that call themselves otherwise
+   * @param {string[]} seeds the addresses that the application gave, which are tried after the members
+   * @param {string} [datacentre] the data centre whose replicas are tried first
+   * @param {{ [address: string]: string }} [reached] maps advertised addresses to reachable ones
    */
   constructor(seeds, datacentre, reached = {}) {
     this.seeds = seeds
@@ -72,34 +72,34 @@ class Ring {
     this.all = seeds
   }
 
-  /** @param {import('./wire.js').Fields} ring RingResponse @param {string} teller id of the node that sent it */
+  /** @param {import('./wire.js').Fields} ring a RingResponse @param {string} teller the ID of the node that sent it */
   learn(ring, teller) {
     this.epoch = ring[api.RingResponse.epoch]
     this.addresses = ring[api.RingResponse.addresses] ?? 0n
     if (!ring[api.RingResponse.members].length) return
     /** @type {Member[]} */
-    const told = ring[api.RingResponse.members].map((/** @type {import('./wire.js').Fields} */ one) => ({
+    const advertised = ring[api.RingResponse.members].map((/** @type {import('./wire.js').Fields} */ one) => ({
       node: String(one[api.RingMember.node]),
       address: reachedAt(String(one[api.RingMember.address] ?? ''), this.reached),
       datacentre: String(one[api.RingMember.datacentre] ?? '')
     }))
-    this.#members = told.filter(one => readable(one.address))
-    this.datacentre ??= told.find(one => one.node === teller)?.datacentre
-    const remote = told.filter(one => one.datacentre !== this.datacentre)
-    this.remote = new Set(remote.length < told.length ? remote.map(one => one.node) : [])
+    this.#members = advertised.filter(one => readable(one.address))
+    this.datacentre ??= advertised.find(one => one.node === teller)?.datacentre
+    const remote = advertised.filter(one => one.datacentre !== this.datacentre)
+    this.remote = new Set(remote.length < advertised.length ? remote.map(one => one.node) : [])
     const partitioner = String(ring[api.RingResponse.partitioner])
     const known = ['equal_partitions', 'hash_ring', 'ordered'].includes(partitioner)
     this.#token = partitioner === 'ordered' ? ordered : xxh3
     this.#longest = partitioner === 'ordered' ? Infinity : HASHED_BYTES_MAX
     /** @type {import('./wire.js').Fields[]} */
     const claimed = known ? ring[api.RingResponse.claims] : []
-    // What cannot be read is passed over: the node before it on the circle takes its keys meanwhile.
+    // Unusable claims are skipped, so their keys go to the previous node on the ring for now.
     const claims = claimed
-      .map(one => ({ first: String(one[api.RingClaim.first]), owner: this.#members.indexOf(told[one[api.RingClaim.owner] ?? 0]) }))
+      .map(one => ({ first: String(one[api.RingClaim.first]), owner: this.#members.indexOf(advertised[one[api.RingClaim.owner] ?? 0]) }))
       .filter(one => /^[0-9a-f]{1,16}$/i.test(one.first) && one.owner >= 0)
     this.#firsts = claims.map(one => BigInt('0x' + one.first))
     this.#owners = claims.map(one => one.owner)
-    this.whole = new Set(this.#members.map(one => one.address)).size === told.length && claims.length === claimed.length
+    this.whole = new Set(this.#members.map(one => one.address)).size === advertised.length && claims.length === claimed.length
     /** @type {import('./wire.js').Fields[]} */
     const tables = ring[api.RingResponse.tables] ?? []
     this.#separators = new Map(tables.filter(one => one[api.RingTable.group_by]?.length)
@@ -108,7 +108,7 @@ class Ring {
     this.seed(this.seeds)
   }
 
-  /** @param {string[]} seeds in place of those before */
+  /** @param {string[]} seeds replaces the previous seeds */
   seed(seeds) {
     this.seeds = seeds
     this.#walks.clear()
@@ -134,7 +134,7 @@ class Ring {
   }
 
   /**
-   * What places a key.
+   * Returns the partition key: the key's group, or the whole key if it has none.
    * @param {string} table
    * @param {Buffer} key
    */
@@ -143,7 +143,7 @@ class Ring {
   }
 
   /**
-   * What places all keys that begin so; undefined: they lie anywhere.
+   * Returns the partition key that all keys with this prefix share, or undefined if they can be in different partitions.
    * @param {string} table
    * @param {Buffer} prefix
    */
@@ -161,9 +161,9 @@ class Ring {
   }
 
   /**
-   * The nodes to ask, the owners of the key first; undefined: any of `all`.
+   * Returns the nodes in the order in which to try them, the key's replicas first. Undefined means that any node in `all` will do.
    * @param {Buffer} key
-   * @param {boolean} serial the first owner leads, however far away it is
+   * @param {boolean} serial in a serial table the first replica is the leader, so it comes first in any data centre
    * @returns {string[] | undefined}
    */
   walk(key, serial) {
@@ -181,9 +181,9 @@ class Ring {
   }
 
   /**
-   * Each member once, from this claim on around the circle.
+   * Walks around the ring from this claim, and lists each member once.
    * @param {number} claim
-   * @param {boolean} nearFirst those of the own data centre
+   * @param {boolean} nearFirst whether the members of the client's data centre come first
    */
   #around(claim, nearFirst) {
     /** @type {Set<Member>} */

@@ -24,9 +24,9 @@ function assign(data, key, json) {
 class Predecessor {
   #values
   #loaded
-  /** With the request's own changes. */
+  /** The old session's keys, including the request's own changes. */
   #last
-  /** @type {Parts | undefined} with the changes of other requests; undefined if one of them had ended the session */
+  /** @type {Parts | undefined} the old session's keys as last stored; undefined if another request had ended the session */
   stored
   /** @type {string | undefined} the ID that another request had already given the session */
   next
@@ -39,8 +39,10 @@ class Predecessor {
   }
 
   /**
-   * An object counts even if it was modified since, as Passport modifies its own.
-   * @param {any} data @param {Parts} parts @param {string} key
+   * Whether the key was copied from the old session. The same object counts as a copy even if it was modified since, as Passport does.
+   * @param {any} data
+   * @param {Parts} parts
+   * @param {string} key
    */
   #isCopy(data, parts, key) {
     return parts.has(key) && (parts.get(key) === this.#last.get(key) || data[key] === this.#values[key])
@@ -59,8 +61,9 @@ class Predecessor {
   }
 
   /**
-   * Applies to the new session what other requests have done to the old one. Nothing is ever taken from the session that one of them put
-   * in its place, because whoever knew the old ID must not reach that session. It only shows which copies are still valid.
+   * Applies to the new session the changes that other requests made to the old one. If another request has already replaced the old
+   * session, no data is taken from its replacement, which someone who knew the old ID must not reach. It only shows which copies are still
+   * valid.
    * @param {any} data
    * @param {(id: string) => Promise<Parts>} successorOf
    */

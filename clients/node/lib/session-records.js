@@ -8,17 +8,17 @@ const system = require('./system.js')
 /** @typedef {[number, any] | [number]} Item when the key was written, in microseconds, and its value; a tombstone has no value */
 /**
  * @typedef {object} SessionRecord
- * @property {number} life its lifetime in milliseconds
- * @property {{ [name: string]: Item }} [keys] absent if it is no session
- * @property {true} [ended] it marks a session that has ended
- * @property {string} [next] the ID that `regenerate` gave the session in its place
+ * @property {number} life the session's lifetime in milliseconds
+ * @property {{ [name: string]: Item }} [keys] absent if the record is not a session
+ * @property {true} [ended] set in the marker of a session that has ended
+ * @property {string} [next] the new ID that `regenerate` gave the session
  * @property {number} [floor]
  * @property {number} [until] when it expires, if its lifetime is too short for a TTL in whole seconds
  */
 
-/** Every write that read a key before its removal has ended by then. */
+/** Tombstones are dropped at this age, by which every write that read the key before its removal has ended. */
 const TOMBSTONE_AGE_US = 3_600_000_000
-/** For all tombstones of a session, and for each in addition to its name. */
+/** The byte limit for all tombstones of a session, and the bytes of one tombstone in addition to its name. */
 const [TOMBSTONE_BYTES, TOMBSTONE_OVERHEAD] = [1024, 24]
 const COMPRESSED = Buffer.from('\0z')
 const EXPANDED_MAX = 16 << 20

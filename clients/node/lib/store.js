@@ -1,4 +1,4 @@
-// The cluster, as a program sees it.
+// The store, which is the application's handle on a cluster.
 
 const { createTable } = require('./admin.js')
 const api = require('./api.js')
@@ -94,7 +94,7 @@ class Store {
   }
 }
 
-// `await using store = connect()`, where the language has it.
+// Supports `await using store = connect()` in the versions of Node.js that have it.
 if (Symbol.asyncDispose) {
   Object.defineProperty(Store.prototype, Symbol.asyncDispose, { value: async function () { this.close() } })
 }

@@ -10,7 +10,7 @@ const { events } = require('./system.js')
  * interrupts the wait, and that next() then reports the end.
  * @template T
  * @param {import('./requests.js').Requests} requests
- * @param {'read' | 'changes'} kind of the options
+ * @param {'read' | 'changes'} kind which options the call accepts
  * @param {import('./dedicated.js').CallOptions | undefined} options
  * @param {(dedicated: Dedicated) => AsyncIterable<T[]>} source
  * @returns {AsyncGenerator<T, void, undefined>}

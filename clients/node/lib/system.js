@@ -1,4 +1,5 @@
-// What the library takes from Node.js itself. In a bundle that is an ES module `require` fails: there bundled.mjs has put it here before.
+// The built-in modules that the library uses. `require` fails in a bundle that is an ES module, so bundled.mjs puts them into `given`
+// first.
 
 /** @type {{ [name: string]: any }} */
 const given = {}

@@ -4,7 +4,7 @@ const api = require('./api.js')
 const { Batches } = require('./batch.js')
 const { Contender } = require('./contention.js')
 const { CODES, isCrowded, KeyTaken, Rejected } = require('./errors.js')
-const { encoded, Entry, inside, settled } = require('./entry.js')
+const { encoded, Entry, inside, resolvedValue } = require('./entry.js')
 const { OF_THE_TABLE } = require('./expiry.js')
 const { follow } = require('./feed.js')
 const { Increment } = require('./increment.js')
@@ -42,7 +42,7 @@ class Table {
     return this.#requests.within('get', 'get', options, async limit => {
       const entry = await (options?.touchMs === undefined ? this.#requests.read(bytes, options, limit)
         : this.#requests.touch(bytes, Math.ceil(options.touchMs), options, limit))
-      if (inside(entry).found.length > 1) entry.value // merges, or throws the SiblingsError
+      if (inside(entry).found.length > 1) entry.value // Evaluating the getter merges the siblings or throws a SiblingsError.
       return entry
     })
   }
@@ -51,7 +51,8 @@ class Table {
   async put(key, value, given) {
     const options = inSeconds(given)
     const bytes = keyBytes(key)
-    const data = this.#requests.kind.values.encode(value) // now: the program may change the value while the call is under way
+    // Encode at once, because the application may change the value while the call is in progress.
+    const data = this.#requests.kind.values.encode(value)
     await this.#requests.within('put', 'write', options, async limit => {
       for (let first = true; ; first = false) {
         const entry = await this.#requests.before(bytes, options, limit)
@@ -100,7 +101,7 @@ class Table {
    */
   async #updateOnce(key, change, options, limit) {
     const entry = await this.#requests.read(key, options, limit)
-    const value = await change(settled(entry, true))
+    const value = await change(resolvedValue(entry, true))
     if (value === undefined) throw new Rejected('the function passed to update() returned nothing: it must return the new value')
     entry.value = value
     try {
@@ -140,7 +141,7 @@ class Table {
   /** @param {string | Uint8Array} key @param {import('./lock.js').LockOptions} options */
   async lock(key, options) {
     check(options, 'lock')
-    return this.#requests.told('lock', () => Lock.take(this.#requests, keyBytes(key), inSeconds(options) ?? {}))
+    return this.#requests.withHook('lock', () => Lock.acquire(this.#requests, keyBytes(key), inSeconds(options) ?? {}))
   }
 
   /** @param {Entry} entry @param {WriteOptions} [given] @returns {Promise<boolean>} */
@@ -149,7 +150,7 @@ class Table {
     this.#requests.own(entry)
     const data = encoded(entry)
     return this.#requests.within('saveIfUnchanged', 'write', options, limit =>
-      this.#requests.inLife(entry, options, inLife => this.#requests.replaceIfUnchanged(entry, data, inLife, limit)))
+      this.#requests.writeWithExpiry(entry, options, adjusted => this.#requests.replaceIfUnchanged(entry, data, adjusted, limit)))
   }
 
   /** @param {string | Uint8Array | Entry} what @param {CallOptions} [options] @returns {Promise<boolean>} */
@@ -166,14 +167,14 @@ class Table {
   async removeMany(keys, options) {
     check(options, 'read')
     const wanted = new Map([...keys].map(key => [keyBytes(key).toString('latin1'), keyBytes(key)]))
-    return this.#requests.told('removeMany', () => new Removal(this.#requests, options).keys([...wanted.values()]))
+    return this.#requests.withHook('removeMany', () => new Removal(this.#requests, options).keys([...wanted.values()]))
   }
 
   /** @param {Iterable<string | Uint8Array>} keys @param {CallOptions} [options] */
   async getMany(keys, options) {
     check(options, 'read')
     const items = [...keys].map(key => ({ key: keyBytes(key) }))
-    return this.#requests.told('getMany', () => this.#batches(options).get(items))
+    return this.#requests.withHook('getMany', () => this.#batches(options).get(items))
   }
 
   /** @param {Iterable<[string | Uint8Array, any]> | { [key: string]: any }} entries @param {WriteOptions} [given] */
@@ -181,13 +182,13 @@ class Table {
     const options = inSeconds(given)
     check(options, 'write')
     const pairs = Symbol.iterator in entries ? [.../** @type {Iterable<[string, any]>} */ (entries)] : Object.entries(entries)
-    // The last value of a key counts, as if they were put one after the other.
+    // If a key appears several times, its last value wins, as with separate puts.
     const items = new Map(pairs.map(([key, value]) => {
       const bytes = keyBytes(key)
       return [bytes.toString('latin1'), { key: bytes, data: this.#requests.kind.values.encode(value) }]
     }))
     const [first] = items.values()
-    await this.#requests.told('putMany', () => this.#batches(options).put([...items.values()], async () => {
+    await this.#requests.withHook('putMany', () => this.#batches(options).put([...items.values()], async () => {
       if (first) await this.#requests.limited(options, limit => this.#requests.ready(first.key, options, limit))
     }))
   }
@@ -201,7 +202,7 @@ class Table {
   async * scan(options) {
     check(options, 'scan')
     for (const cursor = new Cursor(this.#requests, options); !cursor.ended;) {
-      for (const one of await this.#requests.told('scan', () => cursor.next())) yield cursor.entry(one)
+      for (const one of await this.#requests.withHook('scan', () => cursor.next())) yield cursor.entry(one)
     }
   }
 
@@ -209,7 +210,7 @@ class Table {
   async * keys(options) {
     check(options, 'scan')
     for (const cursor = new Cursor(this.#requests, options, true); !cursor.ended;) {
-      for (const one of await this.#requests.told('scan', () => cursor.next())) yield one[api.ScanEntry.key].toString()
+      for (const one of await this.#requests.withHook('scan', () => cursor.next())) yield one[api.ScanEntry.key].toString()
     }
   }
 
@@ -217,19 +218,19 @@ class Table {
   async page(options) {
     check(options, 'page')
     if (options?.limit === undefined) throw new Rejected('page requires the limit option, which is the number of entries per page')
-    return this.#requests.told('page', () => new Cursor(this.#requests, options).page(options.after))
+    return this.#requests.withHook('page', () => new Cursor(this.#requests, options).page(options.after))
   }
 
   /** @param {ListOptions} [options] */
   async count(options) {
     check(options, 'range')
-    return this.#requests.told('count', () => new Cursor(this.#requests, options, true).count())
+    return this.#requests.withHook('count', () => new Cursor(this.#requests, options, true).count())
   }
 
   /** @param {ListOptions} options */
   async removeAll(options) {
     check(options, 'range')
-    return this.#requests.told('removeAll', () => new Cursor(this.#requests, options, true).removeAll())
+    return this.#requests.withHook('removeAll', () => new Cursor(this.#requests, options, true).removeAll())
   }
 
   /** @param {string | Uint8Array} key @param {CallOptions} [options] */
@@ -248,7 +249,7 @@ class Table {
   }
 
   /**
-   * Where a value that merges is.
+   * Returns the functions that read and change the CRDT under a key.
    * @param {string | Uint8Array} key
    * @returns {import('./operations.js').Place}
    */

@@ -3,41 +3,41 @@
 const { Contention } = require('./contention.js')
 const { NotAuthorized } = require('./errors.js')
 
-const UNREAD_MS = 60_000 // until a write tries again to read a table that it may not
+const UNREAD_MS = 60_000 // how long writes skip their initial read after the table has denied a read
 
 class Tables {
   contention = new Contention()
   /**
-   * By table and key.
+   * The queues of lock waiters, keyed by table and key.
    * @type {Map<string, import('./lock-queue.js').LockQueue>}
    */
   lockQueues = new Map()
   /** @type {string | undefined} the random half of a lock's value that all holders of this store share */
   lockPrefix
   /**
-   * Of each table, as its gets tell: whether the latest write wins.
+   * Whether each table that has been read is a last_write_wins table.
    * @type {Map<string, boolean>}
    */
   latestWins = new Map()
   /**
-   * As their gets and the ring tell.
+   * The tables that a read or the ring has reported as serial.
    * @type {Set<string>}
    */
   serial = new Set()
   /**
-   * Those that this program has made, and until when a node may not have heard of them.
+   * For each table that this store has created, the time until which some nodes may not know it yet.
    * @type {Map<string, number>}
    */
   made = new Map()
   /**
-   * Those that this program may not read, and until when its writes do not try.
+   * For each table that has denied a read, the time until which writes skip their initial read.
    * @type {Map<string, number>}
    */
   unread = new Map()
 
   /**
-   * What the read before a put or a remove gives; undefined: the node shall replace whatever is there. That is for a program that may
-   * not read, and for serial tables, where it is safe to repeat and a context would be a condition.
+   * Runs the read that precedes a put or a remove, or returns undefined if the write should overwrite unconditionally. That is so without
+   * the read permission, and in a serial table, where overwrites are safe to retry and a context would make the write conditional.
    * @template T
    * @param {string} table
    * @param {() => Promise<T>} read
@@ -55,12 +55,12 @@ class Tables {
   }
 
   /**
-   * Why a write that may have been made is not sent again; undefined: it is.
+   * Returns why a write that may have been applied must not be retried, or undefined if a retry is safe.
    * @param {string} table
    * @param {boolean | undefined} overwrites
    */
   unsafe(table, overwrites) {
-    if (this.serial.has(table)) return undefined // nothing is written twice there
+    if (this.serial.has(table)) return undefined // A serial table never applies a write twice.
     if (this.latestWins.get(table)) return 'it was not retried, because in a last_write_wins table a retry could overwrite a newer value'
     return overwrites ? 'it was not retried, because without the read permission a retry could overwrite a newer value' : undefined
   }

@@ -7,7 +7,7 @@ const system = require('./system.js')
 /** @typedef {{ name: string, table: string, timing?: { duration: number, cause: string, node: string, waited: number } }} Call */
 
 /**
- * The field of a batch's response that has its items, and the field of an item that has its Achieved.
+ * For each batch call, the ID of the response's list of items, and the ID of an item's Achieved field.
  * @type {{ [call: string]: [number, number] | undefined }}
  */
 const ITEMS = {
@@ -16,7 +16,7 @@ const ITEMS = {
 }
 
 /**
- * It is created on first use, because it slows down every promise of a program.
+ * Holds the current call. It is created on first use, because it slows down every promise of a program.
  * @type {import('node:async_hooks').AsyncLocalStorage<Call> | undefined}
  */
 let observed

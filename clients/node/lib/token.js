@@ -1,12 +1,12 @@
-// Where a key lies on the ring: XXH3, 64 bits, seed 0 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md), for keys of up to
-// 240 bytes. Longer ones would take another algorithm; any node serves them.
+// Computes the token of a key with 64-bit XXH3 and seed 0 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md). Keys of more than 240 bytes
+// would need another algorithm, so they are sent to any node.
 
 const SECRET = Buffer.from(
   'b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671fcb79e64eccc0e578825ad07dccff7221' +
   'b8084674f743248ee03590e6813a264c3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8' +
   'a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364eac5ac8334d3ebc3c581a0fffa1363eb' +
   '170ddd51b7f0da49d316552629d4689e2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e', 'hex')
-/** Its 64 bits from each byte on. */
+/** The little-endian 64-bit word at each byte offset of SECRET. */
 const S = Array.from({ length: 185 }, (_, at) => SECRET.readBigUInt64LE(at))
 const M = (1n << 64n) - 1n
 const PRIME_1 = 0x9E3779B185EBCA87n
@@ -73,7 +73,7 @@ function xxh3(key) {
 }
 
 /**
- * The first eight bytes as a number.
+ * Returns the token for the `ordered` partitioner, which is the key's first eight bytes as a number.
  * @param {Buffer} key
  * @returns {bigint}
  */

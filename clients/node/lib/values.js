@@ -1,9 +1,9 @@
-// What the values of a table are to the program, and their bytes.
+// Converts between the application's values and stored bytes.
 
 const { Rejected } = require('./errors.js')
 
 /**
- * What `encode` gives is a copy: the program may change its value before that is sent.
+ * `encode` returns a copy, because the application may change its value before it is sent.
  * @template T
  * @typedef {{ encode: (value: T) => Uint8Array, decode: (data: Buffer) => T }} Values
  */
@@ -60,7 +60,7 @@ function valuesOf(kind = 'bytes') {
 }
 
 /**
- * Text as UTF-8, or bytes.
+ * Returns a copy of a key as bytes. A string is encoded as UTF-8.
  * @param {string | Uint8Array} key
  * @returns {Buffer}
  */

@@ -1,2 +1,2 @@
-// Of the library and the server that it came with. A constant, so that the library can be bundled into one file.
+// The version of the library and of the Ashlar release it belongs to. It is not read from package.json, so that bundling works.
 module.exports = { VERSION: '0.13.0' }

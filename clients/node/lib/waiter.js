@@ -4,7 +4,7 @@ const api = require('./api.js')
 const { WAIT_MS } = require('./dedicated.js')
 const { AshlarError, CODES, Unavailable } = require('./errors.js')
 
-const POLL_FOR_MS = 30_000 // after which an older node may have been upgraded
+const POLL_FOR_MS = 30_000 // How long to poll after a node did not know wait_for_write. It may have been upgraded by then.
 const [OVERDUE_LEAST_MS, OVERDUE_MOST_MS] = [20, 500]
 
 /**

@@ -31,7 +31,7 @@ const stateOf = ({ versions }) =>
 async function persistently(requests, dedicated, read) {
   for (;; await dedicated.backOff()) {
     try {
-      return await requests.told('watch', read)
+      return await requests.withHook('watch', read)
     } catch (why) {
       dedicated.tolerate(why)
     }

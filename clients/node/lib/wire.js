@@ -1,5 +1,6 @@
-// Framed binary Thrift, as much of it as Ashlar's API needs. Requests are written field by field. An answer becomes
-// {field number: value}, whatever fields a newer node adds. api.js names the numbers of Ashlar's fields; those in this file are Thrift's own.
+// The subset of Thrift's framed binary protocol that Ashlar's API needs. Requests are written field by field. A response is decoded into
+// {field ID: value}, so it may contain fields that this library does not know. api.js names Ashlar's field IDs; the numbers in this file
+// are Thrift's own.
 
 const api = require('./api.js')
 
@@ -15,11 +16,11 @@ const OTHERS = new Map([[3, 1], [4, 8], [6, 2]])
 
 /** @typedef {{ [field: number]: any }} Fields */
 
-/** The bytes are no answer: close the connection. */
+/** The received bytes are not a valid response, so the connection must be closed. */
 class Damaged extends Error {}
 
 class Writer {
-  /** @param {number} size bytes that will do; it grows where they do not */
+  /** @param {number} size the initial capacity in bytes; the buffer grows if needed */
   constructor(size) {
     this.data = Buffer.allocUnsafe(size)
     this.at = 0
@@ -33,7 +34,7 @@ class Writer {
     this.data = larger
   }
 
-  /** @param {number} type @param {number} id @param {number} size of what follows */
+  /** @param {number} type @param {number} id @param {number} size the bytes to reserve for the field's value */
   #head(type, id, size) {
     this.#room(size + 3)
     this.data[this.at] = type
@@ -50,7 +51,7 @@ class Writer {
     this.at += value.length
   }
 
-  /** @param {number} id @param {Uint8Array | undefined} value absent: not sent, as in all that follow */
+  /** @param {number} id @param {Uint8Array | undefined} value undefined omits the field, here and in the methods below */
   bytes(id, value) {
     if (value === undefined) return
     this.#head(BYTES, id, value.length + 4)
@@ -78,7 +79,7 @@ class Writer {
     this.data[this.at++] = value ? 1 : 0
   }
 
-  /** @param {number} id of a struct: its fields follow, then stop() */
+  /** @param {number} id the ID of a struct field; write its fields next, and then call stop() */
   struct(id) {
     this.#head(STRUCT, id, 0)
   }
@@ -96,7 +97,7 @@ class Writer {
     for (const value of values) this.#string(value)
   }
 
-  /** @template T @param {number} id @param {T[]} items @param {(item: T) => void} write the fields of one */
+  /** @template T @param {number} id @param {T[]} items @param {(item: T) => void} write writes the fields of one item */
   structs(id, items, write) {
     this.#head(LIST, id, 5)
     this.data[this.at++] = STRUCT
@@ -108,7 +109,7 @@ class Writer {
   }
 
   /**
-   * Begins a request: the fields of its struct follow, then end().
+   * Begins a request. Write the fields of its struct next, and then call end().
    * @param {string} call
    * @param {number} number
    */
@@ -121,7 +122,7 @@ class Writer {
     this.struct(1)
   }
 
-  /** The whole frame. */
+  /** Finishes the request and returns its frame. */
   end() {
     this.stop()
     this.stop()
@@ -206,14 +207,14 @@ class Reader {
 
 /**
  * @typedef {object} Answer
- * @property {number} number of the request
+ * @property {number} number the sequence number of the request
  * @property {Fields | undefined} good the response
  * @property {Fields | undefined} bad the StoreError
- * @property {string | undefined} refused why Thrift itself refused the call: the node does not know it
+ * @property {string | undefined} refused the message of a TApplicationException, which means that the node does not know the call
  */
 
 /**
- * Reads a frame without its length.
+ * Decodes a frame without its length prefix.
  * @param {Buffer} data
  * @returns {Answer}
  */
@@ -221,7 +222,7 @@ function read(data) {
   try {
     const reader = new Reader(data)
     const head = reader.number()
-    reader.at = 8 + data.readUInt32BE(4) // behind the name of the call
+    reader.at = 8 + data.readUInt32BE(4) // Skip the name of the call.
     const number = reader.number()
     const result = reader.struct()
     if (reader.at === data.length) {
@@ -238,8 +239,8 @@ function read(data) {
  * @typedef {object} Refusal
  * @property {number} code
  * @property {string} why
- * @property {boolean} landed a write may have been made
- * @property {number} afterMs when to ask again; 0: the node does not say
+ * @property {boolean} landed whether the write may have been applied
+ * @property {number} afterMs the pause before a retry that the node has asked for, or 0
  */
 
 /** @param {string | undefined} detail @returns {Refusal} */
@@ -247,7 +248,7 @@ const unknownCall = detail =>
   ({ code: api.ERROR_UNSUPPORTED, why: `the node runs an older release that does not support this call: ${detail}`, landed: false, afterMs: 0 })
 
 /**
- * What a node says in an answer that is not good.
+ * Decodes the error of a response that is not a success.
  * @param {Answer} answer
  * @returns {Refusal}
  */
@@ -256,7 +257,7 @@ function refusalOf({ bad, refused }) {
   return {
     code: bad[api.StoreError.error_code],
     why: String(bad[api.StoreError.detail]),
-    landed: bad[api.StoreError.may_have_landed] ?? !bad[api.StoreError.retry_safe], // nodes before 0.3.0 do not say it
+    landed: bad[api.StoreError.may_have_landed] ?? !bad[api.StoreError.retry_safe], // Nodes before 0.3.0 do not report may_have_landed.
     afterMs: bad[api.StoreError.retry_after_ms] ?? 0
   }
 }

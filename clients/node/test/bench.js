@@ -1,5 +1,5 @@
-// Processor time of the library for a call, beside the code that Thrift generates, in turns in one run; then 1,000 calls at once.
-// The library also routes, keeps deadlines and repeats; the generated code only calls one node. README.md has the commands.
+// Measures the library's CPU time per call, alternating with Thrift's generated code in one run, and then with 1,000 concurrent calls. The
+// library also handles routing, deadlines and retries, while the generated code only calls one node. README.md has the commands.
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readlinkSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -14,7 +14,7 @@ const require = createRequire(new URL('../../../build-languages/', import.meta.u
 const thrift = require('thrift')
 const { GetRequest, PutRequest, RequestOptions } = require('./ashlar_types')
 
-/** A get, and a put as the library makes it: with the context of a get before it. */
+/** Returns a get and a put that use the generated code. Like the library's, the put first reads the causal context. */
 function generated() {
   const [host, port] = process.env.ASHLAR_ENDPOINTS.split(',')[0].split(':')
   const connection = thrift.createConnection(host, Number(port), { transport: thrift.TFramedTransport, protocol: thrift.TBinaryProtocol })
@@ -39,7 +39,7 @@ const other = generated()
 await table.put(KEY, VALUE)
 for (const [name, library, code] of [['get', () => table.get(KEY), other.get], ['put', () => table.put(KEY, VALUE), other.put]]) {
   const took = { library: [], code: [] }
-  for (let round = -3; round < ROUNDS; ++round) { // the first ones warm up
+  for (let round = -3; round < ROUNDS; ++round) { // The rounds with negative numbers are a warm-up.
     for (const [way, work] of [['library', library], ['code', code]]) {
       const began = process.cpuUsage()
       for (let i = 0; i < CALLS; ++i) await work()
@@ -57,7 +57,7 @@ const sockets = () => readdirSync('/proc/self/fd').filter(one => {
   try {
     return readlinkSync(`/proc/self/fd/${one}`).startsWith('socket:')
   } catch {
-    return false // that of the folder itself
+    return false // The descriptor that listed the directory is already closed.
   }
 }).length
 

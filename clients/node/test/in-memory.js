@@ -1,4 +1,4 @@
-// What only this library has to get right, tried on its in-memory store. tests/process/cases_node_and_go.py runs this file.
+// Tests of behaviour specific to the Node.js library, on its in-memory store. tests/process/cases_node_and_go.py runs this file.
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
 import { connect, KeyTaken, OutOfBounds, Rejected } from '../index.js'
@@ -26,8 +26,8 @@ function withMockedTimers(name, work) {
   })
 }
 
-/** Lets the calls that are under way run until they wait. */
-async function settle(table) {
+/** Lets the calls in progress run until they block. */
+async function runUntilBlocked(table) {
   for (let turn = 0; turn < 20; ++turn) await table.get('other')
 }
 
@@ -80,7 +80,7 @@ withMockedTimers('a watch and a feed follow mocked time', async tick => {
   assert.equal((await watch.next()).value.value, 1)
   assert.equal((await feed.next()).value.kind, 'progress')
   const [expired, changed] = [watch.next(), feed.next()]
-  await settle(table)
+  await runUntilBlocked(table)
   tick(3_600_000)
   assert.equal((await expired).value.exists, false)
   await table.put('b', 2)
@@ -92,12 +92,12 @@ withMockedTimers('lock waiters follow mocked time', async tick => {
   const { table } = await open('serial')
   await table.put('a', 'a holder that has died', { ttlMs: 30_000 })
   const [patient, hasty] = [3_600_000, 5000].map(waitMs => table.lock('a', { ttlMs: 60_000, waitMs }))
-  await settle(table)
+  await runUntilBlocked(table)
   tick(5000)
   await assert.rejects(hasty, KeyTaken)
   tick(25_000)
   const [lock, next] = [await patient, table.lock('a', { ttlMs: 60_000 })]
-  await settle(table)
+  await runUntilBlocked(table)
   await lock.release()
   await (await next).release()
 })
@@ -134,7 +134,7 @@ test('closing a store ends all its lock waiters', async () => {
   const { store, table } = await open('serial')
   await table.put('a', 'another holder')
   const waiters = Array.from({ length: 3 }, () => assert.rejects(table.lock('a', { ttlMs: 3_600_000 }), /closed/))
-  await settle(table)
+  await runUntilBlocked(table)
   store.close()
   await Promise.all(waiters)
 })
@@ -152,7 +152,7 @@ test('an iterator never repeats an item', async () => {
   assert.deepEqual(found.sort(), ['a', 'b', 'c'])
 })
 
-withMockedTimers('a rate limiter admits again after the time that it was told', async tick => {
+withMockedTimers('a rate limiter admits again once the reported expiry has passed', async tick => {
   const { table } = await open('serial')
   const count = () => table.incrementWithExpiry('a', 1, { max: 1, ttlMs: 60_000 })
   await table.put('a', 1)

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S NODE_DEBUG=ashlar node
-// The test program for tests/clients/run.py, whose README.md has the commands: one a line in, an answer a line out.
+// The shared suite's test program. It reads one command per line and replies with one line; see tests/clients/README.md.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { createInterface } from 'node:readline'
@@ -38,7 +38,7 @@ process.stderr.write = (line, ...more) => { lines.push(String(line)); return wri
 const locks = new Map()
 const iterators = new Map()
 let started
-let unknown // the last write whose outcome is
+let unknown // the most recent OutcomeUnknown, for the command `settle`
 let store
 let tableOptions = {}
 

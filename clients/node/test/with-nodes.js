@@ -11,8 +11,8 @@ function open(name, { address, ...options } = {}) {
   return { calls, store, table: store.table(name, { values: 'json' }) }
 }
 
-// A waiter that has lost a turn reads the key a few times a second, so the bound allows for the time that a busy machine takes.
-test('a turn at a lock costs few requests, however many wait in however many stores', async () => {
+// A waiter that has lost the race for the lock reads the key a few times a second, so the bound grows with the elapsed time.
+test('each acquisition of a lock costs few requests, however many waiters and stores there are', async () => {
   for (const count of [1, 4, 20, 100]) {
     const [stores, began] = [Array.from({ length: count }, () => open('serial')), performance.now()]
     let inside = 0
