@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	adminShares = 3 // of the timeout, at most: a node that hangs must leave time for the others
-	adminPort   = "7312"
-	madeWithin  = 10 * time.Second       // all members agree on a new table
-	heard       = 10 * time.Second       // until every node must have heard of it
-	adminPause  = 100 * time.Millisecond // before all are asked again
+	adminShares         = 3 // Each attempt gets at least a third of the timeout, but not all of it, so a node that hangs leaves time for the others.
+	adminPort           = "7312"
+	madeWithin          = 10 * time.Second       // the default timeout, which is long because all members must agree on a new table
+	newTableKnownWithin = 10 * time.Second       // the time within which every node is expected to learn of a new table
+	adminPause          = 100 * time.Millisecond // the pause between two rounds of attempts
 )
 
 // NewTable holds the settings for CreateTable.
@@ -65,7 +65,7 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 		for _, port := range ports {
 			bad, sent, why := c.createTable(&limit{ctx: ctx, end: l.after(share)}, port, name, how)
 			if bad == nil && why == nil || bad != nil && bad.code == CodeConflict {
-				c.made.Store(name, time.Now().Add(heard))
+				c.made.Store(name, time.Now().Add(newTableKnownWithin))
 				return bad == nil || landed, nil
 			}
 			if bad != nil {
@@ -95,7 +95,7 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 // refuseCrdtTTL refuses a new CRDT table with a TTL, which its counters would ignore. It returns nil if such a table exists already, so
 // that a deployed application that asks for it at each start keeps starting.
 func (s *Store) refuseCrdtTTL(l *limit, name string) error {
-	_, err := s.Table(name).glance(l, "-")
+	_, err := s.Table(name).readContext(l, "-")
 	if errors.Is(err, ErrRejected) {
 		return rejected("table %s was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "+
 			"Leave out the TTL, or keep counters that must expire in a serial table", name)
@@ -119,7 +119,7 @@ func (c *caller) adminPorts(given string) (out []*node) {
 	return out
 }
 
-// eachAddress returns a node for each address of the names.
+// eachAddress resolves the host names, and returns a node for each distinct address.
 func (c *caller) eachAddress(l *limit, names []*node) (out []*node) {
 	seen := map[string]bool{}
 	for _, name := range names {
@@ -153,8 +153,8 @@ func (c *caller) createTable(l *limit, port *node, name string, how NewTable) (b
 	return bad, true, err
 }
 
-// write begins the request, and gives the number of the field for its time. Only set_table knows groups, and only create_table is known
-// to all nodes.
+// write begins the request, and returns the ID of its timeout field. Only set_table supports key groups, but older nodes lack that call, so
+// create_table is used whenever possible.
 func (how NewTable) write(w *writer, number int32, name string) int {
 	seconds := int64(math.Ceil(time.Duration(how.TTL).Seconds()))
 	if how.GroupBy == "" {
@@ -191,7 +191,7 @@ func (how NewTable) write(w *writer, number int32, name string) int {
 	return setTableRequestTimeoutMs
 }
 
-// isNew tells whether the program has just made the table: a node that does not know it will hear of it soon.
+// isNew reports whether this store has just created the table, so that some nodes may not know it yet.
 func (c *caller) isNew(table string) bool {
 	until, is := c.made.Load(table)
 	return is && time.Now().Before(until.(time.Time))

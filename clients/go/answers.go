@@ -9,30 +9,30 @@ import (
 // version is a VersionValue of the API.
 type version struct {
 	value            []byte
-	written, expires int64 // microseconds since 1970; expires 0: never
+	written, expires int64 // microseconds since 1970; expires is 0 if the value has no TTL
 	kind             string
 }
 
-// found is what a node has of a key, or says of a write. All responses are made of these fields.
+// found is a decoded response, or one item of it. It has the fields of all kinds of response, and each call fills in only some.
 type found struct {
 	key       []byte
 	versions  []version
 	context   []byte
 	epoch     int64
 	timing    *Timing
-	yes       bool          // put_if, settle: stored; remove: there was a value; wait_for_write: changed; changes: caught up
-	failure   *failure      // of an item of a batch
-	items     []found       // of a batch or a page
+	yes       bool          // the response's main flag: stored (put_if, settle), found (remove), changed (wait_for_write) or caught up (changes)
+	failure   *failure      // the error of a failed item of a batch
+	items     []found       // the items of a batch or a page
 	page      []byte        // scan: the page token; wait_for_write: the mark; changes: the position
-	begins    bool          // a snapshot, before this page of a feed
-	ends      bool          // a snapshot, after this page
+	begins    bool          // whether a snapshot begins before this page of a feed
+	ends      bool          // whether a snapshot ends after this page
 	lacking   int           // the number of nodes whose change logs could not be read for this page
-	wins      bool          // the latest write, in this table
-	serial    bool          // this table
-	outcome   int32         // of an increment
-	written   int64         // put_if in a serial table: when, in microseconds since 1970
-	sum       *int64        // of a counter, where the node tells it; the value of an increment
-	expiresIn time.Duration // the time that the key of an increment has left; 0 if the node does not tell
+	wins      bool          // whether the table is a last_write_wins table
+	serial    bool          // whether the table is serial
+	outcome   int32         // the outcome of an increment
+	written   int64         // the write time of a put_if in a serial table, in microseconds since 1970
+	sum       *int64        // the new value of a CRDT counter or an increment, if the node reports it
+	expiresIn time.Duration // the time that the key of an increment has left, or 0 if the node does not report it
 }
 
 // failure is a StoreError.
@@ -73,7 +73,7 @@ func (r *reader) items(read func() found) (all []found) {
 	return all
 }
 
-// layout tells at which numbers a response has its fields; 0: nowhere.
+// layout has the Thrift field IDs of a response, with 0 for a field that the response lacks.
 type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends, lacking, expiresIn int }
 
 var layouts = map[string]layout{
@@ -145,7 +145,7 @@ func (r *reader) response(call string) (f found) {
 	return f
 }
 
-// milliseconds saturates, because a TTL can be longer than the 292 years of a Duration.
+// milliseconds converts to a Duration. It saturates, because a TTL can be longer than the 292 years that a Duration can hold.
 func milliseconds(count int64) time.Duration {
 	if count > int64(math.MaxInt64/time.Millisecond) {
 		return math.MaxInt64
@@ -170,7 +170,7 @@ func (r *reader) entry() (f found) {
 	return f
 }
 
-// itemLayout tells the same of a MultiGetItem or MultiPutItem.
+// itemLayout has the Thrift field IDs of a MultiGetItem, a MultiPutItem or a StoreError.
 type itemLayout struct{ status, key, versions, context, code, detail, safe, after, landed, achieved int }
 
 var (
@@ -223,7 +223,7 @@ func (r *reader) item(at *itemLayout) (f found) {
 			r.skip()
 		}
 	}
-	bad.landed = landed == 1 || landed < 0 && !bad.safe // nodes before 0.3.0 do not report it
+	bad.landed = landed == 1 || landed < 0 && !bad.safe // Nodes before 0.3.0 do not report may_have_landed.
 	return f
 }
 
@@ -231,7 +231,7 @@ func unknownCall(detail string) *failure {
 	return &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + detail, safe: true}
 }
 
-// answer opens a frame without its length. `good` reads the response.
+// answer decodes a frame without its length prefix. It calls good to read a successful response, and returns a StoreError as a failure.
 func answer(frame []byte, number int32, good func(r *reader)) (*failure, error) {
 	r := &reader{data: frame}
 	head := uint32(r.number())

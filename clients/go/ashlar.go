@@ -47,7 +47,7 @@ type Options struct {
 // Event describes one attempt of a call. It contains no key or value.
 type Event struct {
 	Call, Table, Node string
-	Try               int // 1 for the first
+	Try               int // 1 for the first attempt
 	Duration          time.Duration
 	Failed            bool
 	Code              Code // if Failed: the error code, or 0 if the node did not respond
@@ -105,7 +105,7 @@ func Open(nodes string, options ...Options) (*Store, error) {
 	return &Store{made}, nil
 }
 
-// addressesOf gives each of the nodes once, with a port.
+// addressesOf returns the distinct addresses in a comma-separated list as host:port, with usual as the default port.
 func addressesOf(nodes, usual string) (addresses []string) {
 	named := map[string]bool{}
 	for _, one := range strings.Split(nodes, ",") {

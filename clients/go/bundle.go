@@ -94,7 +94,7 @@ func partsOf(text string) (key []byte, certificates []*x509.Certificate, err err
 	return key, certificates, nil
 }
 
-// tlsOfBundle takes the certificate that belongs to the key for the client's, and trusts all others as CAs.
+// tlsOfBundle uses the certificate that matches the key as the client's own, and trusts all others as CAs.
 func tlsOfBundle(text string) (*tls.Config, error) {
 	key, certificates, err := partsOf(text)
 	if err != nil {

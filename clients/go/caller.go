@@ -13,43 +13,43 @@ import (
 )
 
 const (
-	budgetMax  = 10_000 // tenths: 1,000 repeats of the whole store, so that a killed node with as many calls costs no error
-	repeatCost = 10     // a success gives back 1
+	budgetMax  = 10_000 // The retry budget in tenths of a retry. It is large enough that losing a node with 1,000 calls in flight causes no error.
+	retryCost  = 10     // the cost of a retry; each success refunds 1
 	firstPause = 20 * time.Millisecond
 	pauseMax   = time.Second
 	tryMin     = 250 * time.Millisecond
 	callMax    = time.Minute
-	unreadFor  = time.Minute // until a write tries again to read a table that it may not
-	logPause   = time.Minute // between two lines about a node
+	unreadFor  = time.Minute // how long writes skip their initial read after the table has denied a read
+	logPause   = time.Minute // the minimum interval between two log lines about a node
 )
 
-// Every request has its table there, and every one for one key its key.
+// The table's name has the same field ID in every request, and so has the key in every single-key request.
 const tableField, keyField = getRequestTable, getRequestKey
 
-// request is one call on its way.
+// request is a call in progress.
 type request struct {
 	call, table string
 	key         string
-	routed      bool                       // by its key: it is one for one key
-	group       func(*ring) (string, bool) // by which one without a key is routed
-	options     int                        // number of the field for RequestOptions
+	routed      bool                       // whether this is a single-key request, which is routed by its key
+	group       func(*ring) (string, bool) // returns the partition key by which a request without a key is routed
+	options     int                        // the ID of the RequestOptions field
 	level       Consistency
-	fields      func(w *writer, h *hello) // those before it, but for table and key
-	after       func(w *writer)           // those behind it
+	fields      func(w *writer, h *hello) // writes the fields that precede the options, except for the table and the key
+	after       func(w *writer)           // writes the fields that follow the options
 	write       bool
-	operation   bool   // on a value that merges: only the node that may have taken it knows it again
-	overwrites  bool   // whatever is there: a repeat could replace what others wrote since the first try
-	id          []byte // by which nodes know a write again; none: one is made
-	repeated    bool   // a try with that id may have been made
+	operation   bool   // The write is a CRDT operation, whose retry only the node that received it can recognise.
+	overwrites  bool   // The write has no causal context, so a retry could replace what others have written since the first attempt.
+	id          []byte // the request ID, by which nodes recognise a retry; send generates one if it is nil
+	repeated    bool   // whether an earlier attempt with this ID may have been applied
 
 	dedicated *dedicated    // the connection of a request that waits at the node
-	wait      time.Duration // for how long it may do so
-	local     bool          // only a node in the client's data centre may serve it
+	wait      time.Duration // how long the node may hold the request
+	local     bool          // whether only a node in the client's data centre may serve the request
 }
 
 // put writes all fields of the request.
 func (q *request) put(w *writer, h *hello, until time.Time, trace string) {
-	if q.options == 0 { // it has neither a table nor options
+	if q.options == 0 { // The request has no RequestOptions, and fields writes all of it.
 		q.fields(w, h)
 		return
 	}
@@ -82,12 +82,12 @@ func (q *request) put(w *writer, h *hello, until time.Time, trace string) {
 	}
 }
 
-// limit is what a call may take.
+// limit holds the deadline of a call, and the other events that can end it early.
 type limit struct {
 	ctx   context.Context
 	end   time.Time
-	share time.Duration // of one try
-	// An urgent call never serves as the probe of whether a node that has failed is back, because that may take its whole share.
+	share time.Duration // the time for one attempt
+	// An urgent call is never used to probe a node that has failed, because a probe may take a whole attempt's time.
 	urgent bool
 	// If set, abort ends the call as soon as heartbeats show that its node hangs. None is sent if the node responds promptly.
 	abort context.CancelFunc
@@ -103,7 +103,7 @@ func (l *limit) after(wait time.Duration) time.Time {
 	return l.end
 }
 
-// cancelled is the error of a request whose context ended before it was sent, or nil.
+// cancelled returns the error for a request whose context ended before it was sent, or nil if the context is still live.
 func (l *limit) cancelled() error {
 	if err := l.ctx.Err(); err != nil {
 		return &Error{kind: ErrUnavailable, why: "the request was not sent: " + err.Error(), cause: err}
@@ -111,29 +111,30 @@ func (l *limit) cancelled() error {
 	return nil
 }
 
-// caller has what all calls of a store share.
+// caller holds the state that all calls of a store share.
 type caller struct {
 	learner
 	options Options
-	memory  *memory // where no node is asked
-	names   []*node // as the program has them
+	memory  *memory // if not nil, the in-memory store that handles all requests
+	names   []*node // the seeds as the application gave them
 
 	seeding  sync.Mutex
-	seeds    []*node   // the same, with a node for each address of a name
-	spreadAt time.Time // when that was looked up
+	seeds    []*node   // the seeds, with each host name expanded into its addresses
+	spreadAt time.Time // when a host name was last expanded
 
 	contention contention
 	locks      lockQueues
 
-	budget  atomic.Int64
-	far     atomic.Bool     // an address that never answered was silent: perhaps none is within reach but those that did
-	closing context.Context // done when the store is closed
-	close   context.CancelFunc
-	told    sync.Map // address: when something was logged about it
-	wins    sync.Map // table: whether the latest write wins there, as its gets tell
-	serial  sync.Map // tables that are, as their gets and the ring tell
-	unread  sync.Map // table that this program may not read: until when its writes do not try
-	made    sync.Map // table that this program has made: until when a node may not have heard of it
+	budget atomic.Int64
+	// Whether an address that has never responded has timed out. If so, perhaps only those that have responded are reachable.
+	far      atomic.Bool
+	closing  context.Context // done when the store is closed
+	close    context.CancelFunc
+	loggedAt sync.Map // maps an address or another subject to the time of its last log line
+	wins     sync.Map // maps each table that has been read to whether it is a last_write_wins table
+	serial   sync.Map // the tables that a read or the ring has reported as serial
+	unread   sync.Map // maps each table that has denied a read to the time until which writes skip their initial read
+	made     sync.Map // maps each table that this store has created to the time until which some nodes may not know it yet
 }
 
 func newCaller(addresses []string, options Options) *caller {
@@ -160,7 +161,7 @@ func (c *caller) node(address string) *node {
 
 func (c *caller) isClosed() bool { return c.closing.Err() != nil }
 
-// share is what one try may take.
+// share returns the time for one attempt of a call with this timeout.
 func (c *caller) share(timeout time.Duration) time.Duration {
 	if timeout/4 < tryMin {
 		return tryMin
@@ -168,7 +169,7 @@ func (c *caller) share(timeout time.Duration) time.Duration {
 	return timeout / 4
 }
 
-// limit begins a call: the deadline of the context counts, or else the timeout of the store.
+// limit begins a call. Its deadline is that of the context, or else follows from the store's timeout.
 func (c *caller) limit(ctx context.Context) (*limit, error) {
 	if c.isClosed() {
 		return nil, rejected("the store was closed")
@@ -183,7 +184,7 @@ func (c *caller) limit(ctx context.Context) (*limit, error) {
 	return &limit{ctx: ctx, end: end, share: c.share(end.Sub(now))}, nil
 }
 
-// newID begins with the time, by which a serial table knows whether it can still remember the write.
+// newID returns a request ID. It begins with the time, from which a serial table can tell whether it still remembers the write.
 func newID() ([]byte, error) {
 	id := make([]byte, 16)
 	binary.BigEndian.PutUint64(id, uint64(time.Now().UnixMilli())<<16)
@@ -192,16 +193,16 @@ func newID() ([]byte, error) {
 	return id, err
 }
 
-// isSerial tells it as far as is known: a get finds out.
+// isSerial reports whether the table is known to be serial. It may be wrongly false until the table has been read.
 func (c *caller) isSerial(table string) bool {
 	_, is := c.serial.Load(table)
 	return is
 }
 
-// unsafe says why a write that may have been made is not sent again; empty if it is.
+// unsafe returns why a write that may have been applied must not be retried, or the empty string if a retry is safe.
 func (c *caller) unsafe(q *request) string {
 	switch {
-	case c.isSerial(q.table): // nothing is written twice there
+	case c.isSerial(q.table): // A serial table never applies a write twice.
 	case c.latestWins(q.table):
 		return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
 	case q.overwrites:
@@ -215,13 +216,13 @@ func (c *caller) latestWins(table string) bool {
 	return wins == true
 }
 
-// mayNotRead tells whether a read before a write was refused lately.
+// mayNotRead reports whether the table has recently denied the read that precedes a write.
 func (c *caller) mayNotRead(table string) bool {
 	until, is := c.unread.Load(table)
 	return is && time.Now().Before(until.(time.Time))
 }
 
-// refusesReads tells whether this error of a read before a write is for lack of the right, and remembers that.
+// refusesReads reports whether the read before a write has failed for lack of permission, and remembers it if so.
 func (c *caller) refusesReads(table string, err error) bool {
 	if !errors.Is(err, ErrNotAuthorized) {
 		return false
@@ -246,10 +247,10 @@ func (c *caller) pause(l *limit, wait time.Duration) error {
 	}
 }
 
-// errAgain: nothing was sent, and another node may own the key now.
+// errAgain means that nothing was sent and that the node should be chosen again, for example because the ring has changed.
 var errAgain = &lost{}
 
-// try asks one node once. isGuess means that the node was chosen before the first ring was known.
+// try makes one attempt at one node. isGuess means that the node was chosen before the first ring was known.
 func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace string, out *found) (*failure, int, *lost) {
 	if q.dedicated != nil {
 		return q.dedicated.try(l, n, q, trace, out)
@@ -262,27 +263,27 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 	}
 	until := l.after(l.share)
 	patience := until
-	if soon := time.Now().Add(glance); c.far.Load() && !n.known.Load() && soon.Before(until) && c.knowsOne() {
+	if soon := time.Now().Add(farOpening); c.far.Load() && !n.known.Load() && soon.Before(until) && c.knowsOne() {
 		patience = soon
 	}
-	made, why := n.take(l.ctx, patience)
+	made, why := n.acquire(l.ctx, patience)
 	if why != nil {
 		return nil, 0, why
 	}
-	if c.isClosed() { // Close may not have seen the connection
-		n.give(made, false)
+	if c.isClosed() { // A concurrent Close may have missed this connection.
+		n.release(made, false)
 		return nil, 0, &lost{why: noConnection, busy: true}
 	}
-	if l.left() <= 0 || l.ctx.Err() != nil { // nobody waits for it any more
-		n.give(made, true)
+	if l.left() <= 0 || l.ctx.Err() != nil { // The call ended while it waited for the connection.
+		n.release(made, true)
 		return nil, 0, &lost{why: "the timeout expired before the request could be sent", busy: true}
 	}
 	if c.outdated(made.hello.epoch) {
-		n.giveAfter(made, c.learn(l, made, made.hello.epoch))
+		n.releaseAfter(made, c.learn(l, made, made.hello.epoch))
 		return nil, 0, errAgain
 	}
 	if isGuess && c.ring.Load().epoch > 0 { // The ring has arrived while this call was connecting.
-		n.give(made, true)
+		n.release(made, true)
 		return nil, 0, errAgain
 	}
 	made.out.begin(q.call, made.next())
@@ -291,10 +292,10 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 	sent := len(made.out.data)
 	bad, err := made.ask(l.ctx, until, func(r *reader) { *out = r.response(q.call) })
 	if err == errLate && (l.ctx.Err() != nil || until == l.end) {
-		n.leave(made) // the node may be well
+		n.leave(made) // The call ran out of time, but the node may be healthy.
 		return nil, sent, &lost{why: noAnswer, sent: true}
 	} else if err != nil {
-		n.give(made, false)
+		n.release(made, false)
 		if l.ctx.Err() != nil {
 			err = errors.New("no response yet")
 		}
@@ -303,12 +304,12 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 	if bad == nil && c.outdated(out.epoch) {
 		err = c.learn(l, made, out.epoch)
 	}
-	n.giveAfter(made, err)
+	n.releaseAfter(made, err)
 	return bad, sent, nil
 }
 
-// choose gives the first owner of the key that was not asked yet. Nodes that failed lately come last.
-// knownFirst: those that have ever answered before others. urgent: see limit.
+// choose returns the first replica of the key that has not been tried yet. Nodes that have failed recently come last. With knownFirst,
+// nodes that have responded before are preferred. urgent is the field of limit.
 func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *node {
 	avoids := (*node).resting
 	if urgent {
@@ -371,7 +372,7 @@ func (c *caller) othersAreWell() bool {
 	return false
 }
 
-// knowsOne tells whether any node has answered yet.
+// knowsOne reports whether any node has responded yet.
 func (c *caller) knowsOne() bool {
 	for _, one := range c.ring.Load().nodes {
 		if one.known.Load() {
@@ -399,10 +400,10 @@ func (c *caller) log(n *node, what string) {
 
 func (c *caller) isLogDue(subject string) bool {
 	now := time.Now()
-	if before, told := c.told.Load(subject); told && now.Sub(before.(time.Time)) < logPause {
+	if before, isLogged := c.loggedAt.Load(subject); isLogged && now.Sub(before.(time.Time)) < logPause {
 		return false
 	}
-	c.told.Store(subject, now)
+	c.loggedAt.Store(subject, now)
 	return true
 }
 

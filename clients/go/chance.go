@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// chance is not that of math/rand, which begins alike in all processes of Go 1.19: they would come back as one wave.
+// chance is the library's own random source. In Go 1.19, the default source of math/rand starts alike in every process, so all clients
+// would retry at the same moments.
 var chance = struct {
 	sync.Mutex
 	*mathrand.Rand
@@ -19,7 +20,7 @@ func seed() int64 {
 	return int64(binary.LittleEndian.Uint64(data[:]))
 }
 
-// random gives a number below the limit.
+// random returns a random number from 0 to limit-1.
 func random(limit int64) int64 {
 	chance.Lock()
 	defer chance.Unlock()

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Writes that are made only if the key is as it was read, and what serial tables make of them: one winner.
+// This file has the conditional writes, which a serial table makes atomic.
 
 func (t *Table[T]) isSerial() bool { return t.caller.isSerial(t.name) }
 
-// isConflict tells that a serial table has refused a context.
+// isConflict reports whether a serial table has rejected a write because its context is out of date.
 func (t *Table[T]) isConflict(err error) bool {
 	known, is := err.(*Error)
 	return is && known.Code == CodeConflict && t.isSerial()
@@ -25,7 +25,7 @@ func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL)
 	if err != nil {
 		return false, err
 	}
-	life, err := lifeOf(e.end, ttl)
+	expiry, err := spanOfWrite(e.end, ttl)
 	if err != nil {
 		return false, err
 	}
@@ -33,10 +33,10 @@ func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL)
 	if err != nil {
 		return false, err
 	}
-	return t.replaceIfUnchanged(l, e, data, life, false)
+	return t.replaceIfUnchanged(l, e, data, expiry, false)
 }
 
-func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life span, onlySerial bool) (bool, error) {
+func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry span, onlySerial bool) (bool, error) {
 	if err := t.ready(l, e.Key); err != nil {
 		return false, err
 	}
@@ -45,7 +45,7 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life s
 		expected = nil
 	}
 	send := func() (found, bool, error) {
-		q := t.replacing(&putIfCall, e.Key, data, expected, life)
+		q := t.replacing(&putIfCall, e.Key, data, expected, expiry)
 		if before := q.after; onlySerial {
 			q.after = func(w *writer) {
 				before(w)
@@ -55,11 +55,11 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life s
 		return t.caller.send(l, q)
 	}
 	out, unsure, err := send()
-	if life.isOver(err) {
-		// In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
-		left := int64(math.Ceil(time.Until(life.end.time()).Seconds()))
-		if life = lastSecond; t.isSerial() && left > 1 {
-			life = span{seconds: left}
+	if expiry.isOver(err) {
+		// A serial table may have rejected the request ID instead, so the remaining TTL is sent. It would not replace an expired value anyway.
+		left := int64(math.Ceil(time.Until(expiry.end.time()).Seconds()))
+		if expiry = lastSecond; t.isSerial() && left > 1 {
+			expiry = span{seconds: left}
 		}
 		out, unsure, err = send()
 	}
@@ -67,21 +67,22 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life s
 	case err != nil:
 		return false, err
 	case out.yes:
-		if e.wrote(out.context, life); out.written != 0 {
+		if e.wrote(out.context, expiry); out.written != 0 {
 			e.Written = time.UnixMicro(out.written)
 		}
-	case unsure && !t.isSerial(): // there a repeat is answered as the first try was
+	case unsure && !t.isSerial(): // A serial table answers a retry with the result of the first attempt.
 		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the response to the first attempt was lost, and the key has changed since"}
 	}
 	return out.yes, nil
 }
 
-// onlySerial comes before anything is written: an older node would not refuse it, and let two clients win.
+// onlySerial rejects the call unless the table is serial. The client must check this, because an older node would accept the write and
+// could let two clients succeed.
 func (t *Table[T]) onlySerial(l *limit, call, key string) error {
 	if t.isSerial() {
 		return nil
 	}
-	if out, err := t.glance(l, key); err != nil || out.serial {
+	if out, err := t.readContext(l, key); err != nil || out.serial {
 		return err
 	}
 	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: call + " requires a serial table, and " + t.name +
@@ -95,7 +96,7 @@ func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) 
 	if err != nil {
 		return nil, err
 	}
-	life, err := lifeOf(ofTheTable, ttl)
+	expiry, err := spanOfWrite(ofTheTable, ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +108,7 @@ func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) 
 		return nil, err
 	}
 	e = &Entry[T]{Key: key, Value: value, key: key, store: t.caller, table: t.name}
-	if stored, err := t.replaceIfUnchanged(l, e, data, life, true); err != nil {
+	if stored, err := t.replaceIfUnchanged(l, e, data, expiry, true); err != nil {
 		return nil, err
 	} else if !stored {
 		return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "the key already exists, so nothing was written"}

@@ -16,10 +16,10 @@ import (
 
 const (
 	frameMax = 512 << 20
-	atOnce   = 1 << 20 // bytes of an answer for which memory is taken before they have come
+	atOnce   = 1 << 20 // Only responses up to this size are allocated before their bytes have arrived.
 )
 
-// hello has what a node says of itself.
+// hello is a node's response to the hello call.
 type hello struct {
 	node               string
 	epoch              int64
@@ -50,10 +50,10 @@ func (r *reader) hello() (h hello) {
 // connection serves one call at a time.
 type connection struct {
 	net.Conn
-	plain  net.Conn // the same, or what is under TLS
+	plain  net.Conn // the TCP connection, which is below Conn if TLS is used
 	in     *bufio.Reader
 	out    writer
-	head   [4]byte // the length of an answer; here, so that it is not allocated for each
+	head   [4]byte // the buffer for a response's length prefix, kept here to save an allocation per call
 	number int32
 	hello  hello
 	used   time.Time
@@ -61,16 +61,16 @@ type connection struct {
 
 func (c *connection) open() { c.in = bufio.NewReaderSize(c.Conn, 8192) }
 
-// next gives the number of the next request.
+// next returns the sequence number for the next request.
 func (c *connection) next() int32 {
 	c.number = c.number%math.MaxInt32 + 1
 	return c.number
 }
 
-// errLate: nothing of the answer has come yet. The connection can go on once it has.
+// errLate means that no part of the response has arrived in time. The connection can be reused once the response has been discarded.
 var errLate = errors.New(noAnswer)
 
-// ask sends the request in c.out and reads its answer. After any error but errLate the connection must be closed.
+// ask sends the request in c.out and reads its response. After any error but errLate, the connection must be closed.
 func (c *connection) ask(ctx context.Context, until time.Time, good func(r *reader)) (*failure, error) {
 	if err := c.SetDeadline(until.Add(grace)); err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (c *connection) receive() ([]byte, error) {
 	return frame.Bytes(), err
 }
 
-// watch ends the wait for an answer when the context ends. The result ends the watch.
+// watch interrupts the wait for a response when the context ends, until the returned function is called.
 func (c *connection) watch(ctx context.Context) func() {
 	if ctx.Done() == nil {
 		return func() {}
@@ -131,7 +131,7 @@ func (c *connection) watch(ctx context.Context) func() {
 		select {
 		case <-ctx.Done():
 			if over.CompareAndSwap(false, true) {
-				_ = c.SetDeadline(time.Unix(1, 0)) // long ago; the next call sets its own
+				_ = c.SetDeadline(time.Unix(1, 0)) // A deadline in the past unblocks the read; the next call sets its own.
 			}
 		case <-done:
 		}

@@ -18,10 +18,11 @@ import (
 const (
 	windowMin, windowMax = 5 * time.Millisecond, 250 * time.Millisecond
 	ageing, shrinkMax    = 250 * time.Millisecond, 5 // a pause is divided by 1 + age / ageing, and by shrinkMax at most
-	stall                = 250 * time.Millisecond    // after which the caller at the head of a queue no longer holds up the others
-	forgetAfter          = time.Second               // without an update, after which a key no longer counts as contended
-	rememberedMax        = 1024                      // contended keys
-	updateTryMin         = 50 * time.Millisecond     // for one more try: with less its outcome would be unknown
+	stall                = 250 * time.Millisecond    // the time after which the caller at the head of a queue is skipped
+	forgetAfter          = time.Second               // the time without an update after which a key no longer counts as contended
+	rememberedMax        = 1024                      // the limit on remembered contended keys
+	// The time that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
+	updateTryMin = 50 * time.Millisecond
 )
 
 type subject struct{ table, key string }
@@ -31,13 +32,13 @@ type updateQueue struct {
 	moved   time.Time
 }
 
-// lastUpdate has the window of the last update of a key, and when it ended.
+// lastUpdate has the backoff window of the last update of a key, and the time when that update ended.
 type lastUpdate struct {
 	window time.Duration
 	ended  time.Time
 }
 
-// contention is what the updates of one store share.
+// contention holds the queues and backoff windows that the updates of one store share.
 type contention struct {
 	sync.Mutex
 	queues  map[subject]*updateQueue
@@ -61,12 +62,12 @@ func (s *contention) remove(who *contender) {
 	}
 }
 
-// contender is one call of Update.
+// contender holds the place in the queue and the backoff state of one call of Update.
 type contender struct {
 	caller *caller
 	subject
 	began     time.Time
-	turn      chan struct{} // nil until it has queued up; closed when its turn has come
+	turn      chan struct{} // nil until the call has joined the queue, and closed when its turn has come
 	conflicts int
 	window    time.Duration
 }
@@ -83,7 +84,7 @@ func (o *contender) queueUp(l *limit) error {
 	}
 	for queue.waiting = append(queue.waiting, o); !o.hasTurn(); {
 		wait := time.Until(queue.moved.Add(stall))
-		if wait <= 0 { // The function of the first caller may be slow, or may itself update the key.
+		if wait <= 0 { // Skip the head of the queue. Its update function may be slow, or may itself update the same key.
 			shared.remove(queue.waiting[0])
 			continue
 		}

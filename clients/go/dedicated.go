@@ -8,7 +8,9 @@ import (
 )
 
 const (
-	waitMax    = 10 * time.Second // asked of a node; a node that hangs is noticed after this time plus the store's timeout, unless urgent
+	// The longest wait that is asked of a node. A node that hangs is noticed after this time plus the store's timeout, unless the wait is
+	// urgent.
+	waitMax    = 10 * time.Second
 	backOffMax = 500 * time.Millisecond
 	waitsSince = 9 // the first API version with wait_for_write and changes
 )
@@ -19,13 +21,13 @@ type dedicated struct {
 	caller *caller
 	closed context.Context
 	cancel context.CancelFunc
-	urgent bool // it uses heartbeats to leave a node that hangs at once
+	urgent bool // whether heartbeats are used to leave a node that hangs at once
 
-	node       *node   // that answered the last request; requests stay with it, because a mark is valid only there
-	asked      []*node // that have failed since the last success
-	left       []*node // that moveOn has left
+	node       *node   // The node that answered the last request. Requests stay with it, because a mark is valid only there.
+	asked      []*node // the nodes that have failed since the last success
+	left       []*node // the nodes that moveOn has left
 	knownFirst bool
-	longest    time.Duration // of the next pause
+	longest    time.Duration // the upper bound of the next pause
 	after      time.Duration // the pause that a node has asked for
 
 	mutex sync.Mutex
@@ -44,7 +46,7 @@ func (d *dedicated) close() {
 	d.replace(nil, nil)
 }
 
-// replace closes the connection, and keeps another one where Store.Close finds it.
+// replace closes the current connection and installs another one, which it registers with the node so that Store.Close closes it too.
 func (d *dedicated) replace(n *node, made *connection) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -142,7 +144,7 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 	return found{}, &Error{Code: bad.code, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
 }
 
-// moveOn leaves a node that responds but does not help. It is not asked again until all others have been left too.
+// moveOn switches away from a node that responds but makes no progress. It is not used again until all other nodes have been left too.
 func (d *dedicated) moveOn(q *request) {
 	if d.node == nil {
 		return
@@ -165,7 +167,7 @@ func (d *dedicated) moveOn(q *request) {
 
 func (l *lost) isBusy() bool { return l != nil && l.busy }
 
-// try takes the place of caller.try.
+// try is the counterpart of caller.try for a dedicated connection.
 func (d *dedicated) try(l *limit, n *node, q *request, trace string, out *found) (*failure, int, *lost) {
 	if !d.urgent {
 		return d.exchange(l, n, q, trace, out)
@@ -255,7 +257,7 @@ func (d *dedicated) backOff(ctx context.Context, until time.Time) error {
 	return ctx.Err()
 }
 
-// persistently repeats a call of the program while the nodes are unavailable.
+// persistently runs work, and retries it for as long as the nodes are unavailable.
 func (d *dedicated) persistently(ctx context.Context, name, table string, work func(context.Context) error) error {
 	once := func(ctx context.Context) (err error) {
 		defer d.caller.begin(&ctx, name, table).end(&err)

@@ -17,15 +17,15 @@ type Entry[T any] struct {
 	// Siblings are the distinct values that were read. There are several after concurrent writes.
 	Siblings []T
 
-	store      *caller // what was read: the context is of no use elsewhere
+	store      *caller // The store, table and key that were read. The causal context is valid only for them.
 	table, key string
 	context    []byte
 	end        lifetime
-	latest     int    // place of the sibling that was written last
-	unsettled  []byte // the bytes of the zero value, as long as the siblings need one; see Save
+	latest     int    // the index of the sibling that was written last
+	unresolved []byte // The encoded zero value while siblings are unresolved, by which Save detects that Value was never set.
 }
 
-// lifetime is when a value expires: microseconds since 1970, or one of these.
+// lifetime is an expiry time in microseconds since 1970, or one of the two constants below.
 type lifetime int64
 
 const (
@@ -40,14 +40,14 @@ func (l lifetime) time() time.Time {
 	return time.Time{}
 }
 
-// span is how long the next value lives.
+// span is the expiry of a value to be written: either a TTL, or the expiry time of the value that it replaces.
 type span struct {
-	seconds int64    // that the program asks for, counted from the write; 0: until end
-	exactMs int64    // what the program asks for, if seconds had to be rounded up
-	end     lifetime // that of the value before it
+	seconds int64    // the requested TTL, rounded up, or 0 if end applies
+	exactMs int64    // the requested TTL in milliseconds, if seconds had to be rounded up
+	end     lifetime // the expiry time if seconds is 0
 }
 
-// lastSecond is for a value whose end came before it was written: the least that all nodes take.
+// lastSecond is the TTL for a value whose expiry time passed before it was written. It is the shortest TTL that all nodes accept.
 var lastSecond = span{seconds: 1}
 
 // spanOf rounds a TTL up to a millisecond. It refuses a shorter one, which is nearly always a number of seconds without its unit.
@@ -70,7 +70,7 @@ func (s span) ms() int64 {
 	return s.seconds * 1000
 }
 
-// until is when a value ends that was written now.
+// until returns the expiry time of a value that is written now.
 func (s span) until() lifetime {
 	if s.seconds > 0 {
 		return lifetime(time.Now().UnixMicro() + s.ms()*1000)
@@ -78,13 +78,13 @@ func (s span) until() lifetime {
 	return s.end
 }
 
-// isOver tells that the node refuses the expiry time, which has passed by its clock.
+// isOver reports whether the error may mean that the node has rejected the expiry time, because it has passed by the node's clock.
 func (s span) isOver(err error) bool {
 	known, is := err.(*Error)
 	return is && s.end > 0 && known.kind == ErrRejected && known.Code == CodeInvalidRequest
 }
 
-// expires writes expires_us, where the value shall end when the one before it would have.
+// expires writes expires_us if the value keeps the expiry time of the one that it replaces.
 func (s span) expires(w *writer, id int) {
 	if s.end > 0 {
 		w.i64(id, int64(s.end))
@@ -98,7 +98,8 @@ func (s span) exact(w *writer, id int) {
 	}
 }
 
-// ttl writes ttl_s. It is never left out of a value that shall end: that of the table would count, which may be never.
+// ttl writes ttl_s. A value that must expire always gets this field, because otherwise the table's default would apply, which may be no
+// expiry.
 func (s span) ttl(w *writer, id int) {
 	switch seconds := s.seconds; {
 	case seconds > 0:
@@ -113,13 +114,13 @@ func (s span) ttl(w *writer, id int) {
 	}
 }
 
-// entry makes one of what a node has. With siblings that nobody merges the error is ErrSiblings, and the entry is there, too.
+// entry decodes a response into an Entry. If there are siblings and no merge function, it returns the entry together with ErrSiblings.
 func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 	out := &Entry[T]{Key: key, key: key, store: t.caller, table: t.name, context: f.context, Exists: len(f.versions) > 0}
 	written, last := int64(0), version{}
 	for _, one := range f.versions {
 		if one.written > last.written || one.written == last.written && bytes.Compare(one.value, last.value) >= 0 {
-			last = one // the same one wherever it is read
+			last = one // Ties are broken by value, so that every client picks the same sibling.
 		}
 	}
 	for at, one := range f.versions {
@@ -130,12 +131,12 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 		if one.expires > 0 {
 			expires = lifetime(one.expires)
 		}
-		// Of several the one that stays longest.
+		// A merged value lives as long as the longest-lived sibling.
 		if at == 0 || out.end != never && (expires == never || expires > out.end) {
 			out.end = expires
 		}
 		if known(f.versions[:at], one.value) {
-			continue // a write that was repeated may stand there twice
+			continue // A retried write may have been stored twice.
 		}
 		value, err := t.decode(one.value)
 		if err != nil {
@@ -167,9 +168,9 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 		out.Value = value
 	case len(out.Siblings) > 1:
 		zero, err := t.encode(out.Value)
-		out.unsettled = append([]byte{}, zero...)
+		out.unresolved = append([]byte{}, zero...)
 		if err != nil {
-			out.unsettled = []byte{}
+			out.unresolved = []byte{}
 		}
 		return out, &Error{kind: ErrSiblings, why: ErrSiblings.Error() + ": set Value in the entry returned with this error and save it, " +
 			"or open the table with Merge or Latest"}
@@ -194,7 +195,7 @@ func (e *Entry[T]) Or(other T) T {
 	return other
 }
 
-// of checks that the entry was read from this table, and is of the key that was read.
+// of checks that the entry was read from this table, and that its Key has not been changed.
 func (e *Entry[T]) of(t *Table[T]) error {
 	if e == nil || e.store != t.caller || e.table != t.name || e.Key != e.key {
 		return rejected("the entry was not read from table %s of this store under this key: use Put to copy a value", t.name)
@@ -202,8 +203,8 @@ func (e *Entry[T]) of(t *Table[T]) error {
 	return nil
 }
 
-// wrote sets what a write has left there.
-func (e *Entry[T]) wrote(context []byte, life span) {
-	e.context, e.end, e.unsettled = context, life.until(), nil
+// wrote updates the entry after a successful write.
+func (e *Entry[T]) wrote(context []byte, expiry span) {
+	e.context, e.end, e.unresolved = context, expiry.until(), nil
 	e.Exists, e.Siblings, e.Written, e.Expires = true, []T{e.Value}, time.Now(), e.end.time()
 }

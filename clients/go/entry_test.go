@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// A value that shall expire has at least a second: without one, that of the table would count.
+// A TTL must never be rounded down to 0 seconds, or the value might not expire.
 func TestTTLInSeconds(t *testing.T) {
 	for ttl, seconds := range map[TTL]int64{TTL(time.Millisecond): 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2, TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
 		before := time.Now()
-		life, err := lifeOf(never, []TTL{ttl})
-		if err != nil || life.seconds != seconds || !life.until().time().After(before) {
-			t.Errorf("%v gives %v until %v: %v", time.Duration(ttl), life, life.until().time(), err)
+		expiry, err := spanOfWrite(never, []TTL{ttl})
+		if err != nil || expiry.seconds != seconds || !expiry.until().time().After(before) {
+			t.Errorf("%v gives %v until %v: %v", time.Duration(ttl), expiry, expiry.until().time(), err)
 		}
 	}
 }

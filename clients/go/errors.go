@@ -54,7 +54,7 @@ const (
 	CodeClosed         Code = errorClosed
 )
 
-// later codes pass by themselves; with elsewhere ones another node may do better at once.
+// later reports an error that goes away with time, and elsewhere one that concerns a single node, so that another can be tried at once.
 func (c Code) later() bool     { return c == CodeUnavailable || c == CodeTimedOut || c == CodeOverloaded }
 func (c Code) elsewhere() bool { return c == CodeIO || c == CodeCorrupt || c == CodeClosed }
 func (c Code) passing() bool   { return c.later() || c.elsewhere() }
@@ -73,10 +73,10 @@ type Error struct {
 	// ExpiresIn is the time that the key has left if the error is ErrOutOfBounds, as in Counted.
 	ExpiresIn time.Duration
 
-	kind   error // one of those above
+	kind   error // one of the Err variables
 	why    string
 	cause  error                                // context.Canceled or context.DeadlineExceeded
-	settle func(context.Context) (found, error) // of the write of one key in a serial table
+	settle func(context.Context) (found, error) // set only for a single-key write to a serial table
 }
 
 func (e *Error) Error() string {
@@ -139,14 +139,14 @@ func rejected(format string, values ...any) error {
 	return &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: fmt.Sprintf(format, values...)}
 }
 
-// isCrowded tells that a write that had read nothing was refused because others have since filled the key with siblings. Another read
-// resolves that.
+// isCrowded reports whether a write whose read found no value was rejected because others have since filled the key with siblings. Another
+// read resolves that.
 func isCrowded(err error) bool {
 	known, is := err.(*Error)
 	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest && strings.Contains(known.Error(), " siblings")
 }
 
-// kindOf a failure that stands.
+// kindOf returns the kind of error for a call that has finally failed. landed means that the write may have been applied.
 func kindOf(code Code, landed bool) error {
 	switch {
 	case landed:

@@ -15,7 +15,7 @@ import (
 	ashlar "example.org/ashlar/clients/go"
 )
 
-// The examples need nodes, with a table `playground` and one `hits` that was made with `--resolver crdt`.
+// The examples need running nodes with a table `playground`, and a table `hits` that was created with `--resolver crdt`.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if os.Getenv("ASHLAR_ENDPOINTS") == "" {
@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 }
 
 func open() *ashlar.Store {
-	store, err := ashlar.Open("", ashlar.Options{Timeout: 30 * time.Second}) // the machine may be busy
+	store, err := ashlar.Open("", ashlar.Options{Timeout: 30 * time.Second}) // The long timeout allows for a busy test machine.
 	check(err)
 	return store
 }
@@ -87,7 +87,7 @@ func ExampleTable_Merge() {
 	check(err)
 	first.Value, second.Value = "new", "blue"
 	check(tags.Save(ctx, first))
-	check(tags.Save(ctx, second)) // it does not know the first
+	check(tags.Save(ctx, second)) // This write has not seen the first one, so it becomes a sibling.
 
 	both, err := tags.Get(ctx, "tags")
 	fmt.Println(errors.Is(err, ashlar.ErrSiblings), len(both.Siblings))
@@ -196,7 +196,7 @@ func ExampleTable_Create() {
 		case errors.Is(err, ashlar.ErrKeyTaken):
 			return false, nil
 		case errors.Is(err, ashlar.ErrOutcomeUnknown):
-			return ashlar.Settle(ctx, err) // it was made, or never will be
+			return ashlar.Settle(ctx, err) // Settle finds out whether the write was applied.
 		}
 		return err == nil, err
 	}

@@ -10,7 +10,7 @@ import (
 
 const (
 	sharesMax = 65536
-	feedIdle  = 50 * time.Millisecond // at least, from the start of a request that brings nothing to the start of the next
+	feedIdle  = 50 * time.Millisecond // the minimum interval between requests that return nothing
 	// A follower stays this long with a node that delivers changes but cannot read all change logs.
 	lackingMax = 10 * time.Second
 )
@@ -41,8 +41,8 @@ const (
 // FeedEvent is an event of a change feed.
 type FeedEvent[T any] struct {
 	Kind  FeedEventKind
-	Key   string    // of a Change
-	Entry *Entry[T] // of a Change; nil if the key is gone
+	Key   string    // set for a Change
+	Entry *Entry[T] // set for a Change, unless the key is gone
 	// Position is where it is safe to resume once this event has been processed, or nil if there is no position yet. Do not modify it.
 	Position []byte
 }
@@ -57,8 +57,8 @@ type Follower[T any] struct {
 	iterator
 	table    *Table[T]
 	feed     Feed   // Since is the position after the pending events
-	before   []byte // the position before them
-	route    string // any key: the walk from it visits the nodes of the client's data centre first
+	before   []byte // the position before the pending events
+	route    string // an arbitrary key to route by, which makes requests try the nodes of the client's data centre first
 	pending  []pendingEvent
 	caughtUp bool
 	leaveAt  time.Time // when to try another node, if this one still cannot read all change logs
@@ -79,7 +79,7 @@ func (t *Table[T]) Changes(feed Feed) *Follower[T] {
 	f := &Follower[T]{iterator: iterator{line: newDedicated(t.caller)}, table: t, feed: feed,
 		route: string(binary.LittleEndian.AppendUint64(nil, uint64(random(math.MaxInt64))))}
 	f.feed.Since = append([]byte(nil), feed.Since...)
-	if feed.Since != nil && len(feed.Since) == 0 { // It is probably a truncated file.
+	if feed.Since != nil && len(feed.Since) == 0 { // An empty position probably comes from a truncated file.
 		f.err = rejected("the position is empty: Since must be the Position of an event, or nil to begin with a snapshot")
 	} else if (feed.Share != 0 || feed.Shares != 0) && (feed.Share < 1 || feed.Share > feed.Shares || feed.Shares > sharesMax) {
 		f.err = rejected("Share must be from 1 to Shares, and Shares at most %d, not %d and %d", sharesMax, feed.Share, feed.Shares)
@@ -152,7 +152,7 @@ func (f *Follower[T]) readPage(ctx context.Context) error {
 	return nil
 }
 
-// judgeNode leaves a node that cannot catch up without the change logs of others, because another node may reach them.
+// judgeNode switches to another node if this one cannot catch up because it cannot reach some change logs.
 func (f *Follower[T]) judgeNode(page *found) {
 	if page.yes || page.lacking == 0 {
 		f.leaveAt = time.Time{}
@@ -171,7 +171,7 @@ func (f *Follower[T]) request() *request {
 	if f.table.level == Quorum || f.table.level == LocalQuorum {
 		q.level = f.table.level
 	}
-	q.local = q.level != Quorum // The position may be one at LocalQuorum, which other data centres reject.
+	q.local = q.level != Quorum // The position may belong to the level LocalQuorum, and other data centres would then reject it.
 	// A request without a position does not wait, because its retry would skip the changes made in the meantime.
 	if f.feed.Since != nil && !f.feed.UntilCaughtUp {
 		q.wait = waitMax

@@ -9,13 +9,13 @@ import (
 
 const (
 	beatInterval = 200 * time.Millisecond
-	beatSlack    = 200 * time.Millisecond // for a response, in addition to twice the time in which the node has opened a connection
+	beatSlack    = 200 * time.Millisecond // the time allowed for a response, in addition to twice the time that it took to connect
 )
 
 // heartbeat notices within half a second that a node hangs while lock waiters wait there. A silent wait proves nothing, because a healthy
 // node is silent too. So a store sends hello to that node several times a second, on one connection for all its waiters.
 type heartbeat struct {
-	handshake atomic.Int64 // the shortest time in which a connection was opened, which tells how far away the node is; 0 if unknown
+	handshake atomic.Int64 // the shortest time that it has taken to connect, which indicates the node's distance; 0 if unknown
 
 	mutex     sync.Mutex
 	listeners map[*func()]bool
@@ -35,8 +35,8 @@ func (h *heartbeat) patience() time.Duration {
 	return beatSlack + openingMin
 }
 
-// onHang calls listener soon after the node begins to hang, until the returned function is called. With no other node to turn to, it
-// never does.
+// onHang calls listener soon after the node begins to hang, until the returned function is called. It does nothing if there is no other
+// node to use.
 func (n *node) onHang(listener func()) (cancel func()) {
 	if ring := n.caller.ring.Load(); len(ring.nodes) < 2 || ring.epoch == 0 {
 		return func() {}
@@ -59,7 +59,8 @@ func (n *node) onHang(listener func()) (cancel func()) {
 	}
 }
 
-// beat counts only silence. A node that refuses or breaks this connection is running, or else it has broken those of the waiters too.
+// beat sends heartbeats until the context ends. Only silence is a failure: a node that refuses or closes this connection is either running
+// or has closed the waiters' connections too.
 func (n *node) beat(ctx context.Context) {
 	var made *connection
 	for n.caller.pause(&limit{ctx: ctx}, beatInterval) == nil {

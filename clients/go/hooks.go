@@ -5,7 +5,7 @@ import "context"
 // The application's hooks observe calls. A panic in one is logged and does not change the result of a call: the write may have been
 // applied by then. Only a panic at the start of Around reaches the caller, because nothing has been sent yet.
 
-// survive must be deferred.
+// survive recovers from a panic in a hook and logs it. It must be deferred.
 func (c *caller) survive(hook string) {
 	if why := recover(); why != nil && c.isLogDue("hook "+hook) {
 		c.print("the %s hook panicked, and the call continued without it: %v", hook, why)
@@ -22,7 +22,7 @@ func (c *caller) traceparent(ctx context.Context) string {
 	return c.options.Trace(ctx)
 }
 
-// begin calls the Around hook. The caller must end the result with the error of the call.
+// begin calls the Around hook. The caller must call end on the result, with the error of the call.
 func (c *caller) begin(ctx *context.Context, name, table string) begun {
 	if c.options.Around == nil {
 		return begun{}
@@ -44,7 +44,7 @@ type begun struct {
 	done   func(error)
 }
 
-// end is a method, since an error whose address a closure gets would be allocated for each call.
+// end reports the call's error to the Around hook. It is a method rather than a closure, which would force the error onto the heap.
 func (b begun) end(err *error) {
 	if b.done != nil {
 		defer b.caller.survive("Around")

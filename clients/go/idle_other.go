@@ -4,5 +4,5 @@ package ashlar
 
 import "net"
 
-// quiet cannot tell here: the first call finds out.
+// quiet cannot inspect a socket on this platform, so a closed connection is noticed only when a call uses it.
 func quiet(net.Conn) bool { return true }

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// quiet tells whether a connection that nobody uses is as it was left: else the node has closed it.
+// quiet reports whether an idle connection has nothing to read. Otherwise the node has closed it.
 func quiet(plain net.Conn) bool {
 	socket, is := plain.(syscall.Conn)
 	if !is {
@@ -19,7 +19,7 @@ func quiet(plain net.Conn) bool {
 	}
 	var next [1]byte
 	var said error
-	err = raw.Control(func(fd uintptr) { // not Read, which wants a deadline that is still to come
+	err = raw.Control(func(fd uintptr) { // Read would fail, because the last call's deadline has passed.
 		_, _, said = syscall.Recvfrom(int(fd), next[:], syscall.MSG_PEEK)
 	})
 	return err == nil && (said == syscall.EAGAIN || said == syscall.EWOULDBLOCK)

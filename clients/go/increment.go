@@ -30,11 +30,11 @@ func (t TTL) addTo(to *incrementArgs) { to.ttl = append(to.ttl, t) }
 
 // incrementArgs holds the arguments of an Increment. After incrementOf, each slice has at most one element.
 type incrementArgs struct {
-	by   int64
-	min  []Min
-	max  []Max
-	ttl  []TTL
-	life span
+	by     int64
+	min    []Min
+	max    []Max
+	ttl    []TTL
+	expiry span
 }
 
 func incrementOf(by int64, options []IncrementOption) (in incrementArgs, err error) {
@@ -50,7 +50,7 @@ func incrementOf(by int64, options []IncrementOption) (in incrementArgs, err err
 	if len(in.min) > 0 && len(in.max) > 0 && int64(in.min[0]) > int64(in.max[0]) {
 		return in, rejected("Min (%d) must not be greater than Max (%d)", in.min[0], in.max[0])
 	}
-	in.life, err = lifeOf(ofTheTable, in.ttl)
+	in.expiry, err = spanOfWrite(ofTheTable, in.ttl)
 	return in, err
 }
 
@@ -62,8 +62,8 @@ func (in *incrementArgs) write(w *writer) {
 	for _, bound := range in.max {
 		w.i64(incrementRequestMax, int64(bound))
 	}
-	in.life.ttl(w, incrementRequestTtlS)
-	in.life.exact(w, incrementRequestTtlMs)
+	in.expiry.ttl(w, incrementRequestTtlS)
+	in.expiry.exact(w, incrementRequestTtlMs)
 }
 
 func (in *incrementArgs) result(out found) (Counted, error) {
@@ -134,7 +134,8 @@ func (t *Table[T]) IncrementWithExpiry(ctx context.Context, key string, by int64
 	return in.result(out)
 }
 
-// settleUnsupported resolves an increment of which one attempt was lost and the next one met an older node. Older nodes can settle.
+// settleUnsupported resolves an increment of which one attempt was lost and whose retry reached a node too old for increments. Such a node
+// can still settle the first attempt.
 func settleUnsupported(l *limit, unknown *Error) (Counted, error) {
 	ctx, stop := context.WithDeadline(l.ctx, l.end)
 	defer stop()

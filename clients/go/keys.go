@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// As `ashlar cert client` names the files, and as cert-manager does.
+// The file names that `ashlar cert client` uses, and those that cert-manager uses.
 var keyFiles = [2][3]string{{"authority.crt", "client.crt", "client.key"}, {"ca.crt", "tls.crt", "tls.key"}}
 
 // Keys loads the TLS certificates in a directory created by `ashlar cert client NAME`. A Store checks the files again for each new
@@ -23,8 +23,8 @@ func Keys(folder string) (*tls.Config, error) {
 	return out, nil
 }
 
-// keyFolder stands where a tls.Config has its cache of sessions, so that a clone of it still knows the folder. It keeps no session:
-// each connection shows the certificates of today.
+// keyFolder holds the certificates of a directory. It poses as the ClientSessionCache of a tls.Config, so that a clone of the config still
+// knows the directory. It caches no sessions, so each connection presents the current certificates.
 type keyFolder struct {
 	path    string
 	mutex   sync.Mutex
@@ -36,7 +36,7 @@ type keyFolder struct {
 func (k *keyFolder) Get(string) (*tls.ClientSessionState, bool) { return nil, false }
 func (k *keyFolder) Put(string, *tls.ClientSessionState)        {}
 
-// read takes the files if they are others than before.
+// read reloads the files if they have changed.
 func (k *keyFolder) read() error {
 	k.mutex.Lock()
 	defer k.mutex.Unlock()
@@ -83,7 +83,7 @@ func (k *keyFolder) use(config *tls.Config) {
 	config.RootCAs, config.Certificates = k.trusted, []tls.Certificate{k.own}
 }
 
-// tls gives what a new connection to the node needs; nil: no TLS.
+// tls returns the TLS configuration for a new connection to the node, or nil for plaintext.
 func (n *node) tls() *tls.Config {
 	given := n.caller.options.TLS
 	if given == nil {

@@ -11,19 +11,19 @@ const (
 	laterMax = time.Minute
 )
 
-// learner keeps the ring up to date: one call asks for it, however many see that there is a newer one.
+// learner keeps the ring up to date. Only one call fetches it, however many notice that it has changed.
 type learner struct {
 	ring    atomic.Pointer[ring]
-	current atomic.Int64 // no answer with this epoch or an older one is news; -1: look at the rest
+	current atomic.Int64 // A lock-free shortcut: an epoch up to this one needs no new ring. It is -1 if the fields below must be checked.
 
 	mutex sync.Mutex
-	asked int64         // the newest epoch for which the ring was asked
-	again time.Time     // when to ask for it all the same; zero: not
-	later time.Duration // until a ring that is not whole is asked for again
-	busy  chan struct{} // closed when the call that asks has ended
+	asked int64         // the newest epoch for which the ring was fetched
+	again time.Time     // when to fetch the ring again regardless of the epoch, or zero
+	later time.Duration // the delay before an incomplete ring is fetched again
+	busy  chan struct{} // non-nil while a call fetches the ring, and closed when it has finished
 }
 
-// outdated tells whether to call learn before going on: all calls wait for the first ring, and only one for each later one.
+// outdated reports whether the caller should call learn. All calls wait for the first ring, but only one waits for each later ring.
 func (c *learner) outdated(epoch int64) bool {
 	if epoch <= c.current.Load() && c.ring.Load().epoch > 0 {
 		return false
@@ -40,7 +40,8 @@ func (c *learner) news(epoch int64) bool {
 	return epoch > c.asked || !c.again.IsZero() && !time.Now().Before(c.again)
 }
 
-// doubt: a member cannot be reached. It may have moved to another address, which leaves the epoch as it is.
+// doubt schedules a fetch of the ring regardless of its epoch. A member that cannot be reached may have a new address, which does not
+// change the epoch.
 func (c *learner) doubt(after time.Duration) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
@@ -48,7 +49,7 @@ func (c *learner) doubt(after time.Duration) {
 	c.current.Store(-1)
 }
 
-// learn asks for the ring, or waits for the call that does. The error is that of the connection.
+// learn fetches the ring, or waits for the call that is already doing so. It returns an error only if the connection has failed.
 func (c *caller) learn(l *limit, made *connection, epoch int64) error {
 	c.mutex.Lock()
 	if busy := c.busy; busy != nil {
@@ -56,7 +57,7 @@ func (c *caller) learn(l *limit, made *connection, epoch int64) error {
 		c.wait(l, busy)
 		return nil
 	}
-	if !c.news(epoch) { // another call has asked meanwhile
+	if !c.news(epoch) { // Another call has fetched the ring in the meantime.
 		c.mutex.Unlock()
 		return nil
 	}
@@ -80,13 +81,13 @@ func (c *caller) learn(l *limit, made *connection, epoch int64) error {
 	var now ring
 	bad, err := made.ask(l.ctx, until, func(r *reader) { now = r.ring() })
 	if err != nil && (l.ctx.Err() != nil || l.left() <= 0) {
-		c.doubt(0) // this call had no time for it: the next one asks
+		c.doubt(0) // This call ran out of time, so the next one fetches the ring.
 	} else if err != nil {
-		c.doubt(time.Second) // until then the old ring costs a hop
+		c.doubt(time.Second) // Until then, the stale ring costs at most one extra hop.
 	} else if bad == nil && len(now.members) > 0 && now.epoch >= before.epoch {
-		if c.take(now, made.hello.node) {
+		if c.adoptRing(now, made.hello.node) {
 			c.later = 0
-		} else { // the node has not heard of all others yet
+		} else { // The node does not know all addresses yet, so fetch the ring again later.
 			if c.later *= 2; c.later < laterMin {
 				c.later = laterMin
 			} else if c.later > laterMax {
@@ -113,8 +114,8 @@ func (c *caller) wait(l *limit, busy chan struct{}) {
 	}
 }
 
-// take puts a new ring in the place of the old one. teller is the id of the node that sent it. False: it is not whole.
-func (c *caller) take(now ring, teller string) bool {
+// adoptRing replaces the current ring, and reports whether the new one is complete. teller is the ID of the node that sent it.
+func (c *caller) adoptRing(now ring, teller string) bool {
 	c.seeding.Lock()
 	defer c.seeding.Unlock()
 	before := c.ring.Load()
@@ -142,14 +143,14 @@ func (c *caller) take(now ring, teller string) bool {
 		one.node.left.Store(false)
 	}
 	now.seed(c.seeds)
-	// An address that only the program named stays in use.
+	// Close the connections to former members. Seeds that were never members stay in use.
 	for at := range before.members {
 		if one := before.members[at].node; !now.has(one) {
 			one.left.Store(true)
 			one.close(false)
 		}
 	}
-	for name, table := range before.tables { // a get may know of a table that is newer than the ring
+	for name, table := range before.tables { // Keep tables that only a read has reported as serial, since they may be newer than the ring.
 		if table.serial && !now.tables[name].serial {
 			c.serial.Delete(name)
 		}

@@ -20,26 +20,26 @@ func (r *Range) has(key []byte) bool {
 	return string(key) >= r.From && (r.To == "" || string(key) < r.To)
 }
 
-// cursor is how far a list has come. Each page has the whole time.
+// cursor holds the progress of a scan. Each page gets the full timeout.
 type cursor struct {
 	Range
 	table    *Table[[]byte]
 	keysOnly bool
-	exact    bool // place shall be right behind the last entry that is wanted
-	sifts    bool // the node sends keys outside the range
+	exact    bool // whether the page token in place must end up directly after the last entry returned
+	sifts    bool // whether the node returns keys outside the range, as older nodes do
 	place    []byte
 	given    int
 	ended    bool
 }
 
-// bare gives the same table with values that are not looked at.
+// bare returns the same table with raw byte values, and with the latest sibling winning.
 func (t *Table[T]) bare() *Table[[]byte] {
 	same := func(value []byte) ([]byte, error) { return value, nil }
 	return &Table[[]byte]{caller: t.caller, name: t.name, level: t.level, encode: same, decode: same, latest: true}
 }
 
 func (t *Table[T]) cursor(keys Range, keysOnly bool) *cursor {
-	if keys.Prefix == "" { // what both ends begin with, all keys between them do: that may name a group
+	if keys.Prefix == "" { // All keys in a range share the common prefix of its bounds, which may identify a key group.
 		same := 0
 		for same < len(keys.From) && same < len(keys.To) && keys.From[same] == keys.To[same] {
 			same++
@@ -84,7 +84,7 @@ func (c *cursor) request() *request {
 	return q
 }
 
-// next gives the entries of the node's next page: perhaps none.
+// next fetches the entries of the next page, which may be empty.
 func (c *cursor) next(ctx context.Context) (within []found, err error) {
 	if c.Limit < 0 {
 		return nil, rejected("Limit must be positive, or 0 for no limit, not %d", c.Limit)

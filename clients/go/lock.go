@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// A lock is a value with a time to live in a serial table, which its holder renews and removes. The value names the holder. So after
-// a write whose outcome is unknown, a read tells whose the lock is.
+// A lock is a value with a TTL in a serial table, which its holder renews and finally removes. The value identifies the holder, so after a
+// write with an unknown outcome a read shows who has the lock.
 
 const (
-	lockPauseMax = 500 * time.Millisecond // before a failed renewal is repeated, or an attempt that did not see the holder's lease
-	lockSlow     = 300 * time.Millisecond // a node waits longer than this for a leader that hangs
-	releases     = 3                      // tries while renewals that were under way arrive
+	lockPauseMax = 500 * time.Millisecond // the longest pause after a failed renewal, or after an attempt that did not see the holder's lease
+	lockSlow     = 300 * time.Millisecond // An attempt that takes longer than this may have waited for a leader that hangs.
+	releases     = 3                      // the number of attempts to release a lock, since renewals in flight can change the key
 	lockGone     = "it was removed or has expired"
 )
 
@@ -28,15 +28,15 @@ type Lock struct {
 	key, holder string
 	ttl         time.Duration
 	lease       span      // the TTL as it is sent
-	expiry      time.Time // of the other holder's lease, as the last attempt read it
+	expiry      time.Time // when the other holder's lease expires, as the last attempt read it
 	other       string    // the other holder's value, if the last attempt has read it
 	lost, over  chan struct{}
 	losing      sync.Once
 
 	mutex    sync.Mutex
 	context  []byte
-	until    time.Time // counted from before the write was sent, so never later than at the nodes
-	why      string    // the last renewal failed
+	until    time.Time // When the lock expires. It is counted from before the write was sent, so it is never later than on the nodes.
+	why      string    // why the last renewal failed, or empty if it succeeded
 	released bool
 }
 
@@ -53,7 +53,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	if _, err := rand.Read(name[:]); err != nil {
 		return nil, err
 	}
-	// The holder is text and JSON, whatever values the table has. Its first half names the store.
+	// The lock's value is readable both as text and as JSON. Its first half identifies the store.
 	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%016x%x"`, t.caller.locks.prefix, name),
 		ttl: ttl, lease: lease, lost: make(chan struct{}), over: make(chan struct{})}
 	end := time.Now().Add(wait)
@@ -68,7 +68,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	if wait > 0 {
 		waiting, looks = t.caller.queueUp(subject{t.name, key}, end)
 		defer waiting.leave()
-		// A caller whose time ends in the queue makes one attempt too, so that its error tells a lock that is held from an outage.
+		// Even a caller that times out in the queue makes one attempt, so that its error distinguishes a held lock from an outage.
 		if waiting.awaitTurn(ctx); ctx.Err() != nil && waiting.queue.isTaken.Load() {
 			return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "another client still held the lock when the context ended", cause: ctx.Err()}
 		}
@@ -114,7 +114,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	}
 }
 
-// abandon frees a lock that was taken for a caller who has given up. If that fails, the lock ends with its TTL.
+// abandon releases a lock that was acquired after its caller had given up. If that fails, the lock expires with its TTL.
 func (k *Lock) abandon(settle func(context.Context) (found, error)) {
 	if taken, _ := settle(context.Background()); !taken.yes {
 		return
@@ -142,7 +142,7 @@ func shorter(a, b time.Duration) time.Duration {
 	return b
 }
 
-// within gives the work the time of the store at most: a long deadline must not make it wait for a node that hangs.
+// within runs work for at most the store's timeout, so that a distant deadline does not keep it waiting for a node that hangs.
 func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit) error) error {
 	ctx, done := context.WithTimeout(ctx, shorter(most, k.table.caller.options.Timeout))
 	defer done()
@@ -153,7 +153,8 @@ func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit)
 	return work(l)
 }
 
-// try looks first where the lock is likely held, which is cheaper. No heartbeat has checked the nodes if the waiter has paused.
+// try makes one attempt to acquire the lock. With looks it reads first, which is cheaper if the lock is probably held. With hasPaused it
+// uses heartbeats, because none has checked the nodes during the pause.
 func (k *Lock) try(l *limit, looks, hasPaused bool) error {
 	if l.urgent, k.other = true, ""; hasPaused {
 		l.ctx, l.abort = context.WithCancel(l.ctx)
@@ -188,7 +189,8 @@ func (k *Lock) isMine(there found) bool {
 	return len(there.versions) > 0 && string(there.versions[0].value) == k.holder
 }
 
-// claim gives what it has written, and until when that is held; nil: the key has changed.
+// claim writes the lock if the key is unchanged. It returns the written entry, or nil if the key has changed, and the time until which the
+// lock is held.
 func (k *Lock) claim(l *limit, context []byte, exists bool) (*Entry[[]byte], time.Time, error) {
 	e, until := &Entry[[]byte]{Key: k.key, Exists: exists, context: context}, time.Now().Add(k.ttl)
 	stored, err := k.table.replaceIfUnchanged(l, e, []byte(k.holder), k.lease, true)
@@ -212,7 +214,7 @@ func (k *Lock) Lost() <-chan struct{} { return k.lost }
 
 func (k *Lock) lose() { k.losing.Do(func() { close(k.lost) }) }
 
-// keep renews the lock after a third of the ttl, or soon if that has failed. It alone changes until and context.
+// keep renews the lock after a third of the TTL, or soon after a failed renewal. Only its goroutine changes until and context.
 func (k *Lock) keep() {
 	for failed := false; ; {
 		due := time.Until(k.until) - 2*k.ttl/3
@@ -258,7 +260,7 @@ func (k *Lock) renewal() (err error) {
 		case err != nil:
 			return err
 		case e != nil:
-			if k.context = e.context; k.held() { // who has seen it lost must not see it held again
+			if k.context = e.context; k.held() { // A lock that the application may have seen as lost must never become held again.
 				k.until = until
 			}
 			return nil

@@ -3,12 +3,13 @@ package ashlar
 import "time"
 
 const (
-	storeBytes = 17 // the first bytes of a lock's value, which are the same for all holders of one store
-	// After so many lost turns a waiter watches once, so that newcomers and older libraries, which wake at once, cannot starve it.
+	storeBytes = 17 // the length of the prefix of a lock's value that identifies the holder's store
+	// After every so many lost races a waiter watches once, so that newcomers and older libraries, which wake at once, cannot starve it.
 	watchEvery = 10
 )
 
-// crowdPauses has the longest pause after each lost turn. The last one leaves time to notice a node that hangs within a second.
+// crowdPauses has the longest pause after the first lost race for the lock, and after later ones. Both leave time to notice a node that
+// hangs within a second.
 var crowdPauses = [...]time.Duration{80 * time.Millisecond, 600 * time.Millisecond}
 
 // crowd keeps a lock cheap when the waiters are spread over many stores. A release wakes every store that watches the key, and all but
@@ -17,15 +18,15 @@ var crowdPauses = [...]time.Duration{80 * time.Millisecond, 600 * time.Milliseco
 type crowd struct {
 	rival     string // the store that held the lock at the last read
 	losses    int
-	races     int  // for the free lock that it has lost since it last read a holder
-	hasPaused bool // before the present attempt
+	races     int  // the races for the free lock that this waiter has lost since it last saw a holder
+	hasPaused bool // whether the waiter paused before its present attempt
 }
 
 // pauseAfter returns how long to pause after an attempt that found the lock taken, or 0 to watch the key. The holder is the value that
 // the attempt has read, or empty if its write was refused.
 func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 	if hasRead {
-		c.races++ // If turns are short, a crowd may always read between two of them.
+		c.races++ // If the lock is held only briefly, a waiter may always find it free and never see a holder.
 	}
 	hasLost := c.hasPaused || c.races > 1
 	if len(holder) > storeBytes {
@@ -38,7 +39,7 @@ func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 		return 0
 	}
 	if c.losses++; c.losses%watchEvery == 0 {
-		c.rival = "" // The first wait ends at once, because the key was written during the pauses.
+		c.rival = "" // The next watch ends at once, because the key was written during the pauses, and that must not count as another loss.
 		return 0
 	}
 	longest := crowdPauses[len(crowdPauses)-1]

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-const lockPoll = 250 * time.Millisecond // between two attempts while no node has promised to report the release
+const lockPoll = 250 * time.Millisecond // the interval between attempts while no node is watching the key for this queue
 
 // lockQueues has the queues of one store, by table and key.
 type lockQueues struct {
@@ -22,12 +22,12 @@ type lockQueues struct {
 // the next.
 type lockQueue struct {
 	turns   list.List   // for each caller, a channel that is closed when it is the first; guarded by lockQueues
-	isTaken atomic.Bool // the latest attempt found a holder or acquired the lock, as opposed to failing
+	isTaken atomic.Bool // whether the latest attempt found a holder or acquired the lock, as opposed to failing
 
 	// Only the first caller uses the remaining fields. While news is not nil, waiter belongs to the goroutine that will send to it.
 	waiter       *waiter
 	news         chan error
-	isSubscribed bool // a node will report the next write to the key
+	isSubscribed bool // whether a node will report the next write to the key
 }
 
 // lockWaiter is one call of Lock that is prepared to wait. It must call leave in the end.
@@ -37,11 +37,11 @@ type lockWaiter struct {
 	queue   *lockQueue
 	place   *list.Element
 	end     time.Time
-	longest time.Duration // of the next pause after a failure
+	longest time.Duration // the upper bound of the next pause after a failure
 	crowd
 }
 
-// queueUp also reports whether other callers are ahead of the new one.
+// queueUp adds a caller to the lock's queue, and reports whether other callers are ahead of it.
 func (c *caller) queueUp(lock subject, end time.Time) (w *lockWaiter, isBehind bool) {
 	c.locks.Lock()
 	defer c.locks.Unlock()
@@ -74,7 +74,7 @@ func (w *lockWaiter) awaitTurn(ctx context.Context) {
 // no caller, because a node may take half a second to return a mark while another node hangs, and the lock may become free meanwhile.
 func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time, holder string, hasRead bool) error {
 	q := w.queue
-	if w.caller.memory == nil { // In memory, requests cost nothing.
+	if w.caller.memory == nil { // The in-memory store never pauses, because its requests cost nothing.
 		if pause := w.pauseAfter(holder, hasRead); pause > 0 {
 			_ = w.caller.pause(&limit{ctx: ctx}, shorter(pause, time.Until(earlier(expiry, w.end))))
 			return q.waiter.interruption(ctx)

@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-const itemBytes = 1024 // what the protocol adds to an item, at most
+const itemBytes = 1024 // an upper bound on the protocol overhead of one item
 
 // item is one key of a batch.
 type item struct {
 	key            string
 	value, context []byte
-	overwrites     bool // as all others of its batch: it has no context
+	overwrites     bool // whether the write has no causal context; this is the same for all items of a batch
 }
 
-// fitting tells how many of the items the node takes at once.
+// fitting returns how many of the leading items fit into one request.
 func (h *hello) fitting(items []item) int {
 	most, size := h.frameMax, itemBytes
 	if most == 0 {
-		most = 1 << 20 // nodes before 0.4.0 do not say it
+		most = 1 << 20 // Nodes before 0.4.0 do not report their limit.
 	}
 	for at, one := range items {
 		size += len(one.key) + len(one.value) + len(one.context) + itemBytes
@@ -32,25 +32,25 @@ func (h *hello) fitting(items []item) int {
 	return len(items)
 }
 
-// all sends the items in as many calls as the node's limits want, and those that failed again, alone. failed has what did not help,
-// by its key; the error is that of all items.
+// all sends the items in as many requests as the node's limits require, and retries those that fail. failed maps the keys that never
+// succeeded to their errors, and err is set if the batch failed as a whole.
 func (t *Table[T]) all(ctx context.Context, call string, items []item, write func(w *writer, items []item)) (out []found,
 	failed map[string]error, err error) {
 	out, failed = make([]found, 0, len(items)), map[string]error{}
-	var id []byte // one for all calls: so nodes know an item again that is repeated
+	var id []byte // All requests share one ID, so that nodes recognise an item that is retried.
 	if call == "multi_put" {
 		if id, err = newID(); err != nil {
 			return nil, nil, err
 		}
 	}
 	for len(out) < len(items) {
-		// Each part has the whole time: nobody knows beforehand how many there are.
+		// Each part gets the full timeout, because a batch may be of any size.
 		var part []found
 		l, err := t.caller.limit(ctx)
 		if err == nil {
 			part, err = t.part(l, call, id, items[len(out):], write, failed)
 		}
-		if err != nil && len(out) > 0 { // parts before it are stored: the error must name the others
+		if err != nil && len(out) > 0 { // Earlier parts have succeeded, so the error must list the remaining items.
 			for _, one := range items[len(out):] {
 				failed[one.key] = err
 			}
@@ -65,7 +65,7 @@ func (t *Table[T]) all(ctx context.Context, call string, items []item, write fun
 
 func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write func(*writer, []item), failed map[string]error) ([]found, error) {
 	var out []found
-	var open []int // places of the items that have no response yet
+	var open []int // the indices of the items that have no final response yet
 	unsure, answered := map[int]bool{}, false
 	options := multiGetRequestOptions
 	if id != nil {
@@ -92,7 +92,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 		}
 		answer, lost, err := t.caller.send(l, q)
 		if known, is := err.(*Error); is && answered {
-			// Others of this part are stored: the error must name those that are not.
+			// Other items of this part may have succeeded, so the error must list exactly those that have not.
 			for _, place := range open {
 				one := *known
 				if unsure[place] {
@@ -128,10 +128,10 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			}
 		}
 		if len(again) < len(open) {
-			// The answer was full: the rest fits into the next ones, however many there are, and has the whole time, too.
+			// Some items are done, so the response may only have been full. The rest is retried with a fresh timeout.
 			if pause = firstPause; len(again) > 0 {
 				if l, err = t.caller.limit(l.ctx); err != nil {
-					return out, nil // failed has the reasons
+					return out, nil // The errors of the remaining items are already in failed.
 				}
 			}
 		} else {
@@ -144,12 +144,12 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			return out, nil
 		}
 		if err := t.caller.pause(l, wait); err != nil {
-			return out, nil // failed has the reasons
+			return out, nil // The errors of the remaining items are already in failed.
 		}
 	}
 }
 
-// summary is one error for all items: the one that says least about what is stored.
+// summary combines the errors of all failed items into one, whose kind is that of the error with the least certain outcome.
 func summary(failed map[string]error, all int) error {
 	if len(failed) == 0 {
 		return nil
@@ -215,7 +215,7 @@ func writeKeys(w *writer, items []item) {
 // PutMany writes any number of keys. The batch is not atomic: Error.Failed lists the keys that failed.
 func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL) (err error) {
 	defer t.caller.begin(&ctx, "PutMany", t.name).end(&err)
-	life, err := lifeOf(ofTheTable, ttl)
+	expiry, err := spanOfWrite(ofTheTable, ttl)
 	if err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 		items = append(items, item{key: key, value: data})
 	}
 	sort.Slice(items, func(a, b int) bool { return items[a].key < items[b].key })
-	failed, err := t.putAll(ctx, items, life)
+	failed, err := t.putAll(ctx, items, expiry)
 	if err != nil {
 		return err
 	}
@@ -239,7 +239,7 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 		}
 	}
 	if len(crowded) > 0 {
-		again, err := t.putAll(ctx, crowded, life)
+		again, err := t.putAll(ctx, crowded, expiry)
 		for _, one := range crowded {
 			if delete(failed, one.key); err != nil {
 				failed[one.key] = err
@@ -251,8 +251,8 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 	return summary(failed, len(items))
 }
 
-// putAll reads the keys and replaces what it found. It returns the keys that failed.
-func (t *Table[T]) putAll(ctx context.Context, items []item, life span) (map[string]error, error) {
+// putAll reads the causal contexts of the keys and replaces the versions that were found. It returns the keys that failed.
+func (t *Table[T]) putAll(ctx context.Context, items []item, expiry span) (map[string]error, error) {
 	ready, unread, err := t.prepared(ctx, items)
 	if err != nil {
 		return nil, err
@@ -267,8 +267,8 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, life span) (map[str
 			} else {
 				w.bytes(putItemContext, one.context)
 			}
-			life.ttl(w, putItemTtlS)
-			life.exact(w, putItemTtlMs)
+			expiry.ttl(w, putItemTtlS)
+			expiry.exact(w, putItemTtlMs)
 			w.stop()
 		}
 	})
@@ -281,8 +281,8 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, life span) (map[str
 	return failed, nil
 }
 
-// prepared gives the items with the contexts of what is there, and why others have none. Without the right to read they overwrite,
-// and in a serial table, where a context would be a condition.
+// prepared returns the items with their causal contexts, and the errors of those whose read failed. The items overwrite instead if the
+// client has no read permission, or if the table is serial, where a context would make the write conditional.
 func (t *Table[T]) prepared(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
 	if len(items) > 0 && !t.caller.mayNotRead(t.name) && !t.isSerial() {
 		ready, unread, err = t.withContexts(ctx, items)

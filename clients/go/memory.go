@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The nodes behind the address memory://, for tests of programs: one, in this process, without a socket or a file. It takes the same
-// requests as a real one, so all else is the library itself. tests/process/cases_memory.py compares the two.
+// This file implements the in-memory store behind the address memory://, which simulates a single node for the tests of applications. It
+// handles the same requests as a real node, so the rest of the library runs unchanged. tests/process/cases_memory.py compares the two.
 const (
 	memoryAddress = "memory://"
 	latestWins    = "last_write_wins"
@@ -57,7 +57,7 @@ func (t *memoryTable) isUnchanged(cell *memoryCell, context []byte) bool {
 	return cell.isSeenBy(context) && (t.resolver != serial || len(cell.alive()) > 0)
 }
 
-func (t *memoryTable) touch(key string, cell *memoryCell, life int64) error {
+func (t *memoryTable) touch(key string, cell *memoryCell, ttlUs int64) error {
 	if t.resolver == crdt {
 		return rejected("a CRDT table does not support touch, because CRDTs never expire")
 	} else if t.resolver == serial {
@@ -65,10 +65,10 @@ func (t *memoryTable) touch(key string, cell *memoryCell, life int64) error {
 	}
 	now, isDue := time.Now().UnixMicro(), false
 	for _, one := range cell.alive() {
-		isDue = isDue || one.expires > 0 && one.expires < now+life
+		isDue = isDue || one.expires > 0 && one.expires < now+ttlUs
 	}
 	for _, one := range cell.alive() {
-		if until := now + int64(spare*float64(life)); isDue && one.expires > 0 && one.expires < until {
+		if until := now + int64(spare*float64(ttlUs)); isDue && one.expires > 0 && one.expires < until {
 			one.expires = until
 			t.record(key)
 		}
@@ -76,7 +76,7 @@ func (t *memoryTable) touch(key string, cell *memoryCell, life int64) error {
 	return nil
 }
 
-// memory is all that the stores of one address share.
+// memory is the simulated node, which all stores with the same address share.
 type memory struct {
 	sync.Mutex
 	entryBytes int
@@ -89,7 +89,7 @@ var memories = struct {
 	all map[string]*memory
 }{all: map[string]*memory{}}
 
-// memoryOf gives every store of an address in this process the same tables.
+// memoryOf returns the simulated node for a memory:// address, or nil for any other address. Each address has one such node per process.
 func memoryOf(address string) (*memory, error) {
 	if !strings.HasPrefix(address, memoryAddress) {
 		return nil, nil
@@ -128,8 +128,8 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	} else if len(m.tables) >= tablesMax {
 		return false, rejected("there are %d tables, the limit is %d", len(m.tables), tablesMax)
 	}
-	life, err := lifeOf(ofTheTable, []TTL{how.TTL})
-	m.tables[name] = newMemoryTable(how.Resolver, separator, life.seconds)
+	expiry, err := spanOfWrite(ofTheTable, []TTL{how.TTL})
+	m.tables[name] = newMemoryTable(how.Resolver, separator, expiry.seconds)
 	return err == nil, err
 }
 
@@ -152,7 +152,7 @@ func (m *memory) send(c *caller, l *limit, q *request) (out found, unsure bool, 
 	return out, false, err
 }
 
-// fields reads a struct of which nobody says what it has.
+// fields decodes a struct of any type into a map from field IDs to values.
 func (r *reader) fields() map[int]any {
 	out := map[int]any{}
 	for id := r.field(); id != 0; id = r.field() {
@@ -284,7 +284,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 	return out, err
 }
 
-// now is later than before: the latest write is the last one.
+// now returns a strictly increasing timestamp in microseconds, so that a later write always wins.
 func (m *memory) now() int64 {
 	m.written++
 	if now := time.Now().UnixMicro(); now > m.written {
@@ -351,7 +351,7 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 	if cell.versions = nil; len(after) > 0 {
 		cell.versions = []*memoryVersion{{version: version{written: m.now()}, number: cell.last, leaves: after}}
 	}
-	if !after.has(cell.last) { // An operation that only removes leaves a tombstone.
+	if !after.has(cell.last) { // An operation that only removes elements or fields creates a tombstone.
 		cell.versions = append(cell.versions, &memoryVersion{number: cell.last, removed: true})
 	}
 	if after.kind() == "counter" {

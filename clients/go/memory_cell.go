@@ -13,7 +13,7 @@ type memoryVersion struct {
 	removed bool
 }
 
-// numbers returns the changes that the version consists of.
+// numbers returns the numbers of the changes that the version consists of.
 func (v *memoryVersion) numbers() (all []uint64) {
 	for _, one := range v.leaves {
 		all = append(all, one.number)
@@ -24,8 +24,8 @@ func (v *memoryVersion) numbers() (all []uint64) {
 	return all
 }
 
-// memoryCell is one key of the in-memory store. As on a node, tombstones and expired values stay until a write has seen them. A context
-// consists of the number of the last change, and those of the earlier changes that its holder has not seen.
+// memoryCell is one key of the in-memory store. As on a node, tombstones and expired values stay until a write replaces them. A causal
+// context consists of the number of the last change, followed by the numbers of the earlier changes that the client has not seen.
 type memoryCell struct {
 	last     uint64
 	versions []*memoryVersion
@@ -71,7 +71,7 @@ func (c *memoryCell) isSeenBy(context []byte) bool {
 	return true
 }
 
-// replace puts a value or a tombstone in the place of what the context has seen, and returns the context of that write.
+// replace replaces the versions that the context covers with a value or a tombstone, and returns the context of that write.
 func (c *memoryCell) replace(context []byte, made memoryVersion) []byte {
 	c.last++
 	made.number = c.last
@@ -99,7 +99,7 @@ func (c *memoryCell) found(withoutValues bool) (all []version) {
 		if one.kind = "plain"; stored.leaves != nil {
 			one.kind, one.value = stored.leaves.kind(), stored.leaves.shown()
 		}
-		if one.value = append([]byte{}, one.value...); withoutValues { // a copy: the program may change it
+		if one.value = append([]byte{}, one.value...); withoutValues { // The value is copied, because the application may modify it.
 			one.value = nil
 		}
 		all = append(all, one)

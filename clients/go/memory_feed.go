@@ -17,7 +17,7 @@ const memoryPageMax = 1000
 type memoryFeed struct {
 	id           int64
 	writes       int64
-	keys, groups map[string]int64 // the number of the last write to each
+	keys, groups map[string]int64 // the number of the last write to each key and each key group
 	// Each wait has a channel of its own, which the next write closes. A shared one could outlive the testing/synctest bubble that made it.
 	sleepers map[chan struct{}]bool
 }

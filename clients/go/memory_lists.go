@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Groups and lists of the store in memory.
+// This file has the key groups and the scans of the in-memory store.
 
 const pageMark = "\xa5page" // precedes the last key in a page token
 
@@ -27,7 +27,7 @@ func (t *memoryTable) groupOf(key string) string {
 	return key
 }
 
-// precedes is an order that means something within a group alone, as on nodes.
+// precedes defines the order of a scan. As on real nodes, keys are in order only within a key group.
 func (t *memoryTable) precedes(a, b string) bool {
 	if t.groupOf(a) != t.groupOf(b) {
 		return t.groupOf(a) > t.groupOf(b)
@@ -35,7 +35,7 @@ func (t *memoryTable) precedes(a, b string) bool {
 	return a < b
 }
 
-// scan knows a page by its last key. The library itself leaves out what is beyond the range.
+// scan returns one page, whose token contains the last key. It ignores range bounds, because the library filters by them itself.
 func (t *memoryTable) scan(wanted map[int]any) (out found, err error) {
 	prefix, _ := wanted[scanRequestPrefix].([]byte)
 	last, goesOn := wanted[scanRequestPage].([]byte)

@@ -12,14 +12,14 @@ import (
 	"unicode/utf8"
 )
 
-// Values that merge, for memory.go: where all changes are made at one place they only follow one another.
+// This file has the CRDTs of the in-memory store. With a single node, operations are applied in sequence and never need to be merged.
 
 // leaf is a field, or an element of a set.
 type leaf struct {
 	path    []string
 	kind    string
 	element string
-	number  uint64 // of its last change
+	number  uint64 // the number of the leaf's last change
 	sum     int64
 	value   []byte
 }
@@ -30,7 +30,7 @@ type leaves map[string]leaf
 
 var kindsOfVerbs = map[byte]string{increment: "counter", add: "set", remove: "set", assign: "register", clearField: ""}
 
-// stepsOf reads what place.send has written.
+// stepsOf decodes a CRDT operation that place.send has encoded.
 func stepsOf(data []byte) (steps []step, err error) {
 	number := func() uint64 {
 		out, size := binary.Uvarint(data)
@@ -127,7 +127,7 @@ func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 	return out, nil
 }
 
-// storedBytes is an estimate. A node stores everything twice: as facts, and as the text for readers.
+// storedBytes estimates the size of a CRDT on a node, which stores everything twice: as CRDT state, and as the text that reads return.
 func (l leaves) storedBytes() (sum int) {
 	for _, one := range l {
 		sum += 2*(len(strings.Join(one.path, ""))+len(one.value)) + leafBytes
@@ -135,7 +135,7 @@ func (l leaves) storedBytes() (sum int) {
 	return sum
 }
 
-// has tells whether the change with this number has left anything.
+// has reports whether any leaf was last changed by the change with this number.
 func (l leaves) has(number uint64) bool {
 	for _, one := range l {
 		if one.number == number {
@@ -145,7 +145,7 @@ func (l leaves) has(number uint64) bool {
 	return false
 }
 
-// plain is text, or what stands for bytes that are none.
+// plain returns the data as text, or as a base64 object if it is not valid UTF-8.
 func plain(data string) any {
 	if utf8.ValidString(data) {
 		return data
@@ -158,12 +158,12 @@ func compact(value any) []byte {
 	to := json.NewEncoder(&out)
 	to.SetEscapeHTML(false)
 	if err := to.Encode(value); err != nil {
-		return nil // it has nothing that JSON has not
+		return nil // This cannot happen, because the values consist only of JSON types.
 	}
 	return bytes.TrimSpace(out.Bytes())
 }
 
-// inner gives the object under this name.
+// inner returns the nested object with this name, which it creates if necessary.
 func inner(of map[string]any, name string) map[string]any {
 	if of[name] == nil {
 		of[name] = map[string]any{}
@@ -171,7 +171,7 @@ func inner(of map[string]any, name string) map[string]any {
 	return of[name].(map[string]any)
 }
 
-// shown is what a reader gets.
+// shown renders the CRDT as a read returns it.
 func (l leaves) shown() []byte {
 	all := make([]leaf, 0, len(l))
 	for _, one := range l {

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Values that merge, in a table that was made with `--resolver crdt`: what several write at the same time adds up.
-// docs/crdt.md has the bytes.
+// This file has the CRDTs, which need a table that was created with `--resolver crdt`. docs/client_author.md describes the encoding of
+// their operations.
 
 const (
 	increment byte = iota + 1
@@ -22,15 +22,15 @@ const (
 	stepsMax = 100
 )
 
-// place is where a value that merges is: its key, and in a map the path to a field.
+// place identifies a CRDT: its key, and within a map the path to a field.
 type place struct {
 	caller *caller
 	table  string
 	level  Consistency
 	key    string
 	path   []string
-	steps  *[]step // where a Map's Together gathers them
-	within bool    // a call of the program that is under way
+	steps  *[]step // inside Map.Together, the list that collects the changes
+	within bool    // whether the Around hook has already been called for the enclosing call
 }
 
 type step struct {
@@ -70,7 +70,7 @@ func (p *place) change(ctx context.Context, steps ...step) (err error) {
 	return err
 }
 
-// send gives the sum of a counter; nil: the node does not tell it.
+// send sends a CRDT operation. It returns the counter's new value, or nil if the node does not report one.
 func (p *place) send(l *limit, steps []step) (*int64, error) {
 	if len(steps) == 0 || len(steps) > stepsMax {
 		return nil, rejected("a CRDT operation must have 1 to %d changes, not %d", stepsMax, len(steps))
@@ -87,7 +87,7 @@ func (p *place) send(l *limit, steps []step) (*int64, error) {
 	return out.sum, err
 }
 
-// read gives what a reader gets; nil: nothing is there.
+// read returns the encoded value of the whole key, or nil if the key does not exist.
 func (p *place) read(ctx context.Context, kind string) (value []byte, err error) {
 	if !p.within {
 		defer p.caller.begin(&ctx, "Value", p.table).end(&err)
@@ -110,7 +110,7 @@ func (p *place) read(ctx context.Context, kind string) (value []byte, err error)
 	return out.versions[0].value, nil
 }
 
-// part reads a field of a map.
+// part reads the key, and returns the map that contains this field together with the field's name.
 func (p *place) part(ctx context.Context) (inner MapValue, name string, err error) {
 	data, err := p.read(ctx, "map")
 	if err != nil || data == nil {
@@ -147,7 +147,7 @@ type MapValue struct {
 	Sets      map[string][]Data   `json:"sets"`
 }
 
-// filled has no map that is nil: a program may add to what it has read.
+// filled replaces nil maps with empty ones, so that the application can add to what it has read.
 func (m MapValue) filled() MapValue {
 	if m.Counters == nil {
 		m.Counters = map[string]int64{}

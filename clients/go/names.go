@@ -8,7 +8,7 @@ import (
 
 const lookAgain = time.Second
 
-// lookup is the question which addresses a name has.
+// lookup is a DNS lookup of a seed's host name.
 type lookup struct {
 	done      chan struct{}
 	addresses []string
@@ -17,7 +17,7 @@ type lookup struct {
 func (f *lookup) ask(ctx context.Context, address string) {
 	defer close(f.done)
 	host, port, _ := net.SplitHostPort(address)
-	found, _ := net.DefaultResolver.LookupHost(ctx, host) // if there is none, the connection says why
+	found, _ := net.DefaultResolver.LookupHost(ctx, host) // After an error, the attempt to connect reports it.
 	named := map[string]bool{}
 	for _, one := range found {
 		if !named[one] {
@@ -27,7 +27,7 @@ func (f *lookup) ask(ctx context.Context, address string) {
 	}
 }
 
-// spread looks up a node that the program named. True: the name has several addresses, and each of them is a node from now on.
+// spread resolves a seed's host name. It returns true if there are several addresses, which then replace the name as separate seeds.
 func (c *caller) spread(l *limit, n *node) bool {
 	if !n.named || c.ring.Load().has(n) {
 		return false
@@ -44,7 +44,7 @@ func (c *caller) spread(l *limit, n *node) bool {
 	select {
 	case <-found.done:
 	default:
-		return false // the call is over
+		return false // The call has ended before the lookup.
 	}
 	if len(found.addresses) < 2 {
 		return false
@@ -71,7 +71,7 @@ func (c *caller) spread(l *limit, n *node) bool {
 	return true
 }
 
-// forget: nobody answers, and perhaps the names have other addresses now.
+// forget restores the original seeds when no node responds, so that their host names are resolved again.
 func (c *caller) forget() {
 	c.seeding.Lock()
 	defer c.seeding.Unlock()
@@ -87,7 +87,7 @@ func (c *caller) forget() {
 	c.seed(c.names)
 }
 
-// seed puts other nodes in the place of those that the program named.
+// seed replaces the list of seeds.
 func (c *caller) seed(seeds []*node) {
 	c.seeds = seeds
 	next := *c.ring.Load()
@@ -95,7 +95,8 @@ func (c *caller) seed(seeds []*node) {
 	c.ring.Store(&next)
 }
 
-// dial goes on to the next address of a name after a moment: one of them may lead nowhere. Go itself gives the first one two seconds.
+// dial tries the addresses of a host name in quick succession, because some may be unreachable. Go's own dialer would wait two seconds for
+// the first one.
 func dial(ctx context.Context, address string, until time.Time) (net.Conn, error) {
 	ctx, done := context.WithDeadline(ctx, until)
 	defer done()

@@ -12,58 +12,61 @@ import (
 )
 
 const (
-	idleMax = 5 * time.Minute        // a node closes idle connections after ten
-	idleMin = 100 * time.Millisecond // before that nobody looks whether it is still open: that costs a twentieth of a call
+	idleMax = 5 * time.Minute        // how long an idle connection is reused; a node closes it after ten minutes
+	idleMin = 100 * time.Millisecond // A connection that was idle for less is not checked before use, because the check adds 5% to a call.
 	restMin = time.Second
 	restMax = 30 * time.Second
-	farMin  = 30 * time.Second // after the silence of an address that has never answered: behind published ports none does
-	farMax  = 10 * time.Minute
+	// The pause after a timeout at an address that has never responded. Behind published ports, no advertised address is reachable.
+	farMin = 30 * time.Second
+	farMax = 10 * time.Minute
 
-	openingMin = 2 * time.Second        // for a connection, however little time each call has
-	slice      = 250 * time.Millisecond // until a call that waits for its turn looks for another node
+	openingMin = 2 * time.Second        // the time allowed for opening a connection, however short the calls' timeouts are
+	slice      = 250 * time.Millisecond // the interval at which a call that waits for a connection considers another node
 
-	glance = 100 * time.Millisecond // for a connection to such an address once one was silent; it goes on without the call
+	// Once an address that has never responded has timed out, calls wait only this long to connect to any such address. The connection attempt
+	// continues in the background.
+	farOpening = 100 * time.Millisecond
 
 	noAnswer     = "timed out waiting for a response"
 	noConnection = "timed out while connecting"
-	grace        = 100 * time.Millisecond // for what the node says about a time-out
+	grace        = 100 * time.Millisecond // extra time for the node's own timeout error to arrive
 )
 
-// lost: no answer will come. sent tells whether the node may have got the request.
+// lost describes an attempt that got no response. sent means that the node may have received the request.
 type lost struct {
-	why  string
-	sent bool
-	busy bool     // the node may be well
-	said *failure // by the node to hello
+	why     string
+	sent    bool
+	busy    bool     // whether the node is not at fault
+	refusal *failure // the error with which the node answered hello, if any
 }
 
 func (l *lost) Error() string { return l.why }
 
-// node is one node as a client sees it: its connections, and how long it is left alone after a failure.
+// node is the client's view of one node: its connections, and how long it is avoided after a failure.
 type node struct {
 	address string
 	caller  *caller
 	turns   turns
-	left    atomic.Bool // the ring: then no connection outlives its call
-	host    string      // for which its certificate is
-	named   bool        // by the program: it may stand for several
-	known   atomic.Bool // it has answered once
-	noTouch atomic.Bool // its last hello had an API version without touches
+	left    atomic.Bool // whether the node has left the ring, in which case connections are closed after use
+	host    string      // the host name that the node's certificate must match
+	named   bool        // whether this is a seed's host name, which may resolve to several nodes
+	known   atomic.Bool // whether the node has ever responded
+	noTouch atomic.Bool // whether its last hello reported an API version without touches
 
 	heartbeat heartbeat
 
 	mutex     sync.Mutex
-	idle      []*connection // the one used last is at the end
+	idle      []*connection // ordered by last use, the most recent last
 	busy      map[*connection]bool
 	restUntil time.Time
-	rest      time.Duration // 0: it is well
+	rest      time.Duration // the current pause after a failure, or 0 if the node is healthy
 	tried     bool
 	opening   map[*opening]bool
 	found     *lookup
-	silent    time.Time // it has answered nothing since a call was given up then
+	silent    time.Time // when a call was first abandoned, if the node has not responded since
 }
 
-// resting tells whether to ask others first. After each pause one call tries the node, while others go on without it.
+// resting reports whether other nodes should be tried first. After each pause one call probes this node, while the others still avoid it.
 func (n *node) resting() bool {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -78,13 +81,14 @@ func (n *node) resting() bool {
 	return false
 }
 
-// failed: a try there came to nothing. All idle connections are closed: they may be as dead.
+// failed records a failed attempt, and reports whether the node was healthy until now. It closes the idle connections, which may be dead
+// too.
 func (n *node) failed(silent bool) (first bool) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	now := time.Now()
 	if n.rest != 0 && !n.tried && now.Before(n.restUntil) {
-		return false // calls that fail together are one failure
+		return false // Calls that were in flight together count as one failure.
 	}
 	first, n.tried = n.rest == 0, false
 	least, most := restMin, restMax
@@ -112,7 +116,8 @@ func (n *node) answered() (back bool) {
 	return back
 }
 
-// unanswered: a call was given up before the node was late. True if it hangs: where all calls end so soon, nobody else finds out.
+// unanswered records a call that ended too early to blame the node. It returns true once the node has been silent for long enough to count
+// as hanging, which an application that uses only short timeouts would otherwise never detect.
 func (n *node) unanswered() bool {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -122,15 +127,15 @@ func (n *node) unanswered() bool {
 	return time.Since(n.silent) >= tryMin
 }
 
-// failing tells whether it has failed, and not answered since.
+// failing reports whether the node has failed and not responded since.
 func (n *node) failing() bool {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	return n.rest != 0
 }
 
-// turn waits for the right to a connection, as long as the call has time: that others have all of them is no failure of the node.
-// errAgain: it has failed meanwhile, and others are well.
+// turn waits for a connection slot until the call's deadline. A lack of free slots is not the node's fault. Unless stay is set, turn
+// returns errAgain if the node fails in the meantime and another node is healthy.
 func (n *node) turn(l *limit, stay bool) *lost {
 	mine := n.turns.ask(l.end)
 	if mine == nil {
@@ -161,16 +166,17 @@ func (n *node) turn(l *limit, stay bool) *lost {
 	}
 }
 
-// opening is a connection on its way. It has a time of its own: the call that wants it may end before, and the next one takes it.
+// opening is a connection that is being opened. It has its own deadline, so if the call that started it ends first, another call can adopt
+// it.
 type opening struct {
 	done   chan struct{}
 	made   *connection
 	err    *lost
-	wanted bool // by a call, which has the slot
+	wanted bool // whether a call is waiting for this connection
 }
 
-// take gives a connection for one call that has had its turn: put it back with give.
-func (n *node) take(ctx context.Context, until time.Time) (*connection, *lost) {
+// acquire returns a connection for a call that holds a slot from turn. The call must hand it back with release.
+func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost) {
 	if found := n.pop(); found != nil {
 		return found, nil
 	}
@@ -182,7 +188,7 @@ func (n *node) take(ctx context.Context, until time.Time) (*connection, *lost) {
 		}
 	}
 	if coming != nil {
-		n.turns.over() // it has one already
+		n.turns.over() // The adopted connection already has a slot, so free this call's own.
 		coming.wanted = true
 	} else {
 		coming = &opening{done: make(chan struct{}), wanted: true}
@@ -217,7 +223,7 @@ func (n *node) take(ctx context.Context, until time.Time) (*connection, *lost) {
 
 func (n *node) open(coming *opening, until time.Time) {
 	made, err := n.connect(until)
-	// Where calls are cancelled sooner than this, none may be there to hear that the node hangs.
+	// If calls are cancelled sooner than a connection times out, none may be left to notice that the node hangs.
 	if wanted := n.opened(coming, made, err); !wanted && err != nil && !err.busy && n.known.Load() {
 		n.failed(true)
 	}
@@ -257,8 +263,8 @@ func (n *node) pop() *connection {
 	return nil
 }
 
-// give puts a connection back, or closes it after anything but an answer.
-func (n *node) give(c *connection, good bool) {
+// release returns a connection to the pool if it is good, and otherwise closes it. It also frees the slot.
+func (n *node) release(c *connection, good bool) {
 	n.mutex.Lock()
 	delete(n.busy, c)
 	if good = good && !n.left.Load() && !n.caller.isClosed(); good {
@@ -271,25 +277,25 @@ func (n *node) give(c *connection, good bool) {
 	n.turns.over()
 }
 
-// giveAfter puts a connection back behind an answer, or the error that came in its place.
-func (n *node) giveAfter(c *connection, err error) {
+// releaseAfter releases a connection after an exchange that ended with err, or successfully if err is nil.
+func (n *node) releaseAfter(c *connection, err error) {
 	if err == errLate {
 		n.leave(c)
 		return
 	} else if err == nil {
-		n.heard()
+		n.noteResponse()
 	}
-	n.give(c, err == nil)
+	n.release(c, err == nil)
 }
 
-// heard: it does not hang, though calls may have too little time for it.
-func (n *node) heard() {
+// noteResponse records that the node does not hang, although calls may have too little time for it.
+func (n *node) noteResponse() {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	n.silent = time.Time{}
 }
 
-// leave drops the answer to a call that had no time for it, when it comes. Then the connection serves others.
+// leave discards the late response to a call that has timed out, in the background, and then returns the connection to the pool.
 func (n *node) leave(c *connection) {
 	go func() {
 		_ = c.SetDeadline(time.Now().Add(openingMin))
@@ -301,11 +307,11 @@ func (n *node) leave(c *connection) {
 		if err == errLate {
 			err = errors.New(noAnswer)
 		}
-		n.giveAfter(c, err)
+		n.releaseAfter(c, err)
 	}()
 }
 
-// close ends the idle connections, or all.
+// close closes the idle connections, and with all also those in use.
 func (n *node) close(all bool) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -320,7 +326,7 @@ func (n *node) close(all bool) {
 	}
 }
 
-// dial opens a connection on which nothing was said yet.
+// dial opens a connection without sending hello.
 func (n *node) dial(until time.Time) (*connection, *lost) {
 	plain, err := dial(n.caller.closing, n.address, until.Add(grace))
 	if err != nil {
@@ -334,7 +340,7 @@ func (n *node) dial(until time.Time) (*connection, *lost) {
 	return made, nil
 }
 
-// connect opens a connection. A process that hangs still takes connections: so nothing is sent before it has answered hello.
+// connect opens a connection and waits for the response to hello, because a process that hangs still accepts connections.
 func (n *node) connect(until time.Time) (*connection, *lost) {
 	began := time.Now()
 	made, why := n.dial(until)
@@ -348,7 +354,7 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 	default:
 		n.heartbeat.noteHandshake(time.Since(began))
 		n.noTouch.Store(made.hello.apiVersion < touchSince)
-		if n.heard(); !n.known.Swap(true) {
+		if n.noteResponse(); !n.known.Swap(true) {
 			n.answered()
 		}
 		return made, nil
@@ -357,27 +363,27 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 	return nil, why
 }
 
-// greet sends hello, and keeps what the node says of itself.
+// greet sends hello and stores the response.
 func (c *connection) greet(ctx context.Context, until time.Time) *lost {
 	c.out.begin("hello", c.next())
 	c.out.greet()
 	c.out.end()
 	bad, err := c.ask(ctx, until, func(r *reader) { c.hello = r.hello() })
 	if bad != nil {
-		return &lost{why: bad.detail, said: bad}
+		return &lost{why: bad.detail, refusal: bad}
 	} else if err != nil {
 		return &lost{why: reason(err)}
 	}
 	return nil
 }
 
-// greet says who calls.
+// greet writes the fields of a HelloRequest.
 func (w *writer) greet() {
 	w.text(helloRequestClient, "ashlar-go "+Version)
 	w.i32(helloRequestApiVersion, apiVersion)
 }
 
-// reason gives the error of a socket without the addresses, which stand before it.
+// reason returns the message of a socket error without its addresses, because the node's address already precedes it in an Error.
 func reason(err error) string {
 	var timeout net.Error
 	if errors.As(err, &timeout) && timeout.Timeout() {

@@ -15,7 +15,7 @@ import (
 
 // The tests in this file need the nodes in ASHLAR_TEST_NODES, with the tables of tests/process/cases_node_and_go.py, which runs them.
 
-const clockSlack = 500 * time.Millisecond // less than rounding up to a second would add
+const clockSlack = 500 * time.Millisecond // This is less than rounding up to a second would add.
 
 func nodesOfTest(t *testing.T) string {
 	nodes := os.Getenv("ASHLAR_TEST_NODES")
@@ -56,8 +56,8 @@ func atOnceInTest(t *testing.T, count int, work func(at int) error) {
 	}
 }
 
-// A waiter that has lost a turn reads the key a few times a second, so the bound allows for the time that a busy machine takes.
-func TestNodesServeATurnAtALockWithFewRequests(t *testing.T) {
+// A waiter that has lost the race for the lock reads the key a few times a second, so the bound grows with the elapsed time.
+func TestNodesServeEachLockAcquisitionWithFewRequests(t *testing.T) {
 	for _, stores := range []int{1, 4, 20, 100} {
 		var requests, inside atomic.Int64
 		ctx, tables, began := context.Background(), make([]*Table[[]byte], stores), time.Now()
@@ -86,7 +86,7 @@ func TestNodesServeATurnAtALockWithFewRequests(t *testing.T) {
 	}
 }
 
-func TestNodesServeTheFunctionOfUpdateOnOneConnection(t *testing.T) {
+func TestNodesServeACallInsideUpdateWithOneConnection(t *testing.T) {
 	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{Connections: 1}).Table("serial")
 	atOnceInTest(t, 50, func(at int) error {
 		_, err := table.Update(ctx, fmt.Sprint("go/update-", at), func([]byte) ([]byte, error) {
@@ -177,7 +177,7 @@ func TestNodesRemoveManyKeysWithFewReads(t *testing.T) {
 	}
 }
 
-func TestNodesAndMemoryTellWhenACounterExpires(t *testing.T) {
+func TestNodesAndMemoryReportWhenACounterExpires(t *testing.T) {
 	const twoHours = TTL(2 * time.Hour)
 	for _, nodes := range []string{"memory://expiry", nodesOfTest(t)} {
 		ctx, store := context.Background(), storeOfTest(t, nodes, Options{})
@@ -209,7 +209,7 @@ func TestNodesAndMemoryTellWhenACounterExpires(t *testing.T) {
 	}
 }
 
-func TestNodesTellWhenASettledCounterExpires(t *testing.T) {
+func TestNodesReportWhenASettledCounterExpires(t *testing.T) {
 	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{}).Table("serial")
 	in, err := incrementOf(1, []IncrementOption{TTL(time.Hour)})
 	succeeds(t, err)

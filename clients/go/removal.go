@@ -8,7 +8,7 @@ import (
 
 // Nodes take one key in each remove. To remove many, the library reads the keys in batches and sends the removes concurrently.
 const (
-	removedAlone      = 8 // the first keys, so that a missing permission or an outage fails one request instead of many
+	removedAlone      = 8 // The first keys are removed one at a time, so that a missing permission or an outage fails one request instead of many.
 	removedConcurrent = 16
 	removalBatch      = 1000
 )
@@ -19,7 +19,7 @@ type removal struct {
 	begun int
 
 	mutex   sync.Mutex
-	count   int // of the keys that had a value and were removed
+	count   int // the number of keys that had a value and were removed
 	failed  map[string]error
 	stopped error // why no more requests are sent
 }
@@ -83,7 +83,7 @@ func (r *removal) listed(ctx context.Context, c *cursor) error {
 	return r.stopped
 }
 
-// keys removes the current values, and notes every key that may be left.
+// keys removes the current values, and records every key that may remain.
 func (r *removal) keys(ctx context.Context, keys []string) {
 	var read map[string]found
 	if r.begun >= removedAlone {
@@ -102,13 +102,13 @@ func (r *removal) keys(ctx context.Context, keys []string) {
 		case r.stopped != nil:
 		case errors.Is(err, ErrNotAuthorized): // A permission applies to the whole table.
 			r.stopped = err
-		case !errors.Is(err, ErrRejected): // The other keys would have to wait as long.
+		case !errors.Is(err, ErrRejected): // The remaining keys would probably time out too.
 			r.stopped = &Error{Code: CodeUnavailable, kind: ErrUnavailable, why: "not sent"}
 		}
 	})
 }
 
-// read returns what one batch could read. Any other key is read when it is removed, if that is needed, which reports the error.
+// read returns the keys that one batch could read. Any other key is read again when it is removed, which then reports its error.
 func (r *removal) read(ctx context.Context, keys []string) map[string]found {
 	t := r.table
 	if r.stopped != nil || t.isSerial() || t.caller.mayNotRead(t.name) {

@@ -49,7 +49,7 @@ func (t *Table[T]) remove(l *limit, key string, context []byte) ([]byte, bool, e
 	q := t.request("remove", key, removeRequestOptions, func(w *writer) { w.bytes(removeRequestContext, context) })
 	q.write = true
 	out, unsure, err := t.caller.send(l, q)
-	if t.isConflict(err) { // what was read is not there any more: perhaps by a try whose answer was lost
+	if t.isConflict(err) { // The version that was read is gone, perhaps because an attempt whose response was lost removed it.
 		if !unsure {
 			return nil, false, nil
 		}

@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// ring tells which nodes own a key. It never changes: a newer one takes its place.
+// ring routes keys to their replicas. It is immutable, and is replaced as a whole.
 type ring struct {
 	epoch, addresses int64
 	partitioner      string
-	datacentre       string // whose nodes are asked first
+	datacentre       string // the data centre whose nodes are tried first
 	claims           []claim
 	members          []member
 	remote           map[string]bool      // the IDs of the members of other data centres; empty if the client's has no members
-	tables           map[string]ringTable // those that are not as usual
-	nodes            []*node              // the members, then those that only the program named
-	whole            bool                 // all that the node told could be read; else it is to be asked again
+	tables           map[string]ringTable // the tables that are serial or have key groups
+	nodes            []*node              // the members, followed by the seeds that are not members
+	whole            bool                 // whether all members and claims were usable; if not, the ring is fetched again
 }
 
-// has tells whether the node is a member.
+// has reports whether the node is a member.
 func (r *ring) has(n *node) bool {
 	for at := range r.members {
 		if r.members[at].node == n {
@@ -64,7 +64,7 @@ func (r *ring) candidates(q *request) (nodes []*node) {
 	return nodes
 }
 
-// known gives the node with this address; nil: there is none.
+// known returns the node with this address, or nil.
 func (r *ring) known(address string) *node {
 	for _, one := range r.nodes {
 		if one.address == address {
@@ -74,7 +74,7 @@ func (r *ring) known(address string) *node {
 	return nil
 }
 
-// seed sets the nodes: the members, then those that the program named.
+// seed sets nodes to the members, followed by the seeds that are not members.
 func (r *ring) seed(seeds []*node) {
 	r.nodes = nil
 	named := map[string]bool{}
@@ -92,14 +92,15 @@ func (r *ring) seed(seeds []*node) {
 	}
 }
 
-// readable tells whether an address is host:port. A node may give none for a member that it has not heard since its start.
+// readable reports whether an address has the form host:port. A node may report no address for a member that it has not heard from since it
+// started.
 func readable(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	number, wrong := strconv.ParseUint(port, 10, 16)
 	return err == nil && wrong == nil && host != "" && number > 0
 }
 
-// reachedAt is where the program reaches a node that calls itself so: the map has host:port, or the host alone.
+// reachedAt translates an advertised address with Options.Addresses, whose keys are either host:port or a host alone.
 func reachedAt(address string, reached map[string]string) string {
 	host, port, err := net.SplitHostPort(address)
 	other, is := reached[address]
@@ -115,7 +116,7 @@ func reachedAt(address string, reached map[string]string) string {
 	return net.JoinHostPort(strings.Trim(other, "[]"), port)
 }
 
-// clean passes over what cannot be read: the member before it on the circle takes its keys meanwhile.
+// clean drops unusable members and claims, so their keys go to the previous member on the ring for now.
 func (r *ring) clean(reached map[string]string) {
 	told, claims := r.members, r.claims
 	r.members, r.claims = nil, nil
@@ -147,7 +148,7 @@ type member struct {
 }
 
 type ringTable struct {
-	separator string // of its groups; empty: it has none
+	separator string // the separator of the table's key groups, or empty if it has none
 	serial    bool
 }
 
@@ -231,7 +232,7 @@ func (r *reader) claim() (c claim) {
 	return c
 }
 
-// groupOf gives what places a key. True: that places all keys which begin so, too.
+// groupOf returns the partition key of a key or a prefix, and whether all keys that begin with it share that partition key.
 func (r *ring) groupOf(table, key string) (string, bool) {
 	if at := strings.Index(key, r.tables[table].separator); at > 0 {
 		return key[:at], true
@@ -239,7 +240,7 @@ func (r *ring) groupOf(table, key string) (string, bool) {
 	return key, false
 }
 
-// groupOfAll gives what places all the items, if they are of one group.
+// groupOfAll returns the partition key of the items, and whether they all belong to one key group.
 func (r *ring) groupOfAll(table string, items []item) (string, bool) {
 	first, _ := r.groupOf(table, items[0].key)
 	for _, one := range items {
@@ -250,7 +251,7 @@ func (r *ring) groupOfAll(table string, items []item) (string, bool) {
 	return first, r.tables[table].separator != ""
 }
 
-// placeOf gives the claim that holds the keys of a request, unless any node serves it.
+// placeOf returns the index of the claim that contains the keys of a request, or false if the request can go to any node.
 func (r *ring) placeOf(q *request) (int, bool) {
 	if q.routed {
 		group, _ := r.groupOf(q.table, q.key)
@@ -264,7 +265,7 @@ func (r *ring) placeOf(q *request) (int, bool) {
 	return 0, false
 }
 
-// place gives the claim that holds the key, unless any node serves it.
+// place returns the index of the claim that contains the key, or false if the client cannot compute its token.
 func (r *ring) place(key string) (int, bool) {
 	token, longest := xxh3, hashedMax
 	switch r.partitioner {
@@ -282,8 +283,8 @@ func (r *ring) place(key string) (int, bool) {
 	return (at + len(r.claims) - 1) % len(r.claims), true
 }
 
-// walk calls ask for the owners of a claim and then for all other nodes, those of the own data centre first, until it is true.
-// A node may come several times. In a serial table the first owner leads, however far away it is.
+// walk visits the nodes in ring order from a claim, those of the client's data centre first, and returns the first for which ask is true. A
+// node may be visited several times. In a serial table the first replica is the leader, so it comes first in any data centre.
 func (r *ring) walk(place int, serial bool, ask func(*node) bool) *node {
 	for _, near := range [2]bool{true, false} {
 		for at := range r.claims {

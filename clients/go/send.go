@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// sending is one call with its tries so far. Its methods are the rules for repeats: whether, where and when.
+// sending is a call with its attempts so far. Its methods decide whether, where and when to retry.
 type sending struct {
 	*caller
 	l     *limit
@@ -13,25 +13,25 @@ type sending struct {
 	trace string
 
 	tries      []Try
-	asked      []*node       // since all were asked last
-	next       *node         // is asked next; nil: whichever is best
-	knownFirst bool          // nodes that have ever answered come before others
-	unsure     bool          // a try may have written
-	stayUntil  time.Time     // at the node that says when to come again
-	backoff    time.Duration // the longest pause before the next try
+	asked      []*node       // the nodes that were tried in the current round
+	next       *node         // the node to try next, or nil to choose the best one
+	knownFirst bool          // whether to prefer nodes that have responded before
+	unsure     bool          // whether an attempt may have been applied
+	stayUntil  time.Time     // until when to keep retrying at a node that has asked for a pause
+	backoff    time.Duration // the upper bound of the pause before the next attempt
 }
 
-// setback is a try that did not help.
+// setback describes a failed attempt.
 type setback struct {
-	lost *lost // nil: the node has answered
-	code Code  // 0: no node said why
-	why  string
-	wait time.Duration // before the next try
-	told bool          // the node is well, has too much to do, and says when to come again
+	lost      *lost // nil if the node has responded
+	code      Code  // 0 if the node returned no error code
+	why       string
+	wait      time.Duration // the pause before the next attempt
+	throttled bool          // whether the node is healthy but overloaded, and has said when to retry
 }
 
-// send makes a call: it asks until there is an answer that stands, or the deadline has come. unsure: an earlier try may have
-// written, too.
+// send sends a request, retrying and failing over until it succeeds, fails permanently or reaches its deadline. unsure means that an
+// earlier attempt may have been applied too.
 func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) {
 	if err := l.cancelled(); err != nil {
 		return out, false, err
@@ -56,7 +56,7 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		}
 		s.tries = append(s.tries, Try{n.address, bad.why})
 		s.blame(n, bad)
-		why := s.hopeless(bad)
+		why := s.reasonToStop(bad)
 		if why == "" {
 			s.plan(n, bad)
 			why = s.await(bad)
@@ -64,7 +64,8 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		if why != "" {
 			return found{}, s.unsure, s.failure(why, bad)
 		}
-		if q.repeated = q.repeated || s.unsure; s.settles() && !s.unsure { // a busy key may have forgotten requests as old as this one by now
+		// If no attempt was applied, use a new ID, because a busy key rejects IDs that are too old.
+		if q.repeated = q.repeated || s.unsure; s.settles() && !s.unsure {
 			if q.id, err = newID(); err != nil {
 				return found{}, false, err
 			}
@@ -72,12 +73,12 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 	}
 }
 
-// ask makes one try, and tells the program of it.
+// ask makes one attempt, and reports it to the OnCall hook.
 func (s *sending) ask(out *found) (*node, *setback) {
 	for {
 		n := s.next
 		if !s.isBound() {
-			s.next = nil // it may have failed or left meanwhile
+			s.next = nil // If this loop repeats, choose afresh, because the node may have failed or left.
 		}
 		isGuess := n == nil && s.ring.Load().epoch == 0
 		if n == nil {
@@ -90,19 +91,19 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		if s.options.OnCall != nil {
 			began = time.Now()
 		}
-		said, sent, fault := s.try(s.l, n, s.isBound(), isGuess, s.q, s.trace, out)
+		refusal, sent, fault := s.try(s.l, n, s.isBound(), isGuess, s.q, s.trace, out)
 		if fault == errAgain {
 			if s.l.left() > 0 && s.l.ctx.Err() == nil {
 				continue
 			}
 			fault = &lost{why: "the node did not return the ring", busy: true}
 		}
-		if said != nil {
-			noteTiming(s.l.ctx, said.timing)
+		if refusal != nil {
+			noteTiming(s.l.ctx, refusal.timing)
 		} else if fault == nil {
 			noteTiming(s.l.ctx, out.timing)
 		}
-		bad := s.setback(said, fault)
+		bad := s.setback(refusal, fault)
 		if s.options.OnCall != nil {
 			event := Event{Call: s.q.call, Table: s.q.table, Node: n.address, Try: len(s.tries) + 1, Duration: time.Since(began), Bytes: sent}
 			if bad != nil {
@@ -114,27 +115,27 @@ func (s *sending) ask(out *found) (*node, *setback) {
 	}
 }
 
-// isBound tells that one node may have taken the change of a value that merges: no other knows it again.
+// isBound reports whether a node may have applied this CRDT operation. Only that node can recognise a retry.
 func (s *sending) isBound() bool { return s.q.operation && s.unsure }
 
-// settles tells that it is the write of one key in a serial table.
+// settles reports whether the request is a single-key write to a serial table, whose outcome can be settled.
 func (s *sending) settles() bool { return s.q.write && s.q.routed && s.isSerial(s.q.table) }
 
-// setback is nil after a good answer. It notes whether the try may have written.
-func (s *sending) setback(said *failure, fault *lost) *setback {
-	if said == nil && fault == nil {
+// setback classifies the result of an attempt, and returns nil for a success. It also records whether the attempt may have been applied.
+func (s *sending) setback(refusal *failure, fault *lost) *setback {
+	if refusal == nil && fault == nil {
 		return nil
 	}
 	bad := &setback{lost: fault}
 	if fault != nil {
-		bad.why, said = fault.why, fault.said
+		bad.why, refusal = fault.why, fault.refusal
 		s.unsure = s.unsure || s.q.write && fault.sent
 	} else {
-		s.unsure = s.unsure || s.q.write && said.landed
+		s.unsure = s.unsure || s.q.write && refusal.landed
 	}
-	if said != nil {
-		bad.code, bad.why, bad.wait = said.code, said.detail, time.Duration(said.afterMs)*time.Millisecond
-		bad.told = fault == nil && bad.code == CodeOverloaded && bad.wait > 0
+	if refusal != nil {
+		bad.code, bad.why, bad.wait = refusal.code, refusal.detail, time.Duration(refusal.afterMs)*time.Millisecond
+		bad.throttled = fault == nil && bad.code == CodeOverloaded && bad.wait > 0
 		if bad.code == CodeNotFound && s.isNew(s.q.table) {
 			bad.code = CodeUnavailable
 		}
@@ -151,11 +152,11 @@ func (s *sending) succeeded(n *node) {
 	}
 }
 
-// blame lets the node rest, if the setback is its fault.
+// blame marks the node as failed if the setback is its fault.
 func (s *sending) blame(n *node, bad *setback) {
 	silent := bad.lost != nil && !bad.lost.busy
 	switch {
-	case s.l.ctx.Err() != nil || bad.lost != nil && s.l.left() <= 0: // the call ended before the node was late
+	case s.l.ctx.Err() != nil || bad.lost != nil && s.l.left() <= 0: // The call ended too early to show that the node hangs.
 		if silent && n.unanswered() {
 			s.rest(n, noAnswer)
 		}
@@ -165,8 +166,8 @@ func (s *sending) blame(n *node, bad *setback) {
 	}
 }
 
-// hopeless says why there is no other try; empty if there may be one.
-func (s *sending) hopeless(bad *setback) string {
+// reasonToStop returns why the request must not be retried, or the empty string if it may be.
+func (s *sending) reasonToStop(bad *setback) string {
 	switch {
 	case s.l.ctx.Err() != nil:
 		return s.l.ctx.Err().Error()
@@ -188,10 +189,10 @@ func (s *sending) hopeless(bad *setback) string {
 	return ""
 }
 
-// plan sets where the next try goes, and in bad.wait when.
+// plan chooses the node for the next attempt, and stores the pause before it in bad.wait.
 func (s *sending) plan(n *node, bad *setback) {
 	everybody := false
-	if bad.told && s.stays() {
+	if bad.throttled && s.stays() {
 		s.next = n
 	} else {
 		everybody = s.leave(n)
@@ -204,7 +205,8 @@ func (s *sending) plan(n *node, bad *setback) {
 	}
 }
 
-// stays tells whether to come again to a node that says when: for a quarter of the time. A table's limit is the same at the others.
+// stays reports whether to retry at a node that has asked for a pause. A call stays for a quarter of its remaining time, because a table's
+// rate limit is the same on all nodes.
 func (s *sending) stays() bool {
 	if s.stayUntil.IsZero() {
 		s.stayUntil = time.Now().Add(s.l.left() / 4)
@@ -212,13 +214,13 @@ func (s *sending) stays() bool {
 	return time.Now().Before(s.stayUntil)
 }
 
-// leave lets the next try go to another node, where one can take it. True: all have been asked.
+// leave sends the next attempt to another node if possible, and reports whether all nodes have now been tried.
 func (s *sending) leave(n *node) bool {
 	s.stayUntil = time.Time{}
 	if s.isBound() {
 		s.next = n
 	}
-	s.knownFirst = s.knownFirst || !n.known.Load() // others may be as far out of reach
+	s.knownFirst = s.knownFirst || !n.known.Load() // Other addresses that have never responded may be unreachable too.
 	s.asked = append(s.asked, n)
 	everybody := s.isBound() || len(s.asked) >= len(s.ring.Load().candidates(s.q))
 	if everybody {
@@ -228,16 +230,16 @@ func (s *sending) leave(n *node) bool {
 	return everybody
 }
 
-// await waits for the next try; or it says why there is none.
+// await pauses before the next attempt, or returns the reason why there can be none.
 func (s *sending) await(bad *setback) string {
 	if s.l.left() <= bad.wait {
 		return "the call timed out"
 	}
-	if !bad.told { // else one table at its limit would use up the repeats of all
-		if s.budget.Load() < repeatCost {
+	if !bad.throttled { // Retries after a rate limit are not charged, or one throttled table would use up the store's whole budget.
+		if s.budget.Load() < retryCost {
 			return "retries are suspended because too many calls are failing"
 		}
-		s.budget.Add(-repeatCost)
+		s.budget.Add(-retryCost)
 	}
 	if err := s.pause(s.l, bad.wait); err != nil {
 		return err.Error()
@@ -248,7 +250,8 @@ func (s *sending) await(bad *setback) string {
 }
 
 func (s *sending) failure(why string, last *setback) error {
-	if s.q.overwrites && last.code == CodeNotAuthorized { // it has no right at all, and may get both
+	// A client whose overwrite is denied can neither read nor write. It may be granted both, so its next write should try to read again.
+	if s.q.overwrites && last.code == CodeNotAuthorized {
 		s.unread.Delete(s.q.table)
 	}
 	cause := s.l.ctx.Err()

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The second run finds the tables of the first one, as the tests of an application do that share an address.
+// The second run sees the tables of the first, as the tests of an application do if they share an address.
 func TestMemoryFollowsAFakeClock(t *testing.T) {
 	for run := 0; run < 2; run++ {
 		synctest.Test(t, func(t *testing.T) {

@@ -16,7 +16,7 @@ type Table[T any] struct {
 	encode func(T) ([]byte, error)
 	decode func([]byte) (T, error)
 	merge  func([]T) (T, error)
-	latest bool // of several values the last one counts
+	latest bool // whether the latest sibling wins
 }
 
 // Values returns a table that converts its values with encode and decode.
@@ -68,8 +68,8 @@ func (t *Table[T]) Name() string { return t.name }
 // default TTL with a fraction of a second.
 type TTL time.Duration
 
-// lifeOf is how long the next value lives: as asked, or else as the last one.
-func lifeOf(kept lifetime, ttl []TTL) (span, error) {
+// spanOfWrite returns the expiry for a write: the TTL if one is given, and otherwise kept.
+func spanOfWrite(kept lifetime, ttl []TTL) (span, error) {
 	switch {
 	case len(ttl) == 0:
 		return span{end: kept}, nil
@@ -93,20 +93,20 @@ func (t *Table[T]) read(l *limit, key string) (found, error) {
 	return t.find(l, t.request("get", key, getRequestOptions, nil))
 }
 
-// glance is a read for a write that has to know of the key, but not its values: they come empty.
-func (t *Table[T]) glance(l *limit, key string) (found, error) {
+// readContext reads the causal context and the metadata of a key, without its values.
+func (t *Table[T]) readContext(l *limit, key string) (found, error) {
 	q := t.request("get", key, getRequestOptions, nil)
 	q.after = func(w *writer) { w.flag(getRequestWithoutValues) }
 	return t.find(l, q)
 }
 
-// before is the glance of a put or a remove. blind: the node shall replace whatever is there. That is for a program that may not
-// read, and for serial tables, where it is safe to repeat and a context would be a condition.
+// before makes the read that precedes a put or a remove. blind means that the write should overwrite unconditionally. That is so without
+// the read permission, and in a serial table, where overwrites are safe to retry and a context would make the write conditional.
 func (t *Table[T]) before(l *limit, key string) (out found, blind bool, err error) {
 	if t.isSerial() || t.caller.mayNotRead(t.name) {
 		return out, true, nil
 	}
-	if out, err = t.glance(l, key); t.caller.refusesReads(t.name, err) || err == nil && out.serial {
+	if out, err = t.readContext(l, key); t.caller.refusesReads(t.name, err) || err == nil && out.serial {
 		return out, true, nil
 	}
 	return out, false, err
@@ -127,12 +127,12 @@ func (t *Table[T]) find(l *limit, q *request) (found, error) {
 	return out, err
 }
 
-// ready comes before a write that no get came before: only a get tells whether the latest write wins.
+// ready ensures that the table has been read once before a write, because only a read reveals whether it is a last_write_wins table.
 func (t *Table[T]) ready(l *limit, key string) error {
 	if _, known := t.caller.wins.Load(t.name); known {
 		return nil
 	}
-	_, err := t.glance(l, key)
+	_, err := t.readContext(l, key)
 	return err
 }
 
@@ -151,16 +151,16 @@ func (t *Table[T]) Get(ctx context.Context, key string) (e *Entry[T], err error)
 	return t.entry(key, out)
 }
 
-// write replaces what the context covers, and gives the context of the new value.
-func (t *Table[T]) write(l *limit, key string, value, context []byte, life span) ([]byte, error) {
+// write replaces the versions that the context covers, and returns the context of the new value.
+func (t *Table[T]) write(l *limit, key string, value, context []byte, expiry span) ([]byte, error) {
 	if err := t.ready(l, key); err != nil {
 		return nil, err
 	}
-	out, _, err := t.caller.send(l, t.replacing(&putCall, key, value, context, life))
+	out, _, err := t.caller.send(l, t.replacing(&putCall, key, value, context, expiry))
 	return out.context, err
 }
 
-// replacement is a call that puts a value in the place of another, and the numbers of its fields.
+// replacement has the name and the Thrift field IDs of a call that replaces a value.
 type replacement struct {
 	call                                         string
 	value, context, ttl, options, expires, ttlMs int
@@ -171,16 +171,16 @@ var (
 	putIfCall = replacement{"put_if", putIfRequestValue, putIfRequestExpected, putIfRequestTtlS, putIfRequestOptions, putIfRequestExpiresUs, putIfRequestTtlMs}
 )
 
-// replacing makes a request that puts a value in the place of what the context covers.
-func (t *Table[T]) replacing(at *replacement, key string, value, context []byte, life span) *request {
+// replacing builds a request that replaces the versions that the context covers.
+func (t *Table[T]) replacing(at *replacement, key string, value, context []byte, expiry span) *request {
 	q := t.request(at.call, key, at.options, func(w *writer) {
 		w.bytes(at.value, value)
 		w.bytes(at.context, context)
-		life.ttl(w, at.ttl)
+		expiry.ttl(w, at.ttl)
 	})
 	q.after = func(w *writer) {
-		life.expires(w, at.expires)
-		life.exact(w, at.ttlMs)
+		expiry.expires(w, at.expires)
+		expiry.exact(w, at.ttlMs)
 	}
 	q.write = true
 	return q
@@ -201,7 +201,7 @@ func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (er
 	if err != nil {
 		return err
 	}
-	life, err := lifeOf(ofTheTable, ttl)
+	expiry, err := spanOfWrite(ofTheTable, ttl)
 	if err != nil {
 		return err
 	}
@@ -209,24 +209,24 @@ func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (er
 	if err != nil {
 		return err
 	}
-	if err = t.putOnce(l, key, data, life); isCrowded(err) {
-		err = t.putOnce(l, key, data, life)
+	if err = t.putOnce(l, key, data, expiry); isCrowded(err) {
+		err = t.putOnce(l, key, data, expiry)
 	}
 	return err
 }
 
-func (t *Table[T]) putOnce(l *limit, key string, data []byte, life span) error {
+func (t *Table[T]) putOnce(l *limit, key string, data []byte, expiry span) error {
 	before, blind, err := t.before(l, key)
 	if blind {
 		q := t.request("put", key, putRequestOptions, func(w *writer) {
 			w.bytes(putRequestValue, data)
 			w.flag(putRequestOverwrite)
-			life.ttl(w, putRequestTtlS)
+			expiry.ttl(w, putRequestTtlS)
 		})
-		q.after = func(w *writer) { life.exact(w, putRequestTtlMs) }
+		q.after = func(w *writer) { expiry.exact(w, putRequestTtlMs) }
 		_, err = t.overwrite(l, q)
 	} else if err == nil {
-		_, err = t.write(l, key, data, before.context, life)
+		_, err = t.write(l, key, data, before.context, expiry)
 	}
 	return err
 }
@@ -238,13 +238,13 @@ func (t *Table[T]) overwrite(l *limit, q *request) (found, error) {
 	return out, err
 }
 
-// dataOf checks an entry that shall be saved, and gives the bytes of its value.
+// dataOf checks that an entry can be saved, and returns its encoded value.
 func (t *Table[T]) dataOf(e *Entry[T]) ([]byte, error) {
 	if err := e.of(t); err != nil {
 		return nil, err
 	}
 	data, err := t.bytesOf(e.Value)
-	if err == nil && e.unsettled != nil && bytes.Equal(data, e.unsettled) {
+	if err == nil && e.unresolved != nil && bytes.Equal(data, e.unresolved) {
 		return nil, &Error{kind: ErrSiblings, why: ErrSiblings.Error() + ": set Value before you save the entry"}
 	}
 	return data, err
@@ -266,27 +266,27 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	if err != nil {
 		return err
 	}
-	life, err := lifeOf(e.end, ttl)
+	expiry, err := spanOfWrite(e.end, ttl)
 	if err != nil {
 		return err
 	}
 	if err := t.ready(l, e.Key); err != nil {
 		return err
 	}
-	if t.isSerial() { // a put with the context of nothing would replace whatever has come since
-		stored, err := t.replaceIfUnchanged(l, e, data, life, false)
+	if t.isSerial() { // A plain put with an empty context would overwrite any value written since the read.
+		stored, err := t.replaceIfUnchanged(l, e, data, expiry, false)
 		if err == nil && !stored {
 			return &Error{Code: CodeConflict, kind: ErrRejected, why: "nothing was written, because the key has changed since the entry was read: read it again, or use Update"}
 		}
 		return err
 	}
-	context, err := t.write(l, e.Key, data, e.context, life)
-	if life.isOver(err) {
-		life = lastSecond
-		context, err = t.write(l, e.Key, data, e.context, life)
+	context, err := t.write(l, e.Key, data, e.context, expiry)
+	if expiry.isOver(err) {
+		expiry = lastSecond
+		context, err = t.write(l, e.Key, data, e.context, expiry)
 	}
 	if err == nil {
-		e.wrote(context, life)
+		e.wrote(context, expiry)
 	}
 	return err
 }
@@ -312,7 +312,7 @@ func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, er
 			return nil, err
 		}
 		if e, err = t.entry(key, before); t.merge == nil && errors.Is(err, ErrSiblings) {
-			e.Value, e.unsettled = e.Siblings[e.latest], nil
+			e.Value, e.unresolved = e.Siblings[e.latest], nil
 		} else if err != nil {
 			return e, err
 		}

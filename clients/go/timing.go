@@ -9,9 +9,10 @@ import (
 // Timing says where a request spent its time in the cluster. Nodes report it if the request was slow or its trace is sampled.
 type Timing struct {
 	Duration time.Duration // from the request's arrival at the node until the response
-	Cause    string        // of the longest wait: queue, disk, stall, network, silent, ring or unknown; empty if none exceeded a millisecond
-	Node     string        // the name of the node at which, or for which, the request waited
-	Waited   time.Duration // the length of that wait
+	// The cause of the longest wait: queue, disk, stall, network, silent, ring or unknown. It is empty if no wait exceeded a millisecond.
+	Cause  string
+	Node   string        // the name of the node at which, or for which, the request waited
+	Waited time.Duration // the length of that wait
 }
 
 // TimingOf returns the timing of a call's slowest request for which a node reported one. Pass it the context that the Around hook received,

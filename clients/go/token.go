@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// XXH3, 64 bits, seed 0 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md), for keys of up to hashedMax bytes: where a key
-// lies on the ring. Longer ones would take another algorithm; any node serves them.
+// This file computes the token of a key with 64-bit XXH3 and seed 0 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md). Keys of more than
+// hashedMax bytes would need another algorithm, so they are sent to any node.
 const hashedMax = 240
 
 const (
@@ -98,7 +98,7 @@ func xxh3(key string) uint64 {
 	return h ^ h>>32
 }
 
-// ordered is the first eight bytes as a number.
+// ordered returns the token for the ordered partitioner, which is the key's first eight bytes as a number.
 func ordered(key string) uint64 {
 	var first [8]byte
 	copy(first[:], key)

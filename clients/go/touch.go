@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	spare      = 1.25 // times the life that a touch asks for, as nodes give it
-	touches    = 3    // tries at a node that does not touch, while others write the key
+	spare      = 1.25 // Like a node, an emulated touch grants this multiple of the requested TTL.
+	touches    = 3    // the number of attempts to emulate a touch while other clients keep changing the key
 	touchSince = 7    // the first API version with touches
 )
 
-// mayIgnoreTouches tells that a member is too old for touches. No node of the cluster applies them then.
+// mayIgnoreTouches reports whether a member is too old for touches. No node of the cluster applies them then.
 func (c *caller) mayIgnoreTouches() bool {
 	for _, one := range c.ring.Load().nodes {
 		if one.noTouch.Load() {
@@ -23,10 +23,10 @@ func (c *caller) mayIgnoreTouches() bool {
 	return false
 }
 
-// Touch is a Get that also extends the value's TTL to at least life from now. The entry's Expires shows the resulting expiry.
-func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e *Entry[T], err error) {
+// Touch is a Get that also extends the value's TTL to at least ttl from now. The entry's Expires shows the resulting expiry.
+func (t *Table[T]) Touch(ctx context.Context, key string, ttl time.Duration) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Touch", t.name).end(&err)
-	asked, err := spanOf("the TTL of a touch", life)
+	asked, err := spanOf("the TTL of a touch", ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e
 		return nil, err
 	}
 	for try := 1; ; try++ {
-		wanted := time.Now().UnixMicro() + asked.ms()*1000 - int64(math.Min(float64(asked.ms())*100, 1e6)) // clocks differ a little
+		wanted := time.Now().UnixMicro() + asked.ms()*1000 - int64(math.Min(float64(asked.ms())*100, 1e6)) // Allow for a little clock skew.
 		q := t.request("get", key, getRequestOptions, nil)
 		q.after = func(w *writer) {
 			w.i64(getRequestTouchS, asked.seconds)
@@ -60,7 +60,7 @@ func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e
 		if errors.Is(err, ErrRejected) || errors.Is(err, context.Canceled) {
 			return nil, err
 		} else if stored || err != nil || try == touches {
-			return e, nil // the read stands, as when too few replicas take a touch
+			return e, nil // The read is valid either way, and Expires shows whether the TTL was extended.
 		}
 	}
 }

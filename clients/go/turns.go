@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// turns lets so many calls have a connection at a time. The others wait in the order in which their times end: a call that has read
-// already writes before others begin.
+// turns is a semaphore that limits how many calls have a connection to a node. Waiting calls are ordered by deadline, so a put that has
+// finished its read goes before newer calls.
 type turns struct {
 	mutex sync.Mutex
 	free  int
@@ -19,7 +19,7 @@ type turn struct {
 	come chan struct{} // closed when the turn has come
 }
 
-// ask gives the turn to wait for; nil: it has come already.
+// ask takes a free slot and returns nil, or else returns the turn to wait for.
 func (t *turns) ask(end time.Time) *turn {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
@@ -35,7 +35,7 @@ func (t *turns) ask(end time.Time) *turn {
 	return mine
 }
 
-// over ends a turn: the next one comes.
+// over frees a slot, which goes to the first waiting call.
 func (t *turns) over() {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
@@ -48,7 +48,7 @@ func (t *turns) over() {
 	t.queue = t.queue[1:]
 }
 
-// leave gives up a turn that may have come meanwhile.
+// leave withdraws a waiting call, and frees its slot if it has been given one in the meantime.
 func (t *turns) leave(mine *turn) {
 	t.mutex.Lock()
 	first := sort.Search(len(t.queue), func(at int) bool { return !t.queue[at].end.Before(mine.end) })

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-const pollFor = 30 * time.Second // after which an older node may have been upgraded
+const pollFor = 30 * time.Second // How long to poll after a node did not know wait_for_write. It may have been upgraded by then.
 
 // waiter waits until a key or a key group may have changed, for watches and for locks.
 type waiter struct {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// iterator has what watchers and followers share.
+// iterator holds the state that watchers and followers have in common.
 type iterator struct {
 	line  *dedicated
 	err   error
@@ -82,7 +82,7 @@ func (w *watch) next(ctx context.Context) (differing []found, ok bool) {
 				})
 			}
 			if err != nil {
-				w.waiter.mark = nil // The read is still due.
+				w.waiter.mark = nil // Without a mark, the next wait returns at once, so the failed read is repeated.
 				return err
 			}
 			if differing = w.compare(keys); len(differing) > 0 || !w.started {

@@ -5,7 +5,8 @@ import (
 	"errors"
 )
 
-// Framed binary Thrift, as much of it as the API needs. Fields of a newer node are skipped. api.go has the numbers of Ashlar's fields.
+// This file implements the subset of Thrift's framed binary protocol that the API needs. Unknown fields from a newer node are skipped.
+// api.go has Ashlar's field IDs.
 const (
 	typeBool   = 2
 	typeI32    = 8
@@ -17,10 +18,10 @@ const (
 	depthMax = 64
 )
 
-// errDamaged says that the bytes are no answer: the connection must be closed.
+// errDamaged means that the received bytes are not a valid response, so the connection must be closed.
 var errDamaged = errors.New("malformed response")
 
-// writer appends the fields of one request. Those that are absent are not written.
+// writer encodes the fields of one request.
 type writer struct{ data []byte }
 
 func (w *writer) head(kind byte, id int) { w.data = append(w.data, kind, 0, byte(id)) }
@@ -54,7 +55,7 @@ func (w *writer) list(id int, kind byte, size int) {
 	w.number(size)
 }
 
-// begin starts a request: the fields of its struct follow, then end.
+// begin starts a request. Write the fields of its struct next, and then call end.
 func (w *writer) begin(call string, number int32) {
 	w.data = append(w.data[:0], 0, 0, 0, 0, 0x80, 1, 0, 1)
 	w.number(len(call))
@@ -68,11 +69,11 @@ func (w *writer) end() {
 	binary.BigEndian.PutUint32(w.data, uint32(len(w.data)-4))
 }
 
-// reader walks an answer. After the first fault all reads give nothing, and err says why.
+// reader decodes a response. After the first error, all reads return zero values and err is set.
 type reader struct {
 	data  []byte
-	kind  byte // of the value that comes next
-	depth int  // of unknown values inside each other
+	kind  byte // the Thrift type of the next value
+	depth int  // the nesting depth of the value that is being skipped
 	err   error
 }
 
@@ -100,9 +101,9 @@ func (r *reader) number() int {
 	return 0
 }
 
-// field gives the number of the next field of a struct, which must be read or skipped; 0 behind the last.
+// field returns the ID of a struct's next field, whose value must then be read or skipped. It returns 0 after the last field.
 func (r *reader) field() int {
-	if data := r.data; len(data) >= 3 && data[0] != 0 && data[1] == 0 && data[2] != 0 { // nearly all, in one step
+	if data := r.data; len(data) >= 3 && data[0] != 0 && data[1] == 0 && data[2] != 0 { // This is the fast path for IDs from 1 to 255.
 		r.kind, r.data = data[0], data[3:]
 		return int(data[2])
 	}
@@ -167,7 +168,7 @@ func (r *reader) structs(read func()) {
 	}
 }
 
-// skip passes over a value that this release does not know.
+// skip skips a value that this release does not know.
 func (r *reader) skip() {
 	if r.depth++; r.depth > depthMax {
 		r.kind = 0
@@ -197,7 +198,7 @@ func (r *reader) skip() {
 	r.depth--
 }
 
-// rest passes over the fields of a struct.
+// rest skips the remaining fields of a struct.
 func (r *reader) rest() {
 	for r.field() != 0 {
 		r.skip()

@@ -1,6 +1,6 @@
 //go:build bench
 
-// Processor time of the library for a call, beside the code that Thrift generates, in turns in one run: see run.sh.
+// This program measures the library's CPU time per call, alternating with Thrift's generated code in one run. Start it with run.sh.
 package main
 
 import (
@@ -59,7 +59,7 @@ func main() {
 	}
 	ways := map[string][2]func(){
 		"get": {func() { _, err := table.Get(ctx, key); check(err) }, func() { get() }},
-		"put": {func() { check(table.Put(ctx, key, value)) }, func() { // with the context of a get before it, as the library does
+		"put": {func() { check(table.Put(ctx, key, value)) }, func() { // Like the library, this put first reads the causal context.
 			id := make([]byte, 16)
 			rand.Read(id)
 			_, err := client.Put(ctx, &ashlarthrift.PutRequest{Table: "playground", Key: []byte(key), Value: value, Context: get(),
@@ -69,7 +69,7 @@ func main() {
 	}
 	for _, name := range []string{"get", "put"} {
 		var took [2][]float64
-		for round := -3; round < rounds; round++ { // the first ones warm up
+		for round := -3; round < rounds; round++ { // The rounds with negative numbers are a warm-up.
 			for way, work := range ways[name] {
 				began := used()
 				for i := 0; i < calls; i++ {

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Compares the library with generated code: . DIR/env; clients/go/internal/bench/run.sh     DIR: of `ashlar playground --keep DIR`
-# Needs Debian's golang-thrift-dev and thrift-compiler, which are not made for modules.
+# Compares the library with Thrift's generated code. Start `ashlar playground --keep DIR`, and run: . DIR/env;
+# clients/go/internal/bench/run.sh
+# It needs Debian's golang-thrift-dev and thrift-compiler, and builds in GOPATH mode because they do not support modules.
 set -eu
 root=$(cd "$(dirname "$0")/../../../.." && pwd)
 work=$(mktemp -d)

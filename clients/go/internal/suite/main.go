@@ -1,4 +1,4 @@
-// The test program for tests/clients/run.py, whose README.md has the commands: one a line in, an answer a line out.
+// The shared suite's test program. It reads one command per line and replies with one line; see tests/clients/README.md.
 package main
 
 import (
@@ -57,7 +57,7 @@ type answer map[string]any
 
 var errOwn = errors.New("the program's own error")
 
-// Text has one character for each byte.
+// bytesOf decodes a string of the suite's protocol, in which each character stands for one byte.
 func bytesOf(text string) string {
 	out := make([]byte, 0, len(text))
 	for _, one := range text {
@@ -306,9 +306,9 @@ func run(c command) answer {
 	time.Sleep(time.Duration(c.AfterMs) * time.Millisecond)
 	switch c.Do {
 	case "connect":
-		return told(nil, connect(c))
+		return replyTo(nil, connect(c))
 	case "close":
-		return told(nil, store.Close())
+		return replyTo(nil, store.Close())
 	case "events":
 		return answer{"ok": events}
 	case "calls":
@@ -318,7 +318,7 @@ func run(c command) answer {
 	case "start":
 		started = make(chan answer, 1)
 		go func(done chan answer) { done <- run(command{Do: "many", Calls: c.Calls}) }(started)
-		return told(nil, nil)
+		return replyTo(nil, nil)
 	case "finish":
 		return <-started
 	case "many":
@@ -332,7 +332,7 @@ func run(c command) answer {
 		return answer{"ok": out}
 	}
 	if c.BusyMs > 0 {
-		return told(nil, errBusy)
+		return replyTo(nil, errBusy)
 	}
 	ctx := context.Background()
 	if c.TimeoutMs > 0 {
@@ -351,10 +351,10 @@ func run(c command) answer {
 		ctx = inner
 	}
 	out, err := work(ctx, c)
-	return told(out, err)
+	return replyTo(out, err)
 }
 
-func told(out any, err error) answer {
+func replyTo(out any, err error) answer {
 	if err == nil {
 		return answer{"ok": out}
 	}

@@ -13,7 +13,7 @@ import (
 
 var (
 	locks   = map[string]*ashlar.Lock{}
-	unknown error // of the last write whose outcome is
+	unknown error // the most recent ErrOutcomeUnknown, for the command `settle`
 	counted bool  // the program has made an increment, so `settle` asks for a result
 )
 
