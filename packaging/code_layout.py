@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""Lays out the code of ashlard and of its busiest plugins by what requests run, so that it stays in the processor's caches.
+"""Reorders the code of ashlard and its busiest plugins by a profile, so that the hot paths stay in the CPU's caches.
 
     packaging/code_layout.py BUILD [--command ASHLAR]
 
-The last step of `tools/setup release`. LLVM's BOLT (the package bolt-N) makes copies that count what they run; playgrounds of these
-serve `ashlar bench` on loopback; BOLT then moves what ran often together. The results replace the files in BUILD once they have
-passed a check. Without BOLT, or on another processor than x86-64, it says so and changes nothing. Decision 79 has the reasons.
-It uses the oldest BOLT from 16 on that is installed, or the one in the directory ASHLAR_BOLT.
+This is the last step of `tools/setup release`. LLVM's BOLT (the package bolt-N) makes instrumented copies, which serve `ashlar bench` in
+playgrounds on loopback. BOLT then moves the frequently run code together. The results replace the files in BUILD once they have passed a
+check. Without BOLT, or on a CPU other than x86-64, the script says so and changes nothing. Decision 79 has the reasons.
+
+It uses the oldest installed BOLT from version 16 on, or the one in the directory ASHLAR_BOLT.
 """
 import argparse
 import contextlib
@@ -27,16 +28,17 @@ TESTED_BOLT = 16
 DAEMON = "server/main/ashlard"
 HOT = (DAEMON, "plugins/storage_engine_lsm.so", "plugins/conflict_resolver_dotted_version_vector.so")
 MIX = ("--mix", "read=50,update=30,insert=10,modify=10")
-# Playgrounds, each with its loads. One of four nodes owns only some keys, and forwards writes of the others.
+# The options of each playground, and of its benchmark runs. With four nodes, a node is not a replica of every key, so writes are forwarded
+# too.
 TRAINING = (
     (("--nodes", "3"), (("-c", "3"), ("-c", "32"), ("-c", "16", "--sync", "always"))),
     (("--nodes", "1"), (("-c", "1"), ("-c", "32"), ("-c", "16", "--sync", "always"))),
     (("--nodes", "4", "--secure"), (("-c", "16"),)),
 )
-# Identical functions are not folded: a backtrace would name the wrong one.
+# Identical functions are not folded, because a backtrace would then name the wrong one.
 LAYOUT = ("-reorder-blocks=ext-tsp", "-reorder-functions=hfsort+", "-split-functions", "-split-all-cold", "-split-eh",
           "-update-debug-sections", "-use-gnu-stack", "-no-huge-pages")
-# A note with an alignment of its own gets a program header of its own.
+# A note section with a distinct alignment gets its own program header, which forbid_code_on_stack() later reuses.
 SPARE_NOTE = '.section .note.ashlar,"a",@note\n.balign 8\n.long 4,0,1\n.asciz "Ash"\n.section .note.GNU-stack,"",@progbits\n'
 PT_NOTE, PT_GNU_STACK, READ_WRITE = 4, 0x6474E551, 6
 PROGRAM_HEADER = struct.Struct("<IIQQQQQQ")
@@ -75,7 +77,7 @@ def is_laid_out(file: pathlib.Path) -> bool:
 
 
 def tree_of(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
-    """Room for a daemon, beside all plugins."""
+    """Creates a directory tree with a copy of all plugins and a place for the daemon."""
     (folder / DAEMON).parent.mkdir(parents=True)
     (folder / "plugins").mkdir()
     for module in build.glob("plugins/*.so"):
@@ -84,15 +86,15 @@ def tree_of(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
 
 
 def link_again(build: pathlib.Path, name: str, out: pathlib.Path, note: pathlib.Path) -> None:
-    """As the build has linked it, but with the relocations that BOLT needs to move functions."""
+    """Repeats the build's link command, adding the relocations that BOLT needs to move functions."""
     words = shlex.split(run("ninja", "-C", build, "-t", "commands", "-s", name))
     words[words.index("-o") + 1] = str(out)
     run(*words, "-Wl,--emit-relocs", note, cwd=build)
 
 
 def forbid_code_on_stack(file: pathlib.Path) -> None:
-    """BOLT needs a program header for the new code. If it moves the table to add one, strip breaks the file. So it is given that of the
-    stack, without which the stack would be executable, and the spare note's takes its place."""
+    """Restores the PT_GNU_STACK header, without which the stack would be executable, in the slot of the spare note. BOLT is told to take
+    the original for its new code, because strip breaks the file if BOLT moves the table to add a header."""
     with open(file, "r+b") as elf:
         head = elf.read(64)
         (first,), (count,) = struct.unpack_from("<Q", head, 32), struct.unpack_from("<H", head, 56)
@@ -107,7 +109,7 @@ def forbid_code_on_stack(file: pathlib.Path) -> None:
 
 
 def sources_of(file: pathlib.Path) -> dict[str, tuple[int, str]]:
-    """Functions with a name of their own: the address, and the source file that the debug symbols name for it."""
+    """Maps each function with a unique name to its address and to the source file that the debug symbols give for that address."""
     found: dict[str, list[int]] = {}
     for line in run("nm", "--defined-only", file).splitlines():
         address, kind, name = line.split(maxsplit=2)
@@ -121,7 +123,7 @@ def sources_of(file: pathlib.Path) -> dict[str, tuple[int, str]]:
 def check_debug_symbols(before: pathlib.Path, after: pathlib.Path) -> None:
     old, new = sources_of(before), sources_of(after)
     moved = [name for name in old if name in new and new[name][0] != old[name][0]]
-    # Some begin with an instruction of an inlined function, which may have been moved behind another one.
+    # A few mismatches are normal, because a function may begin with an inlined instruction that BOLT has reordered.
     wrong = [name for name in moved if new[name][1] != old[name][1]]
     if not moved or len(wrong) > len(moved) // 10:
         raise Failed(f"of {len(moved)} functions that were moved in {after.name}, the debug symbols name another source for {len(wrong)}. "
@@ -130,7 +132,8 @@ def check_debug_symbols(before: pathlib.Path, after: pathlib.Path) -> None:
 
 @contextlib.contextmanager
 def playground(command: pathlib.Path, tree: pathlib.Path, options: tuple[str, ...]) -> Iterator[pathlib.Path]:
-    """Gives the file with its environment. Small memtables and caches, so that flushes and reads of files are in the profile."""
+    """Runs a playground and yields its environment file. Memtables and caches are small, so that the profile includes flushes and disk
+    reads."""
     folder = pathlib.Path(tempfile.mkdtemp(dir=tree))
     log = folder / "told"
     settings = (f"plugins.directory={tree / 'plugins'}", "sync.mode=interval", "storage_engine.lsm.memtable_bytes=8MiB",
@@ -147,18 +150,18 @@ def playground(command: pathlib.Path, tree: pathlib.Path, options: tuple[str, ..
             time.sleep(0.1)
         yield folder / "nodes/env"
     finally:
-        nodes.terminate()  # the counts are written when the nodes end
+        nodes.terminate()  # The nodes write their profiles when they exit.
         nodes.wait()
     shutil.rmtree(folder)
 
 
 def serve_load(command: pathlib.Path, environment: pathlib.Path, options: tuple[str, ...]) -> None:
-    """Fails if a value that is read is wrong."""
+    """Runs a short benchmark, which fails if it reads a wrong value."""
     run("sh", "-c", '. "$0" && exec "$@"', environment, command, "bench", *MIX, "--keys", "3000", "--spread", "uniform", "--for", "2s", *options)
 
 
 def serve_other_tables(command: pathlib.Path, environment: pathlib.Path) -> None:
-    """Lists of groups and serial tables: what no load has run is put far away, with the handling of errors."""
+    """Exercises key group scans and serial tables, because BOLT places code that the profile lacks with the cold error handling."""
     run("sh", "-ec", """. "$0"
         "$1" table create seats --resolver serial
         "$1" table create carts --group-by /
@@ -174,7 +177,7 @@ def lay_out(bolt: pathlib.Path, build: pathlib.Path, command: pathlib.Path, work
         link_again(build, name, linked / name, work / "note.o")
         run(bolt / "llvm-bolt", linked / name, "-instrument", "-o", counting / name,
             f"--instrumentation-file={work / pathlib.Path(name).name}", "--instrumentation-file-append-pid")
-        (counting / name).chmod(0o755)  # ashlard loads no plugin that others may write
+        (counting / name).chmod(0o755)  # ashlard refuses a plugin that other users can write to.
     for nodes, loads in TRAINING:
         with playground(command, counting, nodes) as environment:
             for load in loads:
@@ -190,7 +193,7 @@ def lay_out(bolt: pathlib.Path, build: pathlib.Path, command: pathlib.Path, work
         (done / name).chmod(0o755)
         forbid_code_on_stack(done / name)
         check_debug_symbols(linked / name, done / name)
-    # As the packages have them.
+    # Test the files after stripping them, as the packages do.
     stripped = tree_of(build, work / "stripped")
     for name in HOT:
         run("strip", "--strip-unneeded", "-o", stripped / name, done / name)
@@ -212,7 +215,7 @@ def main() -> int:
               f"Optimising its layout requires x86-64 and llvm-bolt {TESTED_BOLT} or later.")
         return 0
     for name in [name for name in os.environ if name.startswith("ASHLAR")]:
-        del os.environ[name]  # the load must not reach a cluster that they name
+        del os.environ[name]  # The benchmark must not reach a real cluster that these variables name.
     try:
         if not all(is_laid_out(build / name) for name in HOT):
             print("optimising the code layout with a profile (about two minutes)", flush=True)

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Makes a source tree that packages are built from: the tracked files, with debian/ and ashlar.spec.
+"""Creates the source tree that packages are built from: the tracked files, with debian/ and ashlar.spec added.
 
     packaging/layout.py TARGET VERSION [BUILD]
-    packaging/layout.py --remove-own DIRECTORY     takes plugins that are packages of their own out of an unpacked ashlar-server
+    packaging/layout.py --remove-own DIRECTORY     removes separately packaged plugins from an unpacked ashlar-server
 
-packaging/plugins.txt names the plugins that are packages of their own. With BUILD, those that it has not built are left out.
+packaging/plugins.txt lists the separately packaged plugins. If BUILD is given, those that it has not built are left out.
 """
 import pathlib
 import shutil

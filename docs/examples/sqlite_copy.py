@@ -67,7 +67,7 @@ def main() -> None:
         with ashlar.connect(timeout=30) as store, contextlib.closing(sqlite3.connect(given.file, timeout=60)) as db:
             try:
                 copy(store.table(given.table, merge="latest"), db, follow=not given.until_caught_up)
-            except ashlar.Rejected as error:  # The library retries every failure that may pass.
+            except ashlar.Rejected as error:  # The library retries every transient failure itself.
                 sys.exit(f"cannot follow {given.table}: {error}")
 
 

@@ -1,6 +1,6 @@
 # bash completion for ashlar(1)                                                    -*- shell-script -*-
 
-# The words up to the cursor as the shell reads them: readline has divided HOST:PORT and --name=value.
+# Rebuilds the words up to the cursor as the shell reads them, because readline splits HOST:PORT and --name=value.
 _ashlar_words() {
     local rest=${COMP_LINE:0:COMP_POINT} piece i
     words=()
@@ -16,7 +16,7 @@ _ashlar_words() {
     done
 }
 
-# The command knows its words; ":files" stands for the names of files. Only these get a slash where there is such a directory.
+# `ashlar --complete` prints the candidates, or ":files" to ask for file names. Only file names get a slash if they match a directory.
 _ashlar() {
     local words
     _ashlar_words

@@ -1,6 +1,6 @@
 # fish completion for ashlar(1)
 
-# The command knows its words and describes them; ":files" stands for the names of files.
+# `ashlar --complete` prints the candidates with their descriptions, or ":files" to ask for file names.
 function __ashlar_complete
     set -l words (commandline -opc)
     set -l word (commandline -ct)

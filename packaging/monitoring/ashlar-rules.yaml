@@ -152,7 +152,7 @@ groups:
           action: >-
             Run `ashlar backup create` manually to see whether it fails, and check the output of the scheduled backup job.
 
-      # Each node's figure is an upper bound, so the smallest is the best one. It keeps growing when the mirror is dead.
+      # Each node reports an upper bound on the lag, so the minimum is the most accurate. It keeps growing if the mirror has died.
       - alert: AshlarMirrorBehind
         expr: min by (job, table) (ashlar_mirror_lag_seconds{job="ashlar"}) > 60
         for: 5m

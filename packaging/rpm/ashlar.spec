@@ -4,7 +4,7 @@
 %global plugins %{_libdir}/ashlar/plugins
 %{?ashlar_build:%global plugins /usr/lib/%{ashlar_triplet}/ashlar/plugins}
 %{?ashlar_build:%global own_libraries /usr/lib/%{ashlar_triplet}/ashlar/private}
-# Neither is for other packages.
+# Other packages must not depend on the plugins or the private libraries.
 %global __provides_exclude_from ^(%{plugins}%{?own_libraries:|%{own_libraries}.*})/.*$
 %{?ashlar_build:%global __requires_exclude ^lib(boost_|bz2|fmt|gflags|rocksdb|spdlog|thrift|yaml-cpp)}
 %{?ashlar_build:%global needs_libraries Requires: ashlar-libs%{?_isa} = %{version}-%{release}}
@@ -140,7 +140,7 @@ if [ -d /run/systemd/system ]; then
   if [ "$1" -ge 1 ]; then systemctl try-restart ashlard.service || :; fi
 fi
 
-# The further nodes of this machine that run, one after the other.
+# Restart the additional nodes of this machine that are running, one at a time.
 %posttrans server
 if [ -d /run/systemd/system ]; then
   for unit in $(systemctl list-units --plain --no-legend --state=active 'ashlard@*.service' | cut -d' ' -f1); do

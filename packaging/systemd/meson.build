@@ -8,5 +8,5 @@ install_data('system-ashlard.slice', install_dir: get_option('prefix') / 'lib' /
 install_data('ashlar.target', 'ashlar-backup.service', 'ashlar-backup.timer', 'ashlar-mirror@.service',
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
 install_data('ashlar.sysusers', rename: 'ashlar.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')
-# Not for a package, nor for a tree that is installed elsewhere.
+# The script is skipped if DESTDIR is set, as it is for a package.
 meson.add_install_script('install_service', skip_if_destdir: true)

@@ -1,6 +1,6 @@
-// What the node answers, for the checker of types: see console_routes.h.
+// The types of the node's JSON responses and of the console's own objects, for the type checker. See console_routes.h.
 
-/** Rows beside the names of their columns. */
+/** A table whose rows are arrays in the order of `columns`. */
 interface Table {
   columns: string[];
   rows: unknown[][];
@@ -9,7 +9,7 @@ interface RingNode {
   name: string;
   datacentre: string;
   rack: string;
-  /** Only where some nodes share one; empty: it has one to itself. */
+  /** Present only if some nodes share a machine, and empty for a node that has a machine to itself. */
   machine?: string;
   state: 'alive' | 'slow' | 'suspect' | 'down';
   since_s: number | null;
@@ -22,7 +22,7 @@ interface RingNode {
   against: string[];
   accused_by: string[];
   accused_by_count: number;
-  // Only in `nodes`:
+  // Only the route `nodes` returns the remaining fields.
   address: string;
   requests_s: number;
   p99_us: number | null;
@@ -41,16 +41,16 @@ interface TableRow {
   never_proven: number;
   convergence_age_ms: number;
   tombstones_waiting: number;
-  /** Those without a column of their own that are not as usual, as texts by name. */
+  /** The settings that differ from their defaults and have no column of their own, as text by name. */
   settings: Record<string, string>;
 }
 interface Rights {
-  /** Empty: without a name. */
+  /** The viewer's user name, or empty if the viewer is anonymous. */
   you: string;
   cluster: Record<'readers' | 'writers' | 'status' | 'operate' | 'backup' | 'administrators' | 'revoked', string[]> &
     Record<'named_only' | 'tables_named_only', boolean>;
   tables: {name: string; readers: string[]; writers: string[]; closed: boolean; requests_a_second: number}[];
-  /** The oldest first. */
+  /** The recorded changes, the oldest first. */
   history: {at_ms: number; node: string; who: string; what: string}[];
 }
 interface Unnamed {
@@ -98,20 +98,20 @@ interface Overview {
   move: Move | null;
   convergence_age_ms: number;
   convergence_target_ms: number;
-  /** Of the tables' partitions that the asked node owns, and those not compared since it started. */
+  /** The number of table partitions that the responding node owns. `never_proven` counts those not compared since it started. */
   partitions: number;
   never_proven: number;
   data_bytes: number;
   hints_pending: number;
-  /** Of all nodes, in the last seconds. */
+  /** The client traffic of the whole cluster in the last few seconds. */
   clients: {reads_s: number; writes_s: number; failed: number; read_p99_us: number; write_p99_us: number};
   others: {name: string; url: string}[];
   traffic: Traffic;
   login: {rights: string[]};
-  /** Only in a playground. */
+  /** Present only in a playground. */
   playground?: boolean;
 }
-/** From one node to another: how much of all data. */
+/** A transfer: its source node, its target node, and its share of all data. */
 type Flow = [string, string, number];
 interface Change {
   waiting: string[];
@@ -199,7 +199,7 @@ interface Playground {
   history: Past;
 }
 
-/** An element as a description: see dom.js. */
+/** The description of an element in the virtual DOM; see dom.js. */
 interface Item {
   tag: string;
   props: Record<string | symbol, any>;
@@ -235,15 +235,15 @@ interface SlowReport {
   notes: string[];
 }
 
-/** What a page has to draw with. */
+/** The state and the actions that a page is drawn with. */
 interface View {
   name: string;
   page: Page;
   item: string;
   params: Record<string, string>;
-  /** The page's own: it stays while the page does. */
+  /** The page's own state, which is kept until the user goes to another page. */
   state: any;
-  /** When the figures were heard that are shown, if they are old. */
+  /** The time at which the displayed data was received if it is out of date, and otherwise empty. */
   old: string;
   set(changed: Record<string, string>): void;
   go(to: string): void;
@@ -253,9 +253,9 @@ interface View {
 }
 interface Page {
   title: string;
-  /** Milliseconds between two questions. */
+  /** The refresh interval in milliseconds. */
   every: number;
-  /** The routes that it draws. */
+  /** Returns the API routes whose responses the page needs. */
   asks(view: View): string[];
   shape?(view: View): string;
   draw(answers: any, view: View): Kid[];

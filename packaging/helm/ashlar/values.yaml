@@ -36,7 +36,7 @@ clusterName: ashlar
 #   storage_engine.lsm.block_cache_bytes: 1 GiB
 settings: {}
 
-# An upgrade cannot simply change these two. The manual describes how to expand the volumes.
+# An upgrade alone cannot change the size or the class. The manual describes how to expand the volumes.
 storage:
   size: 100Gi
   # The default is the Kubernetes cluster's default storage class.

@@ -1,5 +1,5 @@
-# Runs after an operation that may have left the cluster with other members than the release has pods, and changes nothing. The first argument
-# is the number of pods. The second is "true" if a node may still be leaving because of an interrupted job.
+# Checks that the cluster's members match the release's pods after an operation, and changes nothing. The first argument is the number of
+# pods. The second is "true" if a node may still be leaving because of an interrupted job.
 replicas=$1
 may_be_leaving=$2
 

@@ -32,7 +32,7 @@ refuse() {
 
 # Succeeds if no pod that will be deleted has joined a ring. This needs no member, so that a cluster that is down can be rolled back.
 no_surplus_pod_has_data() {
-    # The first ring includes the first pod.
+    # The first ring includes the first pod, so no pod has data while that pod, on its original volume, is still waiting for the ring.
     [ "$original_in" ] && [ "$original_in" = "$revision" ] && is_forming "$(ask "$release-0" status --json)" && return 0
     # A pod without an address may still have a volume, so each one that the release has must answer.
     number=$replicas
@@ -78,7 +78,7 @@ while true; do
     elif change_ring --leave $members; then
         progress_at=$(now) confirmed=no
     else
-        # A risk is for the operator to accept.
+        # A plan that needs --allow carries a risk, which only the operator may accept.
         ! contains "$outcome" --allow || refuse
         blocked "$said"
     fi

@@ -43,7 +43,8 @@ restart() {
     exit 0
 }
 
-# A node that left while its pod was there is about to be deleted, and must not come back. A pod that was created afterwards is wanted.
+# Handles a node that has left the cluster. If it left during this pod's lifetime, the pod is about to be deleted and must not rejoin. A pod
+# that was created afterwards is meant to rejoin.
 handle_removal() {
     if [ "$(nodes_where "$status" "name == \"$POD\" && hints")" ]; then
         say "this node has left the cluster, and is delivering its hints"

@@ -17,7 +17,7 @@ await_turn() {
     sleep "${ms}e-3"
 }
 
-# Sets `answer`, and stops if it allows that.
+# Sets `answer` to the result of the safe-to-stop check, and exits if the node may stop.
 check() {
     if has_left "$status"; then
         # The check of the CLI considers only members, but a node that has left may still hold hints.
@@ -30,7 +30,7 @@ check() {
     ! contains "$answer" "Waiting will not help" || stop "$answer"
 }
 
-# The command may fail although the node is serving, so another node is asked too.
+# The local check may fail although the node is serving, so another node is asked too.
 ask_peer() {
     find_peer || return 0
     ask "$peer" node safe-to-stop "$POD" >/dev/null && stop "$peer says that it is safe"
@@ -70,7 +70,7 @@ while [ "$(now)" -lt $deadline ]; do
     is_dismantled || replaced_at=$(now)
     grace=60
     if contains "$answer" "only in memory"; then
-        # This may be the last copy.
+        # This node may hold the last copy of some data, so it waits longer.
         serving_at=$(now) connected_at=$(now) grace=360
     elif has_no_address "$CLIENT_SERVICE"; then
         connected_at=$(now)

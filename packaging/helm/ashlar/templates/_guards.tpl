@@ -25,7 +25,7 @@ and therefore checks nothing.
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}{{ include "ashlar.guardSettings" (list $ .) }}{{ end -}}
 {{- end -}}
 
-{{/* The settings that must match a node's data. */}}
+{{/* Fails if a setting that must match a node's data has changed. */}}
 {{- define "ashlar.guardSettings" -}}
 {{- $root := first . -}}
 {{- $installed := last . -}}

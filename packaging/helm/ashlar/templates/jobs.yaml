@@ -4,7 +4,8 @@
 {{- $installed := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
 {{- $record := dig "data" dict (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
 
-{{- /* The claims of pods that the release no longer has may hold members. If the first claim is younger than one of them, it was replaced. */}}
+{{- /* The claims of pods that the release no longer has may hold members' data. If the first pod's claim is younger than another claim, it
+       was replaced. */}}
 {{- $hasSurplus := false }}
 {{- $first := dig "metadata" "creationTimestamp" "" (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name)) }}
 {{- $originalIn := ternary "" (get $record "revision") (empty $first) }}

@@ -9,7 +9,7 @@ kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "ashlar.labels" . | nindent 4 }}
-  # With an alias, this is the alias.
+  # If a parent chart gives this chart an alias, .Chart.Name is that alias.
   annotations: {ashlar/chart: {{ quote .Chart.Name }}}
 spec:
   serviceName: {{ $name }}
@@ -83,7 +83,7 @@ spec:
             - {name: peers, containerPort: 7313}
             - {name: background, containerPort: 7314}
             - {name: http, containerPort: 7315}
-          # A node that has left the cluster still passes the readiness probe, so the pod stays at this one. See scripts/start.sh.
+          # A node that has left the cluster would still pass the readiness probe, so this probe holds its pod back. See scripts/start.sh.
           startupProbe:
             exec: {command: [sh, -c, 'test -e "$SCRATCH/admitted"']}
             periodSeconds: 2

@@ -1,7 +1,7 @@
-// Asks the node that serves this page. Only JSON, only this origin. Figures that take longer than 5 s count as none; the node gives itself
+// Calls the JSON API of the node that serves this page. A read times out after 5 s, and a POST after 12 s, because the node allows itself
 // 10 s for a change.
 
-/** `ashlar console` prints a link that ends in #ticket=...: it is kept for this tab, and leaves the address at once. */
+/** `ashlar console` prints a link that ends in #ticket=.... This stores the ticket for this tab, and removes it from the URL at once. */
 export function takeTicket() {
   const given = location.hash.match(/^#ticket=([0-9a-f]{32})$/);
   if (!given) return;
@@ -31,7 +31,7 @@ export const ask = async (route, body) => {
 };
 
 /**
- * Rows come as arrays beside the names of their columns: a third of the bytes at 300 nodes.
+ * Turns a table into objects. The API sends rows as arrays beside the column names, which takes a third of the bytes at 300 nodes.
  * @template T
  * @param {Table} table
  * @returns {T[]}

@@ -1,4 +1,4 @@
-// Which page is shown, how old its figures are, and the keys that lead from page to page.
+// The console's entry point: it routes to the pages, refreshes their data, shows its age and handles the keyboard shortcuts.
 import {ask, takeTicket} from './api.js';
 import {h, patch} from './dom.js';
 import {icon, many, span} from './words.js';
@@ -26,20 +26,20 @@ const kept = (name, value) => {
 };
 
 /** @type {Record<string, any>} */
-let answers = {}; // by route, as last heard
-let heard = 0; // when all that the page shows was last answered
-let silent = ''; // why not since then
-let refused = false; // it answered, but with an error
+let answers = {}; // the latest response from each route
+let heard = 0; // when all of the page's data was last received
+let silent = ''; // why the latest refresh failed, or empty if it succeeded
+let refused = false; // whether that failure was an error response
 let tries = 0;
-let trying = false; // since somebody has clicked
+let trying = false; // whether a retry that the user has clicked is in progress
 let ringed = 0;
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let timer;
-let turn = 0; // answers to what an earlier page asked are not shown
+let turn = 0; // numbers the refreshes, so that responses to an earlier one are ignored
 /** @type {any} */
 let view = {};
 /** @type {any} */
-let last = {}; // what the page was last drawn from
+let last = {}; // the shape and the routes that the page was last drawn from
 
 /** @type {(part: string) => string} */
 function decoded(part) {
@@ -58,7 +58,7 @@ function route() {
 }
 
 /**
- * Changes what the address says, so that a reload or a link shows the same.
+ * Changes the parameters in the URL, so that a reload or a link shows the same view.
  * @type {(changed: Record<string, string>) => void}
  */
 function set(changed) {
@@ -98,12 +98,12 @@ function draw() {
     byId('to-playground').hidden = !seen.playground;
     for (const link of /** @type {NodeListOf<HTMLAnchorElement>} */ (document.querySelectorAll('nav a')))
       link.hash === `#/${view.name}` ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current');
-    // Without the progress of what moves: each percent would be read out.
+    // Leave out the progress of rebalancing, or a screen reader would announce every percent.
     const news = silent ? `No response from ${seen.node}. The data shown is out of date.` : seen.verdict.replace(/, \d+ %[^;]*/g, '');
     if (byId('told').textContent !== news) byId('told').textContent = news;
   }
   view.old = silent && heard ? new Date(heard).toLocaleTimeString('en', {hour12: false}) : '';
-  // While an answer to another question is under way, the last one stays: nobody loses a field in which they type.
+  // While a request with new parameters is in progress, keep showing the last response, so that the field being typed in does not vanish.
   /** @type {string[]} */
   const wanted = view.page.asks(view),
     shape = [view.name, view.item, view.page.shape?.(view)].join(' ');
@@ -124,7 +124,7 @@ function draw() {
         : h('p', null, silent ? 'No data has been received yet.' : 'Loading …'),
     ).kids,
   );
-  // An element that moves loses it.
+  // An element loses the focus when it is moved, so restore it.
   if (focused !== document.activeElement && focused?.isConnected) focused.focus({preventScroll: true});
   age();
 }
@@ -170,9 +170,9 @@ async function refresh() {
   /** @type {string[]} */
   const asked = [...new Set(['overview', ...view.page.asks(view)])];
   try {
-    // The ring of a large cluster has 90 bytes a node: every 6 s is enough.
+    // The ring takes 90 bytes for each node, so in a large cluster it is fetched only every 6 s.
     const again = (/** @type {string} */ one) => one !== 'ring' || !answers.ring || answers.ring.rows.length < 100 || Date.now() - ringed > 6000;
-    // Only a playground has its route; the page says so where there is none.
+    // Only a playground serves the route `playground`. Elsewhere, the page explains how to start one.
     const absent = (/** @type {string} */ one) => (/** @type {Error & {status?: number}} */ error) => {
       if (one === 'playground' && error.status === 404) return {};
       throw error;
@@ -263,6 +263,6 @@ document.addEventListener('visibilitychange', () => {
   if (!document.hidden) refresh();
 });
 setInterval(age, 1000);
-main.replaceChildren(); // what stood there for browsers without scripts
+main.replaceChildren(); // Remove the notice for browsers without JavaScript.
 theme();
 show();

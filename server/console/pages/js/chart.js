@@ -1,5 +1,5 @@
-// A line chart with its figures in words above it. One unit, one scale from zero; points come every `step` seconds.
-// Failures stand at the foot, to the same scale, but never too small to be seen.
+// A line chart with its current values as text above it. All lines share one unit and one scale from zero, with a point every `step`
+// seconds. Failures are drawn as bars at the bottom, to the same scale but with a minimum height.
 import {h} from './dom.js';
 import {span} from './words.js';
 

@@ -1,15 +1,15 @@
-// Elements as plain descriptions, and a patch that changes only what differs: focus, selection and scrolling stay.
-// All text becomes text nodes. Nothing here reads markup, so a key called <b> is shown as <b>.
+// A small virtual DOM. patch() changes only what differs, so the focus, the selection and the scroll position are preserved. All text
+// becomes text nodes and nothing is parsed as markup, so a key called <b> is shown as <b>.
 
 const SVG = 'http://www.w3.org/2000/svg';
-// Symbols, because a form has each of its fields as a property: form.key may be an input.
+// These are symbols, because a form exposes its fields as properties, so that form.key may be an input.
 const KEY = Symbol('key'),
   KNOWN = Symbol('known'),
   CHOSEN = Symbol('chosen');
 
 /**
- * Properties: attributes; on*: handlers; key: identity among siblings; init: the first value of a field; live: its value while nobody
- * uses it.
+ * Describes an element. Properties become attributes, except for these: `on*` are event handlers, `key` identifies the element among its
+ * siblings, `init` is a field's initial value, and `live` is its value while it does not have the focus.
  * @param {string} tag
  * @param {Record<string, any> | null} [props]
  * @param {...Kid} kids
@@ -67,7 +67,7 @@ export function patch(parent, items) {
   for (const node of [...parent.childNodes])
     if (node[KEY] === undefined) continue;
     else if (wanted.has(node[KEY])) keyed.set(node[KEY], node);
-    else node.remove(); // first, so that those behind it need not move
+    else node.remove(); // Remove obsolete elements first, so that those after them need not be moved.
   let at = parent.firstChild;
   for (const item of items) {
     let node;

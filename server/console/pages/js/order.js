@@ -1,14 +1,14 @@
-// A click that changes something is answered at once; then it says whether it has succeeded.
+// Buttons that change the cluster. A click is acknowledged at once, and its success or failure is shown afterwards.
 import {h} from './dom.js';
 import {icon} from './words.js';
 
 /**
- * Runs `act`, which gives what has come of it in a sentence. `doing`: what is said meanwhile.
+ * Runs `act`, which returns a sentence that describes its result. `doing` is shown in the meantime.
  * @type {(view: View, what: {key: string, doing: string, act: () => Promise<string>}) => Promise<void>}
  */
 export async function carryOut(view, {key, doing, act}) {
   const state = view.state;
-  if (state.order?.busy) return; // a second click
+  if (state.order?.busy) return; // Ignore a second click.
   state.order = {key, said: doing, kind: 'running', busy: true};
   view.draw();
   try {
@@ -20,7 +20,7 @@ export async function carryOut(view, {key, doing, act}) {
 }
 
 /**
- * Of the order with this key, if it was the last one.
+ * Renders the status of the action with this key, if it was the most recent action.
  * @type {(view: View, key: string) => Item | false}
  */
 export const outcome = ({state}, key) =>
@@ -34,7 +34,7 @@ export const outcome = ({state}, key) =>
   );
 
 /**
- * Others wait while one is carried out. Not by `disabled`, which would take the focus away.
+ * A button that is inactive while an action runs. It uses aria-disabled, because `disabled` would take the focus away.
  * @type {(view: View, props: Record<string, any>, ...kids: Kid[]) => Item}
  */
 export const orderButton = ({state}, props, ...kids) =>

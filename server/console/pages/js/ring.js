@@ -1,6 +1,6 @@
-// The ring as a course of stones, one for each node. What it tells:
-//   length of a stone    the node's share of all copies            hole with a cross   the node is down
-//   level inside it      how full its disk is                      arrow               data that moves, by its amount
+// Draws the ring as a circle of segments ("stones"), one for each node:
+//   length of a stone    the node's share of all replicas          hole with a cross   the node is down
+//   level inside it      how full its disk is                      arrow               data in transfer, wider for more
 //   band outside it      how busy it is                            dotted line         one node cannot reach another
 import {h} from './dom.js';
 import {bytes, count, fit, inOrder, many, share, span, standing, stateName, troubles, used} from './words.js';
@@ -19,7 +19,7 @@ function stone(from, to, low, high) {
 }
 
 /**
- * Where each stone lies: by data centre, rack, machine and name, with wider joints between them.
+ * Computes the angles of each stone. Stones are sorted by data centre, rack, machine and name, with wider gaps between these groups.
  * @typedef {{node: RingNode, from: number, to: number}} Stone
  * @type {(nodes: RingNode[]) => Stone[]}
  */
@@ -48,7 +48,7 @@ function lay(nodes) {
 const worth = node => standing(node) !== 'alive' || node.busy_milli > 800;
 
 /**
- * Names stand beside the ring, pushed apart so that none covers another.
+ * Places the nodes' names beside the ring, pushed apart so that none covers another.
  * @type {(placed: Stone[], chosen: string | null | undefined) => Item[]}
  */
 function labels(placed, chosen) {
@@ -112,7 +112,7 @@ function labels(placed, chosen) {
 }
 
 /**
- * Names of data centres, inside.
+ * Places the names of the data centres inside the ring.
  * @type {(placed: Stone[]) => Item[]}
  */
 function centres(placed) {
@@ -135,19 +135,19 @@ function centres(placed) {
 }
 
 /** @type {(node: RingNode) => string} */
-const told = node =>
+const describe = node =>
   `${node.name}: ${stateName(standing(node))}, ${bytes(node.data_bytes)}, disk ${share(used(node))} full, ${share(node.busy_milli / 1000)} busy`;
 
 /**
- * `does`: what Enter or a click does, for those who do not see the ring.
- * @type {(what: {nodes: RingNode[], moves?: Flow[], chosen?: string | null, does?: string,
- *   onchoose: (name: string | null) => void, onopen: (name: string) => void}) => Item}
+ * Renders the ring. `does` tells users of a screen reader what Enter does with the selected node.
+ * @type {(what: {nodes: RingNode[], moves?: Flow[], chosen?: string | null, does?: string, onchoose: (name: string | null) => void, onopen:
+ *   (name: string) => void}) => Item}
  */
 export function ring({nodes, moves = [], chosen, does = 'opens it', onchoose, onopen}) {
   const placed = lay(nodes);
   const spot = new Map(placed.map(one => [one.node.name, (one.from + one.to) / 2]));
   const most = Math.max(...moves.map(move => move[2]), 1);
-  // Curves keep clear of the middle, where the words are.
+  // Curves bend around the centre of the ring, which contains text.
   /** @type {(a: string, b: string, key: string, kind: string, width: number | string) => Item} */
   const curve = (a, b, key, kind, width) => {
     const from = spot.get(a) || 0,
@@ -239,9 +239,9 @@ export function ring({nodes, moves = [], chosen, does = 'opens it', onchoose, on
             class: `stone ${how}${node.name === chosen ? ' chosen' : ''}`,
             role: 'option',
             'aria-selected': node.name === chosen ? 'true' : 'false',
-            'aria-label': told(node),
+            'aria-label': describe(node),
             onmouseenter: () => onchoose(node.name),
-            onclick: (/** @type {MouseEvent} */ event) => event.detail < 2 && onopen(node.name), // a double click is one
+            onclick: (/** @type {MouseEvent} */ event) => event.detail < 2 && onopen(node.name), // A double click counts as one click.
           },
           h('path', {class: 'area', d: stone(from, to, inner, outer + band)}),
           how !== 'down' &&

@@ -1,4 +1,4 @@
-// Tables of the pages. Where there is little room, each row becomes a card.
+// Helpers for the pages' tables. On a narrow screen, each row becomes a card.
 import {h} from './dom.js';
 import {count} from './words.js';
 
@@ -30,7 +30,7 @@ export const heads = names =>
   );
 
 /**
- * Heads that sort by a click; not one without a field.
+ * Renders column headers that sort the table when they are clicked. A column without a field cannot be sorted.
  * @type {(names: [string, string, number?][], view: View, first: string) => Item}
  */
 export const sortedBy = (names, view, first) =>

@@ -7,7 +7,7 @@ const width = 600,
 
 /** @type {(history: Past) => Item | null} */
 export function wall({have, load, step_s}) {
-  if (!Math.max(...have)) return null; // no ring yet
+  if (!Math.max(...have)) return null; // The cluster has not formed a ring yet.
   const points = have.length,
     most = Math.max(...have, ...load) * 1.08,
     each = [1, 2, 5, 10, 20, 50, 100, 200, 500].find(n => Math.max(...have) / n <= 16) || 1000;

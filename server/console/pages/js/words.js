@@ -1,4 +1,4 @@
-// Figures as a person reads them, and the marks of states: each has a shape and a word, never colour alone.
+// Formats numbers and states for display. Each state has a shape and a word, so that none is shown by colour alone.
 import {h} from './dom.js';
 
 const digits = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
@@ -12,7 +12,7 @@ export const share = part => (part >= 0.0995 || part === 0 ? `${Math.round(part 
 /** @type {(names: string[]) => string} */
 export const list = names => (names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`);
 /**
- * For what never begins with a name: n3 is no N3.
+ * Capitalises a sentence. Do not use it for text that may begin with a node's name, because n3 would become N3.
  * @type {(text: string) => string}
  */
 export const plain = text => text.charAt(0).toUpperCase() + text.slice(1);
@@ -91,13 +91,13 @@ export const icon = (state, props) =>
 export const mark = (state, text) => h('span', {class: `mark ${kinds[state] || 'wait'}`}, icon(state), text || state);
 
 /**
- * A word of a command, as a shell takes it.
+ * Quotes an argument for the shell if necessary.
  * @type {(text: string) => string}
  */
 export const quoted = text => (/^[\w.:@%+/][\w.:@%+/=-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /**
- * A command to copy: the console changes nothing that the command line does not say, too.
+ * Renders a command with a Copy button. Every change that the console offers can also be made on the command line.
  * @type {(text: string) => Item}
  */
 export function command(text) {
@@ -122,23 +122,24 @@ export function command(text) {
 }
 
 /**
- * Text whose names do not break at their hyphens.
+ * Keeps hyphenated names in the text from being broken across lines.
  * @type {(text: string) => Kid[]}
  */
 export const whole = text => text.split(/(\S+-\S{1,30})/).map((part, i) => (i % 2 ? h('span', {class: 'whole'}, part) : part));
 /**
- * Long names keep their beginning and their end.
+ * Shortens a long name by replacing its middle with an ellipsis.
  * @type {(name: string, most?: number) => string}
  */
 export const fit = (name, most = 18) => (name.length <= most ? name : `${name.slice(0, most / 2 - 1)}…${name.slice(-most / 2)}`);
 /**
- * How a node is, in one word; what is alive may still be doubted, or be sent its data.
+ * Returns a node's state in one word. A live node is 'doubted' if some nodes cannot reach it, and 'joining' while it receives its data.
  * @type {(node: RingNode) => string}
  */
 export const standing = node =>
   node.state !== 'alive' ? node.state : node.accused_by_count ? 'doubted' : node.filling_milli ? 'joining' : 'alive';
 /**
- * Who gets no answer from this node: those that say so, and `here`, which was asked. `up`: other nodes that are up.
+ * Describes which nodes cannot reach this one: those that report it, and possibly `here`, which serves the page. `up` is the number of
+ * other nodes that are up.
  * @type {(node: RingNode, here: string, up: number) => {isAll: boolean, text: string}}
  */
 export function missedBy(node, here, up) {
@@ -160,7 +161,7 @@ export function missedBy(node, here, up) {
 export const used = node =>
   node.data_bytes + node.disk_free_bytes ? node.data_bytes / (node.data_bytes + node.disk_free_bytes) : 0;
 /**
- * As people read it.
+ * Returns the display name of a state.
  * @type {(how: string) => string}
  */
 export const stateName = how => (how === 'doubted' ? 'partly reachable' : how);

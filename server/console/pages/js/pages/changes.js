@@ -1,4 +1,4 @@
-// Nodes join and leave: what moves now, whether there are enough, and what a change would do.
+// The Changes page: the rebalancing in progress, capacity advice, and plans for adding or removing nodes.
 import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {carryOut, orderButton, outcome} from '../order.js';
@@ -32,13 +32,13 @@ const survives = may =>
   (may.machines === undefined ? '' : may.machines ? `, any ${many(may.machines, 'machine')}` : ', no machine');
 
 /**
- * Whether a word of a plan names this node, or its whole machine.
+ * Whether a name in a plan refers to this node or to its whole machine.
  * @type {(word: string | undefined, node: {name: string, machine?: string}) => boolean}
  */
 const names = (word, node) => word === node.name || (!!node.machine && word === `machine:${node.machine}`);
 
 /**
- * What a plan can name of these members: the machines of which all `fit`, then the nodes that do.
+ * Returns the names that a plan can use: first the machines whose nodes all satisfy `fit`, and then the nodes that do.
  * @type {(members: Change['members'], fit: (node: Change['members'][0]) => boolean) => string[]}
  */
 function choices(members, fit) {
@@ -48,7 +48,7 @@ function choices(members, fit) {
 }
 
 /**
- * What a change is called while it runs, once it is done, and if the cluster has gone back.
+ * The wording for each kind of change while it runs, when it is done, and when it was cancelled.
  * @type {Record<string, [string, string, string]>}
  */
 const stories = {
@@ -58,7 +58,7 @@ const stories = {
 };
 
 /**
- * How the change goes that was begun here: a ring of a later epoch, and nothing that moves, mean that it has ended.
+ * Renders the progress of a change that was started on this page. It has ended when the epoch has advanced and no data is moving.
  * @type {(begun: {action: string, node: string, epoch: number}, seen: Overview, members: Change['members']) => Item}
  */
 function progress({action, node, epoch}, seen, members) {
@@ -243,7 +243,7 @@ export const changes = {
               {
                 name: 'action',
                 init: action,
-                live: action, // Until somebody chooses, it depends on whether a node is waiting.
+                live: action, // Until the user chooses, the default depends on whether a node is waiting.
                 onchange: (/** @type {any} */ event) => {
                   state.action = event.target.value;
                   state.plan = state.command = null;

@@ -1,5 +1,5 @@
-// One key: its values, why there are several, and who holds what. The key is sent in a request's body and never stands
-// in an address: addresses stay in histories and logs.
+// The Keys page: a key's values, why it has siblings, and what each replica holds. The key is sent in the request body and never appears in
+// a URL, because URLs are kept in histories and logs.
 import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {cell, heads, table} from '../table.js';
@@ -10,7 +10,7 @@ import {check, field, keyList, tableChoice} from './list.js';
 const moment = iso => iso.replace('T', ' ').replace('Z', ' UTC');
 
 /**
- * Why a key has siblings, as far as its versions tell.
+ * Explains why a key has siblings, as far as its versions show.
  * @type {(found: Key) => string}
  */
 function cause(found) {

@@ -1,4 +1,4 @@
-// The keys of a group, a prefix or a range: listed page by page, counted or removed. Part of the page Keys.
+// The part of the Keys page that lists, counts or removes the keys of a key group, a prefix or a range.
 import {ask} from '../api.js';
 import {h} from '../dom.js';
 import {cell, heads, table} from '../table.js';
@@ -18,15 +18,15 @@ export function keyList(view, tables, look) {
   /** @type {{asked?: any, entries?: Listed[], page?: string, said?: string, doomed?: number}} */
   const state = (view.state.list ||= {});
   /** @type {(said: string) => void} */
-  const say = said => {
+  const showStatus = said => {
     state.said = said;
     view.draw();
   };
   /**
-   * Hands page after page to `take`, while it says so and nothing else was asked.
-   * @type {(how: object, take: (page: ListPage) => boolean | Promise<boolean>, end: () => string) => Promise<void>}
+   * Fetches page after page and passes each to `onPage`, until that returns false, the list ends or the user starts another query.
+   * @type {(how: object, onPage: (page: ListPage) => boolean | Promise<boolean>, end: () => string) => Promise<void>}
    */
-  const walk = async (how, take, end) => {
+  const walk = async (how, onPage, end) => {
     const asked = (state.asked = {...state.asked});
     state.doomed = 0;
     try {
@@ -35,11 +35,11 @@ export function keyList(view, tables, look) {
         const page = await ask('list', {...asked, ...how});
         if (asked !== state.asked) return;
         how = {...how, page: page.page};
-        more = (await take(page)) && page.page !== undefined;
+        more = (await onPage(page)) && page.page !== undefined;
       }
-      say(end());
+      showStatus(end());
     } catch (error) {
-      say(`Failed: ${/** @type {Error} */ (error).message}`);
+      showStatus(`Failed: ${/** @type {Error} */ (error).message}`);
     }
   };
   const further = () =>
@@ -53,7 +53,7 @@ export function keyList(view, tables, look) {
     let keys = 0;
     return walk(
       {count: true},
-      page => (say(`${many((keys += page.count), 'key')} so far …`), true),
+      page => (showStatus(`${many((keys += page.count), 'key')} so far …`), true),
       () => ((state.doomed = removes ? keys : 0), `${many(keys, 'key')}.`),
     );
   };
@@ -65,7 +65,7 @@ export function keyList(view, tables, look) {
       {removes: true},
       async page => {
         for (const {hex, context} of page.entries) await ask('remove', {table: name, hex, context});
-        say(`Removed ${many((keys += page.count), 'key')} so far …`);
+        showStatus(`Removed ${many((keys += page.count), 'key')} so far …`);
         return true;
       },
       () => `Removed ${many(keys, 'key')}.`,
@@ -76,7 +76,7 @@ export function keyList(view, tables, look) {
     const {table: name, prefix, from, to, hex, reverse} = event.target.elements;
     const asked = {table: name.value, prefix: prefix.value, from: from.value, to: to.value, hex: hex.checked, reverse: reverse.checked};
     Object.assign(state, {asked, entries: [], page: undefined});
-    say('Querying the replicas …');
+    showStatus('Querying the replicas …');
     further();
   };
   /** @type {(text: string, onclick: () => unknown) => Item} */
@@ -110,7 +110,7 @@ export function keyList(view, tables, look) {
             'p',
             {class: 'tools'},
             state.doomed
-              ? [button(`Permanently remove ${many(state.doomed, 'key')}`, remove), button('Cancel', () => ((state.doomed = 0), say('')))]
+              ? [button(`Permanently remove ${many(state.doomed, 'key')}`, remove), button('Cancel', () => ((state.doomed = 0), showStatus('')))]
               : [button('Count', () => count(false)), state.asked.prefix && button('Remove all …', () => count(true))],
           ),
           table(heads([['Key'], ['Value']]), state.entries.map(row), 'Keys'),

@@ -1,4 +1,4 @@
-// All nodes, those in trouble first; or one of them.
+// The Nodes page: all nodes with the unhealthy ones first, or the details of one node.
 import {query, rows} from '../api.js';
 import {h} from '../dom.js';
 import {cell, fact, further, numberCell, sortedBy, table} from '../table.js';
@@ -39,7 +39,7 @@ const asked = view =>
   `nodes?${query({find: view.params.find, state: view.params.state, sort: view.params.sort, down: view.params.down, limit: view.params.limit || 100})}`;
 
 /**
- * `others`: nodes that are up, without this one.
+ * Renders the details of one node. `others` is the number of other nodes that are up.
  * @type {(node: RingNode, here: string, others: number) => Kid[]}
  */
 function one(node, here, others) {

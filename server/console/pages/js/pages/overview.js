@@ -1,4 +1,4 @@
-// Is the cluster well, and if not, why? The verdict in words first, then the ring, what clients feel, and what moves.
+// The Overview page: the cluster's health in words, followed by the ring, the client traffic and any rebalancing.
 import {rows} from '../api.js';
 import {chart} from '../chart.js';
 import {h} from '../dom.js';
@@ -74,10 +74,10 @@ const loses = may =>
   may.nodes === 0 ? 'No further node' : `Any ${many(may.nodes, 'node')}${may.machines ? `, any ${many(may.machines, 'machine')}` : ''}${may.racks ? `, any ${many(may.racks, 'rack')}` : ''}`;
 
 /**
- * Of all nodes.
+ * Summarises the client traffic of the whole cluster.
  * @type {(seen: Overview) => Item}
  */
-const felt = ({clients}) =>
+const clientTraffic = ({clients}) =>
   h(
     'p',
     null,
@@ -88,7 +88,7 @@ const felt = ({clients}) =>
   );
 
 /**
- * Of the node that serves this page.
+ * Draws the traffic charts of the node that serves this page.
  * @type {(seen: Overview) => Item[]}
  */
 function charts({traffic, node}) {
@@ -211,7 +211,7 @@ export const overview = {
         view.draw();
       }
     };
-    if (!nodes.length) return [verdict(seen, view.old)]; // no ring yet
+    if (!nodes.length) return [verdict(seen, view.old)]; // The cluster has not formed a ring yet.
     const full = nodes.reduce((most, node) => (used(node) > used(most) ? node : most));
     return [
       verdict(seen, view.old),
@@ -267,7 +267,7 @@ export const overview = {
             nodes.some(node => standing(node) === 'doubted' || standing(node) === 'slow'),
           ),
         ),
-        h('div', {class: 'charts'}, h('h2', {class: 'hidden'}, 'Client traffic'), felt(seen), charts(seen), moving(seen.move)),
+        h('div', {class: 'charts'}, h('h2', {class: 'hidden'}, 'Client traffic'), clientTraffic(seen), charts(seen), moving(seen.move)),
       ),
       doubts(nodes, seen.node),
     ];

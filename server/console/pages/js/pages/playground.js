@@ -1,5 +1,5 @@
-// For visitors: a cluster on this machine grows and shrinks under a load, loses nodes, and answers all the time.
-// Only `ashlar playground` offers this page and its orders.
+// The Playground page, on which a local cluster grows, shrinks and loses nodes under load while it keeps serving. Only `ashlar playground`
+// offers this page and its actions.
 import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {ring} from '../ring.js';
@@ -8,11 +8,10 @@ import {wall} from '../wall.js';
 import {count, many, took} from '../words.js';
 
 /**
- * A click shows at once: `wanted` stands for what the page has asked for until the playground says the same,
- * or for 10 s.
+ * Sends an action to the playground. The page shows it at once as `wanted`, until the playground confirms it or 10 s have passed.
  * @type {(view: View, order: {kill?: string, start?: string, load?: number, wave?: boolean}) => Promise<void>}
  */
-const say = async (view, order) => {
+const sendAction = async (view, order) => {
   view.state.wanted = {...order, until: Date.now() + 10000};
   view.state.failure = '';
   view.draw();
@@ -49,7 +48,7 @@ export const playground = {
           '.',
         ),
       ];
-    // Whose process has ended is down, though the others only begin to miss it.
+    // A node whose process has exited is shown as down at once, before the other nodes have noticed.
     const nodes = /** @type {RingNode[]} */ (rows(answers.ring)).map(node =>
       node.state !== 'down' && seen.dead.includes(node.name) ? {...node, state: /** @type {'down'} */ ('down'), since_s: null} : node,
     );
@@ -65,7 +64,7 @@ export const playground = {
     const wanted = view.state.wanted || {};
     const wave = wanted.wave ?? seen.wave,
       load = wanted.load ?? seen.load;
-    const change = (/** @type {string} */ name) => say(view, down.some(node => node.name === name) ? {start: name} : {kill: name});
+    const change = (/** @type {string} */ name) => sendAction(view, down.some(node => node.name === name) ? {start: name} : {kill: name});
     const choose = (/** @type {string | null} */ name) => {
       if (view.state.chosen !== name) {
         view.state.chosen = name;
@@ -116,13 +115,13 @@ export const playground = {
               max: Math.round(seen.load_max),
               step: 10,
               live: Math.round(load),
-              oninput: (/** @type {any} */ event) => say(view, {load: Number(event.target.value)}),
+              oninput: (/** @type {any} */ event) => sendAction(view, {load: Number(event.target.value)}),
               'aria-valuetext': `${count(load)} requests per second`,
             }),
             h('output', {for: 'load'}, `${count(load)}/s`),
             h(
               'button',
-              {type: 'button', 'aria-pressed': wave ? 'true' : 'false', onclick: () => say(view, {wave: !wave})},
+              {type: 'button', 'aria-pressed': wave ? 'true' : 'false', onclick: () => sendAction(view, {wave: !wave})},
               'Vary the load',
             ),
             h(
@@ -139,7 +138,7 @@ export const playground = {
                 {
                   type: 'button',
                   onclick: () =>
-                    say(
+                    sendAction(
                       view,
                       down.length
                         ? {start: `machine:${down[0].machine}`}

@@ -1,9 +1,9 @@
-// Rights: what is closed, who may do what, who would be refused, and who changed what.
+// The Permissions page: restricted tables, each user's permissions, access without a grant, and the history of changes.
 import {h} from '../dom.js';
 import {cell, heads, table} from '../table.js';
 import {command, count, inOrder, list, many, quoted, span} from '../words.js';
 
-/** The lists of the cluster, each with the right that it gives. */
+/** The fields of the cluster's user lists, each with the permission that it grants. */
 const ofCluster = /** @type {const} */ ([
   ['administrators', 'admin'],
   ['operate', 'operate'],
@@ -122,7 +122,7 @@ function withoutGrant({uses, silent, counted}) {
 }
 
 /**
- * An entry is name:USER, or serial:HEX with what only nodes need behind it.
+ * Describes an entry of the revocation list, which is name:USER, or serial:HEX followed by details that only nodes need.
  * @type {(entry: string) => string}
  */
 const certificate = entry =>
@@ -146,7 +146,7 @@ function changed(all) {
 /** @type {Page} */
 export const rights = {
   title: 'Permissions',
-  every: 10000, // each time the node asks all others
+  every: 10000, // Each refresh makes the node ask all the others.
   asks: () => ['rights', 'unnamed'],
   draw(answers) {
     /** @type {Rights} */

@@ -1,4 +1,4 @@
-// Tables: how large, how safe, and whether their copies are equal.
+// The Tables page: the size and the replication of each table, and whether its replicas are in sync.
 import {query, rows} from '../api.js';
 import {h} from '../dom.js';
 import {cell, further, numberCell, sortedBy, table} from '../table.js';
@@ -28,7 +28,7 @@ const rules = {
 };
 
 /**
- * As the options of `ashlar table alter`, one in a line. The page Permissions has the names of users.
+ * Renders settings as the options of `ashlar table alter`, one per line. Users are only counted, with a link to the Permissions page.
  * @type {(texts: Record<string, string>) => Kid}
  */
 function settings(texts) {
