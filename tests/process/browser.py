@@ -1,4 +1,4 @@
-"""Debian's Chromium as a person uses it: by clicks and keys, through chromium-driver and the WebDriver protocol (w3.org)."""
+"""Drives Debian's Chromium with clicks and key presses, through chromium-driver and the W3C WebDriver protocol."""
 
 import base64
 import json
@@ -13,11 +13,11 @@ from harness import PATIENCE_S, wait_until
 
 ENTER, RIGHT = "\ue007", "\ue014"
 
-# Of an element that the page draws anew, or moves, at that moment: a person tries again.
+# The errors for an element that the page is redrawing or moving at that moment. The action is retried after them.
 MOVED = ("stale element reference", "no such element", "element click intercepted", "element not interactable")
 
-# The page repeats what it polls, but reports the failure of anything that was asked for by a click, and a node allows itself only
-# seconds for that. This does what a person would do on a busy machine: it waits, and asks again.
+# The page retries its polls, but reports the failure of a request that a click started, and a node gives such a request only a
+# few seconds. This script retries those requests, as a user would on a busy machine.
 PATIENT_CLICKS = """{
   const ask = window.fetch;
   window.fetch = async (url, asked) => {
@@ -36,7 +36,7 @@ def is_installed():
 
 
 class Browser:
-    """`inside`: words before the command, such as those that enter a network namespace."""
+    """`inside` is a prefix for the driver's command line, for example to enter a network namespace."""
 
     def __init__(self, width=1280, height=900, phone=False, inside=()):
         self.driver = subprocess.Popen([*inside, "chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
@@ -74,7 +74,7 @@ class Browser:
         return next(iter(self.call("POST", "/element", {"using": "css selector", "value": css}).values()))
 
     def act(self, css, what, body=None):
-        """Where nothing came of it, since the element was not there to be had, again."""
+        """Performs an action on an element, and retries while the element is missing, moving or covered."""
         end = time.monotonic() + PATIENCE_S
         while True:
             try:
@@ -96,7 +96,7 @@ class Browser:
         self.call("POST", "/actions", {"actions": [{"type": "key", "id": "keys", "actions": steps}]})
 
     def open(self, url):
-        # Else a URL that differs behind # only is not loaded again.
+        # The browser would not reload a URL that differs only in its fragment.
         self.call("POST", "/url", {"url": "about:blank"})
         self.call("POST", "/url", {"url": url})
         self.wait("document.querySelector('main h1')")
@@ -118,7 +118,7 @@ class Browser:
             raise AssertionError("%s\nthe page shows: %r\nthe browser logged: %s" % (vain, self.text(css)[:500], self.errors())) from None
 
     def needed_width(self):
-        """Of the page: what main cuts off counts, too."""
+        """Returns the width of the page, including the content that the element `main` clips."""
         return self.run("""
             const main = document.querySelector('main');
             main.style.overflowX = 'visible';
@@ -127,12 +127,12 @@ class Browser:
             return width""")
 
     def errors(self):
-        """What its console has complained of since the last call, except that a busy node has told it to ask again."""
+        """Returns the console errors since the last call, except for the 429 and 503 responses of a busy node."""
         return [line["message"] for line in self.call("POST", "/se/log", {"type": "browser"})
                 if line["level"] == "SEVERE" and not re.search("/api/v1/.* status of (429|503)", line["message"])]
 
     def requests(self):
-        """The addresses that its pages have asked for since the last call."""
+        """Returns the URLs that the browser has requested since the last call."""
         out = []
         for line in self.call("POST", "/se/log", {"type": "performance"}):
             message = json.loads(line["message"])["message"]

@@ -1,6 +1,7 @@
-"""Nodes that listen at every address of their machine tell others the one that leads to them, in networks of IPv4, of IPv6 and of both.
+"""Nodes that listen on all interfaces advertise an address that their peers can reach, in IPv4, IPv6 and dual-stack networks.
 
-Each node is a machine of its own: a network namespace with a cable to each of its networks, and names as container engines give them.
+Each node runs in a network namespace of its own, with a link to each of its networks and host names like those of a container
+engine.
 """
 
 import json
@@ -26,7 +27,7 @@ class Addresses(unittest.TestCase):
         self.stem = "%s%d-a" % (PREFIX, os.getpid())
         self.addCleanup(self.remove)
         self.workspace = Workspace()
-        self.addCleanup(self.workspace.close)  # before the network
+        self.addCleanup(self.workspace.close)  # Stops the nodes before their network is removed.
         ip("netns", "add", self.stem)
 
     def remove(self):
@@ -44,7 +45,7 @@ class Addresses(unittest.TestCase):
             ip("-n", self.stem + str(number), "link", "set", "lo", "up")
 
     def plug(self, number, net, *addresses):
-        """A cable from this machine to the bridge of a network."""
+        """Connects a machine to the bridge of a network."""
         machine, device = self.stem + str(number), "to-" + net
         ip("-n", self.stem, "link", "add", "%s%d" % (net, number), "type", "veth", "peer", "name", device, "netns", machine)
         ip("-n", self.stem, "link", "set", "%s%d" % (net, number), "master", net, "up")
@@ -53,7 +54,7 @@ class Addresses(unittest.TestCase):
             ip("-n", machine, "addr", "add", address, "dev", device, *(["nodad"] if ":" in address else []))
 
     def node(self, number, hosts, **settings):
-        """With the settings of the container image, and the names that this machine knows."""
+        """Starts a node with the settings of the container image, and with `hosts` as its /etc/hosts."""
         node = self.workspace.daemon("n%d" % number, **{"cluster__seeds": "n1:7314,n2:7314", "cluster__initial_size": "3", **settings})
         for port in "clients", "admin":
             del node.settings["listen." + port]
@@ -65,17 +66,17 @@ class Addresses(unittest.TestCase):
         return node.launch()
 
     def ask(self, number, *words):
-        """From that machine."""
+        """Runs the CLI on the given machine."""
         return command_again(lambda: subprocess.run(["ip", "netns", "exec", self.stem + str(number), ASHLAR, *words], text=True,
                                                     capture_output=True, env=clean_environment()))
 
-    def forms(self, *told):
+    def assert_ring_forms(self, *advertised):
         wait_until("a ring whose nodes reach each other", lambda: self.ask(1, "put", "k", "v", "--level", "all").returncode == 0)
         addresses = json.loads(self.ask(1, "ring", "--json").stdout)["nodes"]
-        self.assertEqual(sorted(one["address"] for one in addresses), ["%s:7311" % address for address in told])
+        self.assertEqual(sorted(one["address"] for one in addresses), ["%s:7311" % address for address in advertised])
 
-    def test_the_network_of_the_nodes_is_named_and_not_that_of_clients(self):
-        """n1 alone is also where clients come in, by a network that is its first."""
+    def test_a_node_advertises_its_address_in_the_cluster_network_not_the_client_network(self):
+        """Only n1 is also attached to a client network, which is its first interface."""
         for net in "in", "back":
             self.net(net)
         self.machines(3)
@@ -85,27 +86,27 @@ class Addresses(unittest.TestCase):
             self.plug(number, "back", "10.77.1.%d/24" % number)
         for number in 1, 2, 3:
             self.node(number, ([("10.77.0.1", "n1")] if number == 1 else []) + hosts)
-        self.forms("10.77.1.1", "10.77.1.2", "10.77.1.3")
+        self.assert_ring_forms("10.77.1.1", "10.77.1.2", "10.77.1.3")
 
-    def test_addresses_of_ipv6_alone_will_do(self):
+    def test_a_cluster_forms_with_only_ipv6_addresses(self):
         self.net("back")
         self.machines(3)
         hosts = [("fd77::%d" % number, "n%d" % number) for number in (1, 2, 3)]
         for number in 1, 2, 3:
             self.plug(number, "back", "fd77::%d/64" % number)
             self.node(number, hosts)
-        self.forms("[fd77::1]", "[fd77::2]", "[fd77::3]")
+        self.assert_ring_forms("[fd77::1]", "[fd77::2]", "[fd77::3]")
 
-    def test_among_nodes_of_both_kinds_that_of_all_is_named(self):
+    def test_dual_stack_nodes_advertise_the_address_family_that_all_nodes_have(self):
         self.net("back")
         self.machines(3)
         four, six = [[(form % number, "n%d" % number) for number in (1, 2, 3)] for form in ("10.77.1.%d", "fd77::%d")]
         for number in 1, 2, 3:
             self.plug(number, "back", "10.77.1.%d/24" % number, *(["fd77::%d/64" % number] if number != 2 else []))
             self.node(number, [six[0], *four, six[2]])
-        self.forms("10.77.1.1", "10.77.1.2", "10.77.1.3")
+        self.assert_ring_forms("10.77.1.1", "10.77.1.2", "10.77.1.3")
 
-    def test_who_names_an_address_that_leads_nowhere_is_named_with_it(self):
+    def test_status_names_a_node_that_advertises_an_unreachable_address(self):
         keys = self.workspace.file("keys")
         cli = Cli(endpoints="127.0.0.1:1")
         for words in ["init"], *(["node", "n%d" % number] for number in (1, 2, 3)):

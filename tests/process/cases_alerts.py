@@ -20,7 +20,7 @@ from monitoring import RULES, Prometheus, need_prometheus, of_dashboard
 ALL = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL), timeout_ms=1000)
 ONE = RequestOptions(consistency=Consistency(level=constants.LEVEL_ONE))
 
-# The rules that each class proves.
+# The alert rules that each test class covers.
 OF_CLUSTERS = {"AshlarRequestsSlow", "AshlarRequestsFail", "AshlarNodeDown", "AshlarNotScraped", "AshlarHintsNearlyFull",
                "AshlarReplicasNotCompared", "AshlarRequestsRefused"}
 OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld", "AshlarTableNearQuota",
@@ -42,7 +42,7 @@ class Failing(unittest.TestCase):
 
     @contextlib.contextmanager
     def repeating(self, act):
-        """Does it again and again meanwhile; a request that fails is what the test wants."""
+        """Calls `act` repeatedly in the background. Errors are ignored, because the tests provoke them."""
         ended = threading.Event()
 
         def work():
@@ -75,7 +75,8 @@ class OfClusters(Failing):
                     wait_until("a value for the panel %s: %s" % (title, expression), lambda: prometheus.value(expression) is not None)
 
             def hang():
-                """Again and again: once it is found to be down requests fail at once, which is not slow."""
+                """The node is paused repeatedly, because requests fail at once rather than slowly while it is known to be
+                down."""
                 cluster.pause(2)
                 time.sleep(5)
                 cluster.resume(2)
@@ -115,7 +116,7 @@ class OfNodes(Failing):
         return daemon
 
     def stopped_mirror(self):
-        """The target has a key that the source lacks, so the first snapshot does not begin."""
+        """Starts a mirror whose first snapshot cannot begin, because the target has a key that the source lacks."""
         daemon = self.workspace.daemon("mirrored", listen__http="127.0.0.1:0").start()
         for line in ("table create empty --changes 1h", "put cup tea", "table demote default"):
             self.assertEqual(Cli(daemon)(*line.split()).returncode, 0)
@@ -124,7 +125,7 @@ class OfNodes(Failing):
         return daemon
 
     def damaged(self):
-        """A node alone with a block that has a wrong checksum, and a backup of three days ago."""
+        """Starts a single node that has a corrupt block and whose last backup is three days old."""
         daemon = self.workspace.daemon("damaged", listen__http="127.0.0.1:0", storage_engine__lsm__memtable_bytes="64 KiB").start()
         with Store(daemon.client_port) as store:
             for number in range(300):
@@ -182,12 +183,13 @@ tests:
 
 
 class Rules(unittest.TestCase):
-    def test_a_disk_is_told_before_it_is_full_and_not_for_what_lasts_for_days(self):
+    def test_the_disk_alert_fires_before_the_disk_is_full_but_not_if_space_lasts_for_days(self):
         need_prometheus()
         with open(RULES, encoding="utf-8") as rules:
             expected = re.search(r"AshlarDiskNearlyFull.*?summary: (\".*?\").*?action: (\".*?\")\n", rules.read(), re.DOTALL)
         alert = "{exp_labels: {severity: warning, job: ashlar, instance: n1}, exp_annotations: {summary: %s, action: %s}}" % expected.groups()
-        # Of 1,000 the first has 270 left after two hours, and loses 60 an hour; the others lose nothing, or have much.
+        # The first disk loses 60 of its 1,000 bytes an hour and has 270 left after two hours. The second loses nothing, and the
+        # third still has plenty of space.
         for free, change, fires in ((390, -1, True), (390, 0, False), (990, -3, False)):
             with self.subTest(free=free, change=change), Workspace() as workspace:
                 text = FORECAST % (RULES, "n1", free, change, "n1", "n1", "n1",
@@ -206,7 +208,7 @@ class Rules(unittest.TestCase):
                 done = subprocess.run(["promtool", "test", "rules", workspace.file("test.yaml", text)], capture_output=True, text=True)
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_every_rule_is_proven_above_and_says_what_to_do(self):
+    def test_every_rule_is_tested_and_recommends_an_action(self):
         with open(RULES, encoding="utf-8") as rules:
             text = rules.read()
         names = re.findall(r"- alert: (\w+)", text)

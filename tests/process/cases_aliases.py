@@ -1,4 +1,4 @@
-"""Commands, options and variables that were released under another name do what their current names do, and are hidden."""
+"""The old names of commands, options and variables behave like the current names, but are hidden from help and completion."""
 
 import json
 import os
@@ -31,7 +31,7 @@ RENAMED = {
 
 
 def spellings(released):
-    """The words of a command line as it was released, and as it is written today."""
+    """Returns the words of a command line twice: with the old names and with the current ones."""
     words = shlex.split(released)
     current = [RENAMED.get(name, name) + sign + value for name, sign, value in (word.partition("=") for word in words)]
     assert current != words, released
@@ -72,7 +72,7 @@ class Hidden(unittest.TestCase):
             if re.search(r"^  %s  " % re.escape(name), printed(*above, "--help"), re.M):
                 yield from self.commands(*above, name)
 
-    def test_this_file_has_every_alias(self):
+    def test_this_file_lists_every_alias(self):
         with open(os.path.join(ROOT, "clients", "cli", "arguments", "aliases.h"), encoding="utf-8") as source:
             self.assertEqual(dict(re.findall(r'^    \{"(.+?)", "(.+?)"\},', source.read(), re.M)), RENAMED)
 
@@ -87,14 +87,14 @@ class Hidden(unittest.TestCase):
         self.assertEqual(named & set(RENAMED), set())
         self.assertEqual(set(RENAMED.values()) - named, set())
 
-    def test_a_released_command_has_help_and_completion(self):
+    def test_an_old_command_name_has_help_and_completion(self):
         for released in "errand", "keys", "rights":
             self.assertEqual(printed(released, "--help"), printed(RENAMED[released], "--help"))
             self.assertEqual(printed("--complete", released, "--"), printed("--complete", RENAMED[released], "--"))
 
 
 class WithoutTls(Comparing, OneNode):
-    def test_errand(self):
+    def test_errand_is_an_alias_of_job(self):
         self.same("errand list")
 
     def test_rate_limit(self):
@@ -150,7 +150,7 @@ class WithTls(Comparing, WithUsers):
         self.cli = Cli(self.daemon)
         self.cli.environment["ASHLAR_TLS_DIR"] = self.admin
 
-    def test_the_directory_of_certificates(self):
+    def test_the_certificate_directory_option_and_variable_have_aliases(self):
         def user(*words, **environment):
             return self.bare.json(*words, **environment)[1]["you"]["user"]
 
@@ -182,7 +182,7 @@ class WithTls(Comparing, WithUsers):
         revoked = self.same("keys revoke --name web --anyway", before=lambda: self.ok("cluster alter --no-revoked"))
         self.assertEqual(revoked["revoked"], ["name:web"])
 
-    def test_restricting(self):
+    def test_aliases_of_the_restricted_options(self):
         self.ok("cluster grant admin admin")
         self.assertEqual(self.same("rights")["cluster"]["administrators"], ["admin"])
         self.assertEqual(self.same("rights --unnamed")["uses"], [])

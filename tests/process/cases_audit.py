@@ -1,4 +1,4 @@
-"""What auditors and other users learn on real nodes: the audit files of all nodes, the history, warnings, and names of tables."""
+"""What auditors and other users can see on real nodes: audit files, the change history, warnings and table names."""
 
 import json
 import os
@@ -32,7 +32,7 @@ class WithAuditFiles(WithUsers):
 
 
 class Changes(WithAuditFiles):
-    def test_are_differences_with_their_user_on_every_node(self):
+    def test_every_node_logs_what_changed_and_which_user_changed_it(self):
         forger = "ann' from 10.0.0.4: drop table 'x\u202e"
         self.audited_cluster(forger)
         for number in range(21):
@@ -55,7 +55,7 @@ class Changes(WithAuditFiles):
         for line in "acl", "acl --json", "acl --ungranted", "cluster history", "cluster history --json", "cert status":
             self.assertNotIn("\u202e", self.does("admin", line) + self.daemon.log(), line)
 
-    def test_exports_removals_and_whole_scans_leave_a_line_without_keys(self):
+    def test_exports_prefix_removals_and_full_scans_are_logged_without_their_keys(self):
         self.one_node("web", security__audit_file=self.workspace.file("node1.audit"))
         self.does("admin", "table create carts --group-by /")
         for granted in False, True:
@@ -72,7 +72,7 @@ class Changes(WithAuditFiles):
 
 
 class Warnings(WithAuditFiles):
-    def test_of_one_node_are_in_the_status_of_all(self):
+    def test_a_security_warning_of_one_node_appears_in_the_status_of_all_nodes(self):
         cluster = self.audited_cluster()
         self.does("admin", "cluster grant admin admin")
         self.does("admin", "cluster alter --restricted")
@@ -102,7 +102,7 @@ class Warnings(WithAuditFiles):
 
 
 class TableNames(WithUsers):
-    def test_the_ring_has_only_those_that_the_user_may_know_of(self):
+    def test_the_ring_lists_only_the_tables_that_the_user_may_see(self):
         self.one_node("shop", "stats", "auditor", "nobody")
         for line in ("table create carts --group-by / --readers shop", "table create seats --resolver serial --writers stats",
                      "cluster grant admin admin", "cluster grant auditor status", "cluster alter --restricted --tables-restricted"):
@@ -111,7 +111,7 @@ class TableNames(WithUsers):
             with Store(self.daemon.client_port, tls=self.tls(user)) as store:
                 self.assertEqual([table.name for table in store.ring(RingRequest()).tables], names, user)
 
-    def test_the_page_for_load_balancers_has_none(self):
+    def test_the_readiness_page_reveals_no_table_names(self):
         cluster = self.three_nodes()
         for line in "table create wages", "cluster grant admin admin", "cluster alter --restricted":
             self.does("admin", line)
@@ -123,7 +123,7 @@ class TableNames(WithUsers):
 
 
 class RightsFiles(WithUsers):
-    def test_are_read_as_editors_save_them_and_mistakes_name_their_place(self):
+    def test_an_acl_file_may_have_any_common_encoding_and_errors_give_their_position(self):
         self.one_node()
         good = '{\n  "cluster": {},\n  "tables": {\n    "default": {"readers": ["J\u00f6rg"]}\n  }\n}\n'
         for wrong, words in [(good.replace("]}\n", "]},\n"), "line 4, column 37: JSON does not allow a comma before }"),

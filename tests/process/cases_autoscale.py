@@ -1,4 +1,4 @@
-"""`ashlar cluster autoscale`: real nodes are started, taken in and let go as the traffic rises and falls."""
+"""`ashlar cluster autoscale` starts, adds and removes real nodes as the traffic rises and falls."""
 
 import json
 import os
@@ -29,7 +29,7 @@ class ScalingCluster(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
-        # A new node has a capacity of 1, and still counts as one.
+        # The nodes that autoscale starts have the default capacity of 1, but must still count as whole nodes.
         self.cluster = Cluster(self.workspace, self.nodes, dcs=self.dcs, node__capacity="2",
                                **{"partitioner__equal_partitions__partitions": "256", **QUICK})
         self.cluster.start()
@@ -68,7 +68,7 @@ class ScalingCluster(unittest.TestCase):
 
 
 class Advice(ScalingCluster):
-    def test_every_node_says_everywhere_that_nothing_is_to_be_done(self):
+    def test_status_logs_and_metrics_report_that_the_cluster_has_enough_nodes(self):
         enough = "3 nodes are enough: "
         wait_until("advice", lambda: enough in self.ashlar("cluster", "advice"))
         wait_until("advice in the status", lambda: "\n  " + enough in self.ashlar("status"))
@@ -79,7 +79,7 @@ class Advice(ScalingCluster):
         wait_until("one advice, and nothing to do", lambda: told() == (1, []))
         for daemon in self.cluster.daemons:
             wait_until("advice in the log", lambda daemon=daemon: " info " + enough in daemon.log())
-            # Again only after another one, such as that a disk was slow for a while.
+            # The advice may be logged again only after different advice, for example because a disk was briefly slow.
             advised = [enough in line for line in daemon.log().splitlines() if re.search("enough: |scale (up|down) from|% busy", line)]
             self.assertNotIn((True, True), list(zip(advised, advised[1:])), daemon.log())
             wait_until("advice in the metrics", lambda daemon=daemon: metrics_have(
@@ -87,7 +87,7 @@ class Advice(ScalingCluster):
 
 
 class Autoscale(ScalingCluster):
-    def test_a_node_comes_with_the_traffic_and_goes_with_it(self):
+    def test_a_node_is_added_when_traffic_rises_and_removed_when_it_falls(self):
         script = shlex.quote(SCRIPT)
         self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=False)
         said = self.run_autoscale(
@@ -111,14 +111,14 @@ class Autoscale(ScalingCluster):
                    3 * PATIENCE_S)
         self.assertIn("node-1 has left", said())
 
-    def test_a_dry_run_only_says_what_it_would_do(self):
+    def test_a_dry_run_only_prints_what_it_would_do(self):
         said = self.run_autoscale("--max-nodes", "9", "--min-nodes", "5", "--scale-up-after", "5s", "--machine-time", "0s", "--every", "1",
                                   "--add-command", "exit 1", "--dry-run")
         wait_until("a sentence", lambda: "the cluster needs 5 nodes and has 3: requesting node-1 in rack " in said(), 2 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
 
 
-# For autoscale alone a minute passes in a second. Its limits are minutes, and no option shortens them.
+# Makes the clock of autoscale run 60 times faster, because its time limits are minutes long and no option shortens them.
 QUICK_CLOCK = """
 #define _GNU_SOURCE
 #include <sys/syscall.h>
@@ -136,7 +136,7 @@ int clock_gettime(clockid_t which, struct timespec* time) {
 
 
 class AutoscaleWithZonesThatFail(ScalingCluster):
-    """Each node stands in a rack of its own. In the first the command fails, in the second its machines never join."""
+    """Each node is in a rack of its own. The add command fails in the first rack, and new machines never join in the second."""
 
     def setUp(self):
         super().setUp()
@@ -162,7 +162,7 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         with open(self.calls, encoding="utf-8") as lines:
             return lines.read().strip().splitlines()
 
-    def test_the_third_zone_is_found_and_the_next_autoscale_knows_why(self):
+    def test_autoscale_falls_back_to_the_third_zone_and_remembers_the_failures_after_a_restart(self):
         first, second, third = self.racks
         said = self.start("4", LD_PRELOAD=self.clock)
         wait_until("the broken machine is returned", lambda: "add node-2 " + third in self.called(), 3 * PATIENCE_S)
@@ -177,18 +177,19 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.assertIn(sentence + "\n", self.ashlar("status"))
         self.assertEqual(json.loads(self.ashlar("cluster", "status", "--json"))["autoscale"], [{"datacentre": "", "sentence": sentence}])
 
-        # The node that is asked first has forgotten it.
+        # A restart makes the first node that autoscale contacts forget the failures.
         self.cluster.terminate(0)
         self.cluster.restart(0)
         said = self.start("4")
         wait_until("a fourth member", lambda: self.members() == ["n1", "n2", "n3", "node-2"], 3 * PATIENCE_S)
-        # By the quick clock both failed in the future, which is now for this one: either may be named as the last.
+        # The fast clock dated both failures in the future. This run treats both as current, so it may report either as the
+        # latest.
         remembered = sentence.partition("(")[0]
         self.assertIn(remembered, said())
         wait_until("it is told again", lambda: remembered in self.ashlar("status"))
         self.assertLessEqual(set(self.called()[6:]), {"add node-2 " + third})
 
-    def test_the_successor_of_a_node_that_died_with_its_zone_comes_in_another(self):
+    def test_a_node_that_died_with_its_zone_is_replaced_in_another_zone(self):
         first, _, third = self.racks
         self.environment["ASHLAR_SEEDS"] = self.cluster.layout["nodes"][1]["background"]
         self.cluster.kill(0)
@@ -197,7 +198,7 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         wait_until("the nodes know it", lambda: "cannot start nodes in racks" in self.ashlar("cluster", "status"))
         self.end_autoscale()
         self.assertEqual(self.called()[:3], ["add node-1 " + first] * 3, said())
-        said = self.start("3", "--replace-dead-after", "5s")  # a real node gets real minutes
+        said = self.start("3", "--replace-dead-after", "5s")  # A real node needs the real clock to start in time.
         try:
             wait_until("a successor", lambda: self.members(at=1) == ["n2", "n3", "node-2"], 3 * PATIENCE_S)
         except AssertionError as error:
@@ -207,9 +208,9 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
 class AutoscaleOfFourNodes(ScalingCluster):
     nodes = 4
 
-    def test_a_dead_node_gets_a_successor_while_partitions_move(self):
+    def test_a_dead_node_is_replaced_during_rebalancing(self):
         planned = json.loads(self.ashlar("--json", "cluster", "plan", "--leave", "n4"))
-        self.cluster.daemons[2].kill()  # before it begins, or all might have moved
+        self.cluster.daemons[2].kill()  # Kill it before the commit, or rebalancing might finish first.
         self.ashlar("cluster", "commit", planned["plan"])
         self.ashlar("cluster", "pause")
         script = shlex.quote(SCRIPT)
@@ -226,7 +227,7 @@ class AutoscaleOfFourNodes(ScalingCluster):
         self.assertIn("n3 is down: replacing it with node-1.", said())
         self.assertNotIn("node-2", said())
 
-    def test_a_machine_that_people_named_is_theirs_to_stop(self):
+    def test_a_machine_that_autoscale_did_not_start_is_left_for_the_operator_to_stop(self):
         returned = self.workspace.file("returned")
         said = self.run_autoscale("--max-nodes", "9", "--scale-up-after", "5s", "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1",
                                   "--remove-command", "touch " + shlex.quote(returned))
@@ -236,11 +237,11 @@ class AutoscaleOfFourNodes(ScalingCluster):
 
 
 class AutoscaleInTwoDatacentres(ScalingCluster):
-    """Each has its own advice, names and steps, and one plan follows the other."""
+    """Each data centre has its own advice, node names and scaling steps, and their plans run one after the other."""
 
     nodes, dcs = 1, 2
 
-    def test_each_gets_a_node_and_lets_it_go(self):
+    def test_each_datacentre_scales_up_and_down(self):
         self.ashlar("table", "alter", "default", "--replicas", "dc1=1,dc2=1")
         self.environment["ASHLAR_REPLICATOR_USE"] = "datacentre_aware"
         script = shlex.quote(SCRIPT)

@@ -1,4 +1,4 @@
-"""Backups of real nodes under load, and what they bring back when disks, and then all disks, are lost."""
+"""Backups of real nodes under load, and restores after the loss of one disk and of all disks."""
 
 import json
 import os
@@ -39,7 +39,7 @@ def command_for(cluster):
 
 
 def manifest(place):
-    """Of the newest backup."""
+    """Returns the manifest of the newest backup."""
     with open(place + "/" + max(name for name in os.listdir(place) if name.endswith(".backup"))) as lines:
         return json.loads(lines.readline())
 
@@ -49,7 +49,7 @@ def without(export, key):
 
 
 def found(test, store, load, acknowledged):
-    """Every key is as its last write before the backup left it, or as a later one did."""
+    """Asserts that every key has the value of its last acknowledged write before the backup, or of a later write."""
     for key, number in acknowledged.items():
         values = [version.value for version in store.get(GetRequest(table=load.table, key=key)).values] or [None]
         test.assertEqual(len(values), 1, key)
@@ -58,7 +58,7 @@ def found(test, store, load, acknowledged):
 
 
 def fill(cli, port, table, resolver="dotted_version_vector"):
-    """Siblings, expiry, values that merge, and bytes that are no text."""
+    """Creates a table and fills it with siblings, expiring values, binary data and, with the resolver crdt, CRDTs."""
     cli("table", "create", table, "--resolver", resolver, *([] if resolver == "crdt" else ["--ttl", "12h"]))  # CRDTs never expire
     with Store(port) as store:
         def known():
@@ -82,8 +82,8 @@ def fill(cli, port, table, resolver="dotted_version_vector"):
 
 
 def wait_for_lasting_files(daemon, scratch):
-    """So that one backup finds the files of another. The first one has the node write to a file what it has in memory; the fourth
-    such file is joined with others, which are then gone."""
+    """Waits until the node's SSTables are stable, so that consecutive backups share files. The first backup flushes the memtable,
+    and every fourth flush starts a compaction that replaces existing files."""
     made = Cli(daemon)("backup", "create", "--to", scratch)
     if made.returncode != 0:
         raise AssertionError(made.stderr)
@@ -91,7 +91,7 @@ def wait_for_lasting_files(daemon, scratch):
 
 
 class Disaster(Cases):
-    def test_everything_acknowledged_before_a_backup_outlives_all_disks(self):
+    def test_every_write_acknowledged_before_a_backup_survives_the_loss_of_all_disks(self):
         with Workspace() as workspace:
             place = workspace.file("backups")
             cluster = Cluster(workspace, 3, "shop", storage_engine__lsm__memtable_bytes="64 KiB", **UNHURRIED).start()
@@ -117,7 +117,7 @@ class Disaster(Cases):
                 wait_until("no checkpoint is left", lambda daemon=daemon: not [
                     name for name in os.listdir(daemon.data + "/engine") if name.startswith("backup-")])
 
-            # One disk: the other replicas have all of it, and so has the backup.
+            # One disk is lost. The other replicas still have all the data, and so does a new backup.
             cluster.kill(2)
             shutil.rmtree(cluster.daemons[2].data)
             with cluster.store(0) as store:
@@ -135,7 +135,7 @@ class Disaster(Cases):
             dry = self.json(cli, "backup", "restore", "--from", place, "--dry-run", "-t", "default", "--overwrite")
             self.assertEqual(dry["tables"][0]["failed"]["count"], 0)
 
-            # All disks.
+            # All disks are lost.
             for number in range(3):
                 cluster.kill(number)
                 shutil.rmtree(cluster.daemons[number].data, ignore_errors=True)
@@ -146,7 +146,7 @@ class Disaster(Cases):
                 again = {version.dot for item in store.multi_get(MultiGetRequest(table="default", keys=sorted(acknowledged))).items
                          for version in item.values}
                 self.assertTrue(dots and again and not dots & again, "a number of a write was given out twice")
-                # What a client has seen before the restore hides nothing that the restore wrote.
+                # A causal context from before the restore must not supersede a restored value.
                 try:
                     store.put(PutRequest(table="cart", key=b"cart250", value=b"late", context=old.context))
                 except StoreError as refusal:
@@ -157,7 +157,7 @@ class Disaster(Cases):
             for table, before in tables.items():
                 self.assertEqual(without(self.exported(cli, table), "cart250"), without(before, "cart250"))
 
-            # Another number of nodes, and one table only.
+            # Restore a single table into a cluster of another size.
             alone = workspace.daemon("alone").start()
             other = Cli(alone)
             self.ok(other, "backup", "restore", "--from", place, "-t", "cart", "--into", "old-cart")
@@ -165,7 +165,7 @@ class Disaster(Cases):
             before[0]["name"] = "old-cart"
             self.assertEqual(self.exported(other, "old-cart"), before)
 
-            # A backup's files are no data directory.
+            # A node refuses to start from backup files that were copied into its data directory.
             by_hand = workspace.daemon("by-hand")
             os.makedirs(by_hand.data + "/engine")
             node = manifest(place)["nodes"][0]
@@ -175,7 +175,7 @@ class Disaster(Cases):
             self.assertIn("ledger", said)
             self.assertNotIn(b"facts", self.ok(other, "table", "list").stdout)
 
-            # One node's files damaged: the others make up for it.
+            # If the files of one node are damaged, the other replicas make up for them.
             for file in manifest(place)["nodes"][1]["files"]:
                 if file["name"].startswith("table-"):
                     with open(place + "/" + file["object"], "r+b") as out:
@@ -209,7 +209,7 @@ class OneNode(Cases):
         return path
 
     def write_large(self):
-        """More than a small disk has room for, as fast as the small memtables allow."""
+        """Writes more than a small disk can hold, as fast as the small memtables allow."""
         with Store(self.daemon.client_port) as store:
             def written(i):
                 try:
@@ -219,7 +219,7 @@ class OneNode(Cases):
             for i in range(200):
                 wait_until("a write", lambda i=i: written(i))
 
-    def test_over_a_table_in_use_it_says_what_changes(self):
+    def test_overwriting_a_table_in_use_reports_what_changes(self):
         with Store(self.daemon.client_port) as store:
             self.ok(self.cli, "backup", "restore", "--from", self.place, "-t", "cart", "--into", "used")
             store.put(PutRequest(table="used", key=b"cart7", value=b"newer", overwrite=True))
@@ -239,7 +239,7 @@ class OneNode(Cases):
         for key, value in {"cart7": b"v7", "cart8": b"v8", "later": b"stays"}.items():
             self.assertIn(value, self.ok(self.cli, "get", "-t", "used", key).stdout)
 
-    def test_damage_is_named_and_nothing_is_changed(self):
+    def test_damaged_files_are_reported_and_a_restore_changes_nothing(self):
         place = self.copy_of_backup("damaged")
         largest = max((name for name in os.listdir(place) if "-table-" in name), key=lambda name: os.path.getsize(place + "/" + name))
         with open(place + "/" + largest, "r+b") as file:
@@ -255,7 +255,7 @@ class OneNode(Cases):
         self.assertRegex(self.ok(self.cli, *words, code=1).stderr, rb"nothing was changed: some backup files cannot be read")
         self.assertNotIn(b"nothing", self.ok(self.cli, "table", "list").stdout)
 
-    def test_half_written_foreign_and_newer_backups(self):
+    def test_half_written_damaged_and_foreign_manifests_are_rejected(self):
         place = self.copy_of_backup("odd")
         name = next(name for name in os.listdir(place) if name.endswith(".backup"))
         with open(place + "/" + name) as file:
@@ -272,7 +272,7 @@ class OneNode(Cases):
         self.ok(self.cli, "backup", "verify", "--from", self.workspace.file("nowhere"), code=1)
         self.ok(self.cli, "backup", "verify", "../escape", "--from", place, code=2)
 
-    def test_a_place_without_room_or_rights(self):
+    def test_a_destination_that_is_full_or_not_writable_is_refused(self):
         self.assertRegex(self.ok(self.cli, "backup", "create", "--to", "/proc/backups", code=1).stderr, rb"cannot create the directory")
         small = mount(1)
         self.addCleanup(unmount, small)
@@ -281,7 +281,7 @@ class OneNode(Cases):
         self.assertRegex(done.stderr, rb"nothing was written: .* is needed in .* but only .* is free")
         self.assertEqual(os.listdir(small), [])
 
-    def test_a_cluster_without_room(self):
+    def test_a_cluster_without_enough_disk_space_refuses_a_restore(self):
         self.write_large()
         place = self.workspace.file("large")
         self.ok(self.cli, "backup", "create", "--to", place)
@@ -302,7 +302,7 @@ class OneNode(Cases):
         self.assertRegex(refused.stderr, rb"nothing was changed: at least .* of disk space is needed in the cluster")
         self.assertNotIn(b"cart", self.ok(full, "table", "list").stdout)
 
-    def test_commands_reach_any_place_and_a_deletion_spares_shared_files(self):
+    def test_commands_can_store_backups_and_a_deletion_keeps_shared_files(self):
         bucket = self.workspace.file("bucket")
         os.mkdir(bucket)
         commands = {"ASHLAR_BACKUP_TO_COMMAND": "cat > %s/$ASHLAR_BACKUP_FILE" % bucket,
@@ -326,8 +326,8 @@ class OneNode(Cases):
             self.assertIn(b"the %s program ended with exit code 3" % option, said.stderr + said.stdout)
             self.assertNotIn(b"secret", said.stderr + said.stdout)
 
-    def test_interrupted_both_ways_and_resumed(self):
-        self.write_large()  # many files
+    def test_interrupted_backups_and_restores_resume(self):
+        self.write_large()  # Gives the backup many files.
         bucket = self.workspace.file("slow")
         os.mkdir(bucket)
         commands = {"ASHLAR_BACKUP_TO_COMMAND": "cat > %s/$ASHLAR_BACKUP_FILE" % bucket,
@@ -345,8 +345,8 @@ class OneNode(Cases):
             self.assertIn(b"run the same command again", said)
 
         wait_for_lasting_files(self.daemon, self.workspace.file("scratch"))
-        # Four are copied at a time, and three are new in each backup: so one that the next one finds is complete when the eighth
-        # begins. From then on none ends by itself.
+        # Four files are copied at a time, and three files are new in every backup. So when the eighth copy begins, at least one
+        # file that the next backup can reuse is complete. From then on, every copy hangs.
         stuck = "; [ $(ls %s | grep -c [.]data) -lt 8 ] || case $ASHLAR_BACKUP_FILE in *.data) sleep 600;; esac" % bucket
         interrupted(lambda: sum(name.endswith(".data") for name in os.listdir(bucket)) >= 8, "backup", "create",
                     **{**commands, "ASHLAR_BACKUP_TO_COMMAND": commands["ASHLAR_BACKUP_TO_COMMAND"] + stuck})
@@ -357,7 +357,7 @@ class OneNode(Cases):
         self.assertLess(done["bytes_copied"], done["bytes"])
         self.ok(self.cli, "backup", "verify", **commands)
 
-        # The reader of the backup stops in the middle until the restore is interrupted.
+        # The process that reads the backup stalls midway until the restore is interrupted.
         place = self.copy_of_backup("resumed")
         with Store(self.daemon.client_port) as store:
             for at in range(0, 40000, 500):
@@ -389,7 +389,7 @@ class OneNode(Cases):
         self.assertRegex(again.stderr, rb"resuming after [0-9,]+ keys")
         self.assertIn(b"Every key was read back", again.stdout)
 
-    def test_calls_that_ask_for_what_is_not_theirs(self):
+    def test_calls_on_checkpoints_reject_invalid_files_offsets_and_sizes(self):
         with Operator(self.daemon.admin_port) as operator:
             number = operator.checkpoint(admin.CheckpointRequest()).checkpoint
 
@@ -422,7 +422,7 @@ class OneNode(Cases):
 
 
 class Memory(Cases):
-    def test_an_engine_without_files(self):
+    def test_backup_and_restore_work_with_the_memory_engine(self):
         with Workspace() as workspace:
             daemon = workspace.daemon(storage_engine__use="memory").start()
             cli, place = Cli(daemon), workspace.file("backups")

@@ -1,4 +1,4 @@
-"""Several clusters that all have the usual name keep their backups in one place, and backups that lack nodes push out no whole one."""
+"""Clusters with the same name can share a backup location, and retention never deletes a complete backup for a partial one."""
 
 import json
 import os
@@ -29,7 +29,7 @@ class Shared(unittest.TestCase):
         return json.loads(self.ok(cli, *words, "--json", code=code, **environment).stdout)
 
     def back_up(self, cli, *words):
-        time.sleep(1.1)  # a backup's name has seconds
+        time.sleep(1.1)  # Backup names have a resolution of one second.
         return self.json(cli, "backup", "create", "--to", self.place, *words)["backup"]
 
     def listed(self, cli):
@@ -50,7 +50,7 @@ class TwoClusters(Shared):
         shutil.rmtree(daemon.data)
         return Cli(daemon.start())
 
-    def test_each_keeps_and_finds_its_own(self):
+    def test_each_cluster_prunes_and_finds_only_its_own_backups(self):
         mine, others = [self.back_up(self.orders)], [self.back_up(self.wiki)]
         mine.append(self.back_up(self.orders))
         others.append(self.back_up(self.wiki))
@@ -65,7 +65,7 @@ class TwoClusters(Shared):
         self.assertEqual(self.ok(self.orders, "backup", "get", "invoice", "--from", self.place).stdout, b"of the orders")
         self.ok(self.orders, "backup", "get", "page", "--from", self.place, code=5)
         self.assertEqual(self.ok(self.orders, "backup", "get", "page", others[1], "--from", self.place).stdout, b"of the wiki")
-        # Nobody says whose rule this is.
+        # Without a reachable cluster, it is unclear whose backups the retention rule applies to.
         nobody = Cli(endpoints="127.0.0.1:1", admin="127.0.0.1:1")
         refused = self.ok(nobody, "backup", "prune", "--from", self.place, "--keep-last", "1", code=2)
         self.assertRegex(refused.stderr, rb"nothing was deleted: .* contains backups of .* on wiki.* on orders.*--cluster")
@@ -73,7 +73,7 @@ class TwoClusters(Shared):
         self.ok(nobody, "backup", "prune", "--from", self.place, "--keep-last", "1", "--cluster", listed[mine[0]]["cluster_id"])
         self.assertEqual(set(self.listed(nobody)), {mine[1], others[1]})
 
-    def test_a_cluster_that_was_made_anew_gets_that_of_its_machines(self):
+    def test_a_recreated_cluster_restores_the_backup_that_was_taken_on_its_machines(self):
         mine = self.back_up(self.orders)
         others = self.back_up(self.wiki)
         old = self.json(self.orders, "status")["cluster_id"]
@@ -83,7 +83,7 @@ class TwoClusters(Shared):
         self.assertRegex(done.stdout.decode().splitlines()[0], "backup %s of cluster ashlar, 1 node, taken from another cluster .%s" % (mine, old))
         self.assertEqual(self.ok(orders, "get", "invoice").stdout, b"of the orders")
         self.ok(orders, "get", "page", code=5)
-        # On other machines somebody has to say which.
+        # On other machines, the user must choose a backup.
         third = Cli(self.workspace.daemon("third").start())
         asked = self.ok(third, "backup", "restore", "--from", self.place, code=2)
         self.assertRegex(asked.stderr, rb"specify which backup to use: .*" + old.encode() + rb" \(ashlar on orders\).*--cluster")
@@ -92,7 +92,7 @@ class TwoClusters(Shared):
         self.ok(third, "backup", "restore", others, "--from", self.place)
         self.assertEqual(self.ok(third, "get", "page").stdout, b"of the wiki")
 
-    def test_one_that_runs_beside_it_is_no_successor(self):
+    def test_a_running_cluster_does_not_restore_the_backup_of_another_unless_it_is_named(self):
         mine = self.back_up(self.orders)
         refused = self.ok(self.wiki, "backup", "restore", "--from", self.place, code=1)
         self.assertRegex(refused.stderr, rb"nothing was changed: backup .* was taken from another cluster.*default already has entries here")
@@ -100,7 +100,7 @@ class TwoClusters(Shared):
         self.ok(self.wiki, "backup", "restore", mine, "--from", self.place)
         self.assertEqual(self.ok(self.wiki, "get", "invoice").stdout, b"of the orders")
 
-    def test_interrupted_restores_into_two_go_on(self):
+    def test_interrupted_restores_into_two_clusters_both_resume(self):
         with Store(self.daemons["orders"].client_port) as store:
             for i in range(300):
                 store.put(PutRequest(table="default", key=b"%d" % i, value=os.urandom(3000)))
@@ -116,7 +116,7 @@ class TwoClusters(Shared):
             self.assertIn(b"resuming after", self.ok(cli, "backup", "restore", mine, "--from", self.place).stderr)
             self.assertEqual(len(self.ok(cli, "scan", "--keys-only", "--limit", "1000").stdout.splitlines()), 301)
 
-    def test_both_at_the_same_moment(self):
+    def test_two_clusters_can_back_up_at_the_same_time(self):
         for _ in range(3):
             running = [subprocess.Popen([ASHLAR, "backup", "create", "--to", self.place, "--json"], env=cli.environment, stdout=subprocess.PIPE)
                        for cli in (self.orders, self.wiki)]
@@ -127,22 +127,22 @@ class TwoClusters(Shared):
             self.assertEqual(self.json(cli, "backup", "verify", "--from", self.place)["bad"], [])
         self.assertEqual([name for name in os.listdir(self.place) if name.endswith(".unfinished")], [])
 
-    def test_who_names_only_the_admin_port_means_that_cluster(self):
-        """As for `backup create`. The node of this machine, at the usual port, may be of another one."""
+    def test_prune_applies_to_the_cluster_at_the_given_admin_port(self):
+        """As with `backup create`, the local node on the default client port may belong to another cluster."""
         mine = [self.back_up(self.orders), self.back_up(self.orders)]
         self.workspace.daemon("here", listen__clients="127.0.0.1:7311").start()
         self.orders.environment.pop("ASHLAR_ENDPOINTS")
         pruned = self.json(self.orders, "backup", "prune", "--from", self.place, "--keep-last", "1")
         self.assertEqual((pruned["kept"], pruned["deleted"]), (mine[1:], mine[:1]))
 
-    def test_their_nodes_are_not_taken_for_one_cluster(self):
+    def test_admin_endpoints_of_two_clusters_are_refused(self):
         both = Cli(endpoints=self.daemons["orders"].endpoint, admin=",".join(daemon.admin_endpoint for daemon in self.daemons.values()))
         refused = self.ok(both, "backup", "create", "--to", self.place, code=2)
         self.assertRegex(refused.stderr, rb"--admin lists nodes of two different clusters, ashlar \([0-9a-f]{16}\) and ashlar \([0-9a-f]{16}\)")
 
 
-class Lacking(Shared):
-    def test_a_whole_backup_outlives_those_without_a_node(self):
+class IncompleteBackups(Shared):
+    def test_retention_keeps_a_complete_backup_that_is_older_than_partial_ones(self):
         cluster = Cluster(self.workspace, 3, "shop", **UNHURRIED).start()
         cli = command_for(cluster)
         self.ok(cli, "table", "create", "single", "--replicas", "1")
@@ -169,7 +169,7 @@ class Lacking(Shared):
         self.assertRegex(done.stdout.splitlines()[0], rb"backup " + lacking[2].encode(), "it lacks nothing of this table")
         self.ok(target, "backup", "restore", whole, "--from", self.place)
         self.assertEqual(len(self.ok(target, "scan", "-t", "single", "--keys-only").stdout.splitlines()), 90)
-        # Who asks for one that lacks a node hears so twice, and a script does, too.
+        # Restoring a partial backup warns at the start and at the end, and fails so that a script notices too.
         words = ["backup", "restore", lacking[2], "--from", self.place, "-t", "single", "--into"]
         done = self.ok(target, *words, "rest", code=1)
         self.assertRegex(done.stderr, rb"(?s)may lack writes to single: n3 was missing from the backup.*"
@@ -186,12 +186,12 @@ class Lacking(Shared):
                 raise
             return None
 
-    def test_after_a_full_disk_the_broken_backup_goes_with_the_others(self):
+    def test_prune_deletes_a_backup_that_a_full_disk_left_unfinished(self):
         daemon = self.workspace.daemon(storage_engine__lsm__memtable_bytes="64 KiB", **UNHURRIED).start()
         cli = Cli(daemon)
         self.ok(cli, "put", "k", "v")
         self.place = small_disk(self, self.workspace.file("disk"), 600)
-        share = as_on_a_share(self.workspace)  # how much is free is not told, and so not refused before
+        share = as_on_a_share(self.workspace)  # A share does not report its free space, so the backup is not refused in advance.
         first = self.back_up(cli)
         with Store(daemon.client_port) as store:
             for i in range(300):
@@ -205,7 +205,7 @@ class Lacking(Shared):
         files = {file["object"] for node in self.manifest(first)["nodes"] for file in node["files"]}
         self.assertEqual(set(os.listdir(self.place)), files | {first + ".backup"})
 
-    def test_a_damaged_list_goes_with_the_others(self):
+    def test_prune_deletes_old_backups_with_damaged_manifests(self):
         cli = Cli(self.workspace.daemon().start())
         self.ok(cli, "put", "k", "v")
         made = [self.back_up(cli) for _ in range(3)]
@@ -234,7 +234,7 @@ class Lacking(Shared):
 
 
 class OneKey(Shared):
-    def test_one_lost_key_comes_back(self):
+    def test_a_single_key_can_be_read_from_a_backup(self):
         for engine, partitioner in (("lsm", "equal_partitions"), ("memory", "ordered")):
             daemon = self.workspace.daemon(engine, storage_engine__use=engine, partitioner__use=partitioner, cluster__name=engine).start()
             cli = Cli(daemon)

@@ -16,7 +16,7 @@ from harness import ASHLAR, ROOT, UNHURRIED, Cli, Workspace, wait_until
 
 
 def rewrite(place, change):
-    """Changes the list of the newest backup, and gives it a valid checksum again."""
+    """Changes the manifest of the newest backup and recomputes its checksum."""
     listed = manifest(place)
     change(listed)
     body = (json.dumps(listed, separators=(",", ":")) + "\n").encode()
@@ -67,7 +67,7 @@ class Counts(Losses):
             self.assertNotIn("entries", self.json(cli, "backup", "create", "--no-count"))
             self.assertFalse(self.json(cli, "backup", "verify")["counts_checked"])
 
-    def test_entries_that_no_file_has_fail_verify_and_restore(self):
+    def test_entries_missing_from_the_files_fail_verify_and_restore(self):
         daemon = self.workspace.daemon(storage_engine__use="memory").start()
         cli = Cli(daemon)
         self.fill(daemon, 900)
@@ -78,7 +78,7 @@ class Counts(Losses):
             self.assertRegex(said, r"the node had 900 entries in table default, but 8\d\d were read")
             self.assertNotIn("Every key", said)
 
-    def test_a_reader_that_fails_is_no_verification(self):
+    def test_verify_fails_if_the_reader_process_fails(self):
         cli = Cli(self.workspace.daemon().start())
         self.back_up(cli)
         self.assertIn("the backup was not verified", self.ok(cli, "backup", "verify", "--ashlard", "/bin/false", code=3))
@@ -124,7 +124,7 @@ class Engines(Losses):
 
 
 class WhichBackup(Losses):
-    def test_the_nightly_job_ran_after_all_disks_were_lost(self):
+    def test_a_nightly_backup_after_the_loss_of_all_disks_does_not_displace_the_good_one(self):
         daemon = self.workspace.daemon().start()
         self.fill(daemon, 5)
         good = self.back_up(Cli(daemon))
@@ -141,7 +141,7 @@ class WhichBackup(Losses):
         self.ok(cli, "backup", "restore", good[:len("20260131-235959")])
         self.assertEqual(self.ok(cli, "get", "k3"), "v")
 
-    def test_a_cluster_in_memory_keeps_its_id_when_it_loses_its_data(self):
+    def test_empty_backups_of_a_restarted_memory_cluster_do_not_displace_the_good_one(self):
         daemon = self.workspace.daemon(storage_engine__use="memory").start()
         self.fill(daemon, 5)
         good = self.back_up(Cli(daemon))
@@ -152,7 +152,7 @@ class WhichBackup(Losses):
         self.assertEqual((pruned["kept"], pruned["deleted"]), ([good, empty[1]], empty[:1]))
         self.assertIn(good, self.ok(cli, "backup", "restore", code=2))
 
-    def test_two_clusters_that_reach_one_object_store_in_the_same_second(self):
+    def test_two_clusters_can_back_up_to_one_object_store_in_the_same_second(self):
         os.mkdir(self.place)
         arrived = self.workspace.file("arrived")
         os.mkdir(arrived)
@@ -207,7 +207,7 @@ class TwoBackups(Losses):
         self.assertEqual(sorted(json.loads(self.values("sums", "days")[0])), ["today", "yesterday"])
         self.assertEqual(self.values("carts", "siblings"), ["today", "yesterday"])
 
-    def test_the_newer_one_replaces_the_values_of_the_older_one_but_no_later_write(self):
+    def test_a_newer_backup_replaces_values_restored_from_an_older_one_but_not_later_writes(self):
         self.ok(self.cli, "backup", "restore", self.backups[0])
         self.ok(self.cli, "put", "-t", "carts", "rewritten", "by an application")
         kept = self.ok(self.cli, "backup", "restore", self.backups[1], "--keep-existing")
@@ -219,19 +219,19 @@ class TwoBackups(Losses):
         self.assertEqual(self.values("seats", "changed"), ["yesterday"], "a fencing token does not tell the age of its value")
         self.assertNotIn("wrote or removed later", kept + said)
 
-    def test_the_older_one_replaces_nothing(self):
+    def test_an_older_backup_replaces_nothing_restored_from_a_newer_one(self):
         for backup in reversed(self.backups):
             self.ok(self.cli, "backup", "restore", backup)
         self.assert_today(self.TABLES)
 
-    def test_a_value_keeps_its_time_when_it_overwrites(self):
+    def test_a_value_restored_with_overwrite_keeps_its_original_write_time(self):
         self.ok(self.cli, "backup", "restore", self.backups[0], "-t", "carts", "--overwrite")
         self.ok(self.cli, "backup", "restore", self.backups[1], "-t", "carts")
         self.assertEqual(self.values("carts", "changed"), ["today"])
 
 
 class Majority(Losses):
-    def test_the_survivor_says_how_to_go_on(self):
+    def test_the_surviving_node_explains_how_to_recover_from_a_lost_majority(self):
         cluster = Cluster(self.workspace, 3, "shop").start()
         for number in (1, 2):
             cluster.kill(number)
@@ -288,7 +288,7 @@ class Access(WithUsers):
         self.assertIn(b"skips 1 revocation", done.stderr)
         self.assertEqual(plain("get", "-t", "carts", "ann").stdout, b"cup")
 
-    def test_revocations_come_back_without_being_asked_for_and_none_is_withdrawn(self):
+    def test_revocations_are_always_restored_and_never_withdrawn(self):
         self.does("admin", "cert revoke later")
         self.does("admin", "backup create", **self.environment)
         self.lose_disk()

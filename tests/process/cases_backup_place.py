@@ -1,4 +1,4 @@
-"""A backup proves what it claims: broken uploads, damaged files and commands that hide their failures are found."""
+"""Backups detect broken uploads, damaged files and storage commands that hide their failures."""
 
 import json
 import os
@@ -58,16 +58,16 @@ class Places(unittest.TestCase):
         return json.loads(self.ok(*words, "--json", code=code, **more).stdout)
 
 
-class Proofs(Places):
-    def test_a_cut_upload_leaves_the_backups_before_it_whole(self):
+class Verification(Places):
+    def test_an_interrupted_upload_leaves_earlier_backups_intact(self):
         first = self.json("backup", "create", **self.commands)["backup"]
-        # Like rclone: it goes on when the shell has ended, and stores at the end of its input what has come. No file is
+        # Like rclone, this command outlives its shell and stores whatever it has received when its input ends. No file is
         # complete before the signal.
         told = self.workspace.file("told")
         wait = 'case $f in *.data) until [ -e "%s" ]; do sleep 0.05; done;; esac' % told
         slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND":
                 'f="%s/$ASHLAR_BACKUP_FILE"; (head -c 5000; %s; cat) > "$f.part"; mv "$f.part" "$f"' % (self.bucket, wait)}
-        # As after a night without the node: nothing of before is known, and all is copied again.
+        # Earlier backups cannot be read, so every file is uploaded again.
         unread = {**slow, "ASHLAR_BACKUP_FROM_COMMAND": "false"}
         for number, end in enumerate((signal.SIGTERM, signal.SIGINT, signal.SIGKILL)):
             self.write(300 + 100 * number, 400 + 100 * number)
@@ -87,7 +87,7 @@ class Proofs(Places):
         self.ok("backup", "verify", **self.commands)
         self.ok("backup", "verify", first, **self.commands)
 
-    def test_damaged_cut_and_emptied_files_are_not_taken_over(self):
+    def test_damaged_truncated_and_empty_files_are_not_reused(self):
         damages = {"damaged": lambda file: file.seek(3000) and file.write(b"damage"), "cut": lambda file: file.truncate(2000),
                    "emptied": lambda file: file.truncate(0)}
         for place in ({"ASHLAR_BACKUP_DIRECTORY": self.place}, self.commands):
@@ -98,7 +98,7 @@ class Proofs(Places):
                               key=lambda file: file["bytes"])["object"]
                 with open(os.path.join(folder, largest), "r+b") as file:
                     damage(file)
-                time.sleep(1.1)  # a backup's name has seconds
+                time.sleep(1.1)  # Backup names have a resolution of one second.
                 again = self.json("backup", "create", **place)
                 self.assertGreater(again["bytes_copied"], 10000, name)
                 self.assertNotIn(largest, [file["object"] for file in manifest(folder)["nodes"][0]["files"]], name)
@@ -108,7 +108,7 @@ class Proofs(Places):
         self.daemon.terminate()
         engine = os.path.join(self.daemon.data, "engine")
         path = max((os.path.join(engine, name) for name in os.listdir(engine) if name.startswith("table-")), key=os.path.getsize)
-        with open(path, "r+b") as table:  # one byte, which lies in one block
+        with open(path, "r+b") as table:  # Changing a single byte damages exactly one block.
             table.seek(os.path.getsize(path) // 2)
             byte = table.read(1)[0]
             table.seek(-1, os.SEEK_CUR)
@@ -124,7 +124,7 @@ class Proofs(Places):
             self.assertRegex(said, rb"damaged  [0-9]+ blocks of node node1 \(already damaged before the backup\)")
         self.assertIn(b"The blocks in the files were not checked", self.ok("backup", "verify", **self.commands).stdout)
 
-    def test_a_command_that_hides_its_failure_is_found_out(self):
+    def test_a_command_that_hides_its_failure_is_detected(self):
         store = self.commands["ASHLAR_BACKUP_TO_COMMAND"]
         unlisted = {name: text for name, text in self.commands.items() if "LIST" not in name}
         for hides, place, words in (
@@ -138,7 +138,7 @@ class Proofs(Places):
             self.assertNotIn(b"contains every write", done.stdout)
         self.assertEqual([name for name in os.listdir(self.bucket) if name.endswith(".backup")], [])
 
-    def test_transfers_that_fail_now_and_then(self):
+    def test_failed_transfers_are_retried(self):
         # Every third run of a command fails.
         count = self.workspace.file("count", "0")
         fail = 'n=$(($(flock %s.lock sh -c "n=\\$((\\$(cat %s) + 1)); echo \\$n > %s; echo \\$n") %% 3)); [ $n != 0 ] || exit 9; ' % ((count,) * 3)
@@ -152,7 +152,7 @@ class Proofs(Places):
 
 
 class Restoring(Places):
-    def test_the_work_directory_is_its_own_and_goes(self):
+    def test_the_work_directory_is_private_and_is_removed_afterwards(self):
         self.ok("backup", "create", **self.commands)
         temporary = self.workspace.file("tmp")
         os.mkdir(temporary)
@@ -161,7 +161,7 @@ class Restoring(Places):
         with open(reader, "w") as script:
             script.write('#!/bin/sh\nls -ld "$2" > %s\nexec %s "$@"\n' % (seen, self.daemon.command[0]))
         os.chmod(reader, 0o755)
-        # The name that it would take belongs to others: it is not followed.
+        # A symbolic link with the directory's default name must not be followed.
         taken = os.path.join(temporary, "ashlar-%d-%s" % (os.geteuid(), manifest(self.bucket)["id"]))
         os.symlink(self.workspace.file("elsewhere"), taken)
         words = ["backup", "restore", "-t", "cart", "--into", "fetched", "--ashlard", reader]
@@ -171,7 +171,7 @@ class Restoring(Places):
         self.assertEqual(os.listdir(temporary), [os.path.basename(taken)])
         self.assertFalse(os.path.exists(self.workspace.file("elsewhere")))
 
-    def test_the_newest_of_this_cluster_or_a_question(self):
+    def test_restore_uses_the_newest_backup_of_this_cluster_or_asks_which_to_use(self):
         mine = self.json("backup", "create", "--to", self.place)["backup"]
         time.sleep(1.1)
         others = []
@@ -186,8 +186,8 @@ class Restoring(Places):
         done = self.ok("backup", "restore", mine, "--from", self.place, cli=Cli(third))
         self.assertTrue(done.stdout.startswith(b"backup " + mine.encode() + b" of cluster "), done.stdout)
 
-    def test_a_disk_that_fills_up_meanwhile(self):
-        """What is incomplete is named, and the same command goes on."""
+    def test_a_restore_that_fails_midway_can_be_resumed(self):
+        """The output names the incomplete table, and the same command resumes the restore."""
         self.ok("backup", "create", "--to", self.place)
         target = self.workspace.daemon("target").start()
         cli = Cli(target)
@@ -203,9 +203,9 @@ class Restoring(Places):
         self.assertEqual(self.ok("get", "k299", cli=cli).stdout, self.ok("get", "k299").stdout)
 
 
-class Keeping(Places):
-    def test_when_the_last_backup_was_made_outlives_a_restart(self):
-        self.daemon = self.workspace.daemon("another", listen__http="127.0.0.1:0").start()  # of which no backup was made yet
+class Retention(Places):
+    def test_the_time_of_the_last_backup_survives_a_restart(self):
+        self.daemon = self.workspace.daemon("another", listen__http="127.0.0.1:0").start()  # This node has never been backed up.
         self.cli = Cli(self.daemon)
         fill(self.cli, self.daemon.client_port, "cart")
 
@@ -224,7 +224,7 @@ class Keeping(Places):
         self.ok("backup", "create", code=1, **{**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "false"})
         self.assertEqual(told(), made)
 
-    def test_some_of_each_age_stay(self):
+    def test_prune_keeps_the_backups_that_its_rules_select(self):
         self.ok("backup", "create", "--to", self.place)
         newest = manifest(self.place)["id"]
         self.assertRegex(self.ok("backup", "prune", "--from", self.place, code=2).stderr, rb"specify which backups to keep")
@@ -241,7 +241,8 @@ class Keeping(Places):
 
     def test_killed_backups_do_not_block_the_next(self):
         for number in range(4):
-            # By then it has its checkpoint. Their number says nothing: the node may have removed one meanwhile.
+            # The backup has a checkpoint once it uploads a file. Counting checkpoints would be unreliable, because the node may
+            # have removed one.
             began = self.workspace.file("began-%d" % number)
             slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "touch '%s'; sleep 30" % began}
             with subprocess.Popen([ASHLAR, "backup", "create"], env={**self.cli.environment, **PLUGINS, **slow}, stderr=subprocess.DEVNULL) as process:
@@ -259,15 +260,15 @@ class Keeping(Places):
 
 
 class Disks(Places):
-    def test_a_share_that_knows_neither_rights_nor_sizes(self):
+    def test_backup_to_a_share_without_permissions_or_free_space_reporting(self):
         share = as_on_a_share(self.workspace)
         for _ in range(2):
             self.ok("backup", "create", "--to", self.place, **share)
             self.ok("backup", "verify", "--from", self.place, **share)
         self.ok("backup", "restore", "--from", self.place, "-t", "cart", "--into", "again", **share)
 
-    def test_a_disk_that_fills_up_has_no_damaged_backup_and_takes_the_rest_later(self):
-        share = as_on_a_share(self.workspace)  # how much is free is not told, and so not refused before
+    def test_a_full_backup_disk_leaves_no_damaged_backup_and_the_backup_resumes_later(self):
+        share = as_on_a_share(self.workspace)  # A share does not report its free space, so the backup is not refused in advance.
         disk = small_disk(self, self.workspace.file("disk"), 600)
         done = self.ok("backup", "create", "--to", disk, "--transfers", "1", code=1, **share)
         self.assertRegex(done.stderr, rb"cannot write .*: No space left on device. Free up disk space and run the same command again")
@@ -280,7 +281,7 @@ class Disks(Places):
         self.assertEqual(self.json("backup", "verify", "--from", disk)["bad"], [])
         self.assertEqual([name for name in os.listdir(disk) if name.endswith(".unfinished")], [])
 
-    def test_a_work_directory_that_fills_up(self):
+    def test_a_full_work_directory_fails_the_restore_without_changing_anything(self):
         self.ok("backup", "create", **self.commands)
         disk = small_disk(self, self.workspace.file("disk"), 600)
         words = ["backup", "restore", "-t", "cart", "--into", "again", "--work-directory", disk]
@@ -292,8 +293,8 @@ class Disks(Places):
         resize(disk, 20_000)
         self.assertIn(b"Every key was read back", self.ok(*words, **self.commands).stdout)
 
-    def test_a_command_that_stands_still_is_waited_for(self):
-        """Longer than nodes keep idle connections, and checkpoints that nobody asks for."""
+    def test_a_backup_waits_for_a_stalled_command(self):
+        """The stall lasts longer than the node keeps idle connections and unused checkpoints."""
         self.daemon.terminate()
         self.daemon.settings.update({"storage_engine.lsm.memtable_bytes": "64 MiB", "storage_engine.lsm.table_bytes": "64 MiB"})
         self.daemon.start()

@@ -1,4 +1,4 @@
-"""The backup of each night, as the package has it: off, and one command away."""
+"""The packaged nightly backup is disabled by default, and one command enables it."""
 
 import json
 import os
@@ -42,7 +42,7 @@ class EachNight(unittest.TestCase):
     def backups(self):
         return [one["backup"] for one in json.loads(self.ok("ashlar", "backup", "list", "--from", PLACE, "--json"))["backups"]]
 
-    def test_the_units_are_valid_and_off(self):
+    def test_the_units_are_valid_and_disabled(self):
         done = self.machine("systemd-analyze", "verify", "--man=no", UNITS + "service", UNITS + "timer")
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         self.assertEqual(self.machine("systemctl", "is-enabled", "ashlar-backup.timer").stdout, "disabled\n")
@@ -52,11 +52,11 @@ class EachNight(unittest.TestCase):
         wait_until("the node to serve", lambda: self.machine("ashlar", "put", "k", "v").returncode == 0)
 
     def edit(self, lines):
-        """As `systemctl edit ashlar-backup`."""
+        """Adds these lines to the unit, as `systemctl edit ashlar-backup` would."""
         self.machine.write("/etc/systemd/system/ashlar-backup.service.d/override.conf", "[Service]\n" + lines)
         self.ok("systemctl", "daemon-reload")
 
-    def test_commands_take_the_place_of_the_directory(self):
+    def test_commands_can_replace_the_backup_directory(self):
         self.serve()
         self.ok("mkdir", "-p", "/srv/store")
         at = '"/srv/store/$ASHLAR_BACKUP_FILE"'
@@ -67,7 +67,7 @@ class EachNight(unittest.TestCase):
         self.ok("systemctl", "start", "ashlar-backup")
         self.assertEqual(len([name for name in self.ok("ls", "/srv/store").split() if name.endswith(".backup")]), 1)
 
-    def test_it_backs_up_the_node_of_this_machine_and_tidies_up(self):
+    def test_it_backs_up_the_local_node_and_prunes_old_backups(self):
         self.serve()
         self.edit('Environment="BACKUP_KEEP=--keep-last 1"\n')
         self.ok("systemctl", "start", "ashlar-backup")
@@ -78,7 +78,7 @@ class EachNight(unittest.TestCase):
         self.ok("systemctl", "start", "ashlar-backup")
         (second,) = self.backups()
         self.assertGreater(second, first)
-        # A failure is one of the service: what watches units sees it.
+        # A failed backup fails the unit, so that monitoring of systemd units notices it.
         self.ok("systemctl", "stop", "ashlard")
         self.assertNotEqual(self.machine("systemctl", "start", "ashlar-backup").returncode, 0)
         self.assertEqual(self.machine("systemctl", "is-failed", "ashlar-backup").stdout, "failed\n")

@@ -1,4 +1,4 @@
-"""`ashlar cluster plan balance`: load leaves busy nodes without an error, and a key that no node can be relieved of is named."""
+"""`ashlar cluster plan balance` moves load off busy nodes without errors, and reports hot keys that rebalancing cannot help."""
 
 import json
 import os
@@ -33,7 +33,7 @@ class Balance(unittest.TestCase):
         return json.loads(self.ashlar("--json", "cluster", "plan", "balance"))
 
     def keys_without(self, name, count):
-        """Keys of which this node is no owner."""
+        """Returns keys of which this node is not a replica."""
         found = []
         with self.nodes.operator(0) as operator:
             for number in range(100 * count):
@@ -72,13 +72,13 @@ class Balance(unittest.TestCase):
         self.assertLess(planned["load_busiest_then_milli"], 1100)
         self.ashlar("cluster", "commit", planned["plan"])
         wait_until("nothing moves", lambda: "no rebalancing in progress" in self.ashlar("cluster", "status"), 4 * PATIENCE_S)
-        # What was counted before is halved each minute.
+        # The request counts decay by half every minute.
         wait_until("it has helped", lambda: "its fair share of requests" in self.planned()["no_gain"], 4 * PATIENCE_S)
         wait_until("words for it", lambda: "rebalancing would not help" in self.ashlar("cluster", "plan", "balance"))
         traffic.join()
         self.assertEqual(traffic.errors, [])
 
-    def test_where_keys_lie_in_their_order_plans_go_by_what_nodes_hold(self):
+    def test_plans_for_the_ordered_partitioner_use_the_amount_of_stored_data(self):
         self.cluster(4, partitioner__use="ordered")
         with self.nodes.store(0) as store:
             for first in range(0, 20_000, 500):
@@ -89,12 +89,12 @@ class Balance(unittest.TestCase):
         def shares():
             planned = json.loads(self.ashlar("--json", "cluster", "plan", "--capacity", "n1=2"))
             return sorted(round(node["held_now_ppm"] / 1_000_000, 1) for node in planned["nodes"])
-        # Counts the keys on the way. The last writes may still be on theirs.
+        # Verifying also counts the keys. It is repeated because the last writes may not have reached every replica yet.
         wait_until("equal replicas", lambda: self.told("verify").returncode == 0)
-        # Three nodes have all keys that begin alike, the fourth has none.
+        # All keys have the same prefix, so three nodes store all of them and the fourth stores none.
         wait_until("the nodes to know it", lambda: shares() == [0, 1, 1, 1])
 
-    def test_a_hot_key_is_named(self):
+    def test_a_hot_key_is_reported(self):
         self.cluster(1)
         self.assertIn("two separate plans", self.ashlar("cluster", "plan", "balance", "--leave", "n1", code=2))
         self.assertIn("rebalancing would not help", self.ashlar("cluster", "plan", "balance"))

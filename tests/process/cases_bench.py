@@ -1,4 +1,4 @@
-"""`ashlar bench`: loads that are measured, and whose every value is checked."""
+"""`ashlar bench` generates load, measures it and checks every value that it reads."""
 
 import json
 import re
@@ -16,15 +16,15 @@ KEYS = ["--keys", "2000"]
 BRIEF = ["--for", "2s", *KEYS]
 
 
-def heard(daemon):
-    """How many bytes clients have sent it."""
+def received_bytes(daemon):
+    """Returns the number of bytes that the node has received from clients."""
     with Operator(daemon.admin_port) as operator:
         counters = operator.status(admin.StatusRequest(counters=True)).counters
     return int(next(one.text for one in counters if one.name == "front_clients_received_bytes"))
 
 
 def begin(cli, *words):
-    """A load that goes on beside the test."""
+    """Starts a benchmark in the background."""
     return subprocess.Popen([ASHLAR, "bench", "--json", *words], env=cli.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
 
@@ -41,7 +41,7 @@ class OneServer(OneNode):
                 for length in ("2s", "10s", "60s"):
                     document = self.bench("--workload", letter, length=length)
                     if len(document["steps"]) == len(steps):
-                        break  # else a busy machine had no time for the rare ones
+                        break  # On a busy machine, a short run may miss the rare operations.
                 self.assertEqual(sorted(document["steps"]), sorted(steps))
                 for step in document["steps"].values():
                     self.assertGreater(step["answered"], 0)
@@ -57,30 +57,32 @@ class OneServer(OneNode):
                 self.assertRegex(document["servers"][0]["name"], "^ashlard %d$" % self.daemon.process.pid)
                 self.assertGreater(document["servers"][0]["cpu_seconds"], 0)
 
-    def test_a_value_that_nobody_wrote_is_found(self):
+    def test_a_value_that_the_benchmark_did_not_write_is_detected(self):
         self.bench()
         with Store(self.daemon.client_port) as store:
             store.put(PutRequest(table="bench", key=b"bench:%012d" % 0, value=b"something else", overwrite=True))
         for words in (["--workload", "c", "--hot-keys", "1"], ["--mix", "scan=100"]):
-            for length in ("2s", "10s", "60s"):  # a busy machine may not come to that key sooner
+            for length in ("2s", "10s", "60s"):  # On a busy machine, a short run may not reach that key.
                 found, document = self.cli.json("bench", "--no-fill", "--for", length, *KEYS, *words)
                 if found != 0:
                     break
             self.assertEqual(found, 1, words)
             self.assertGreater(document["checks"]["wrong"], 0, words)
 
-    def test_requests_are_due_whether_or_not_the_server_answers(self):
+    def test_requests_are_scheduled_whether_or_not_the_server_answers(self):
         self.bench()
         document = wait_until("a run with a pause in it", self.paused_run)
-        # All that were due while it stood still are late, a sixth of them, and not only the four that were under way.
+        # Every request that was scheduled during the pause is late. That is a sixth of them, not just the four that were in
+        # flight.
         self.assertGreater(document["all"]["slowest_us"], 500_000)
         self.assertGreater(document["all"]["p95_us"], 100_000)
 
     def paused_run(self):
-        """None where a busy machine made the pause too late, or so long that the node refuses requests over it."""
-        before = heard(self.daemon)
+        """Returns the results of a run during which the node was paused. Returns None if a busy machine made the pause too late,
+        or so long that the node refused requests because of it."""
+        before = received_bytes(self.daemon)
         run = begin(self.cli, "--for", "4s", *KEYS, "--no-fill", "--rate", "500", "--connections", "4")
-        wait_until("its requests", lambda: heard(self.daemon) > before + 20_000 or run.poll() is not None)
+        wait_until("its requests", lambda: received_bytes(self.daemon) > before + 20_000 or run.poll() is not None)
         with self.daemon.paused():
             time.sleep(0.7)
             is_within = run.poll() is None
@@ -88,7 +90,7 @@ class OneServer(OneNode):
         self.assertEqual(run.returncode, 0, words)
         return json.loads(out) if is_within and WAS_PAUSED.encode() not in out else None
 
-    def test_people_get_a_table_a_picture_and_sentences(self):
+    def test_plain_output_has_a_table_a_chart_and_a_summary(self):
         done = self.cli("bench", *BRIEF)
         text = done.stdout.decode()
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -96,7 +98,7 @@ class OneServer(OneNode):
                      "us of CPU time per request"):
             self.assertIn(part, text)
 
-    def test_what_cannot_be_measured_says_why(self):
+    def test_wrong_options_and_unreachable_stores_are_explained(self):
         done = self.cli("bench", *BRIEF, "--table", "nowhere")
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stderr.decode(), "cannot write the initial keys: .*nowhere")
@@ -111,7 +113,7 @@ class OneServer(OneNode):
 
 
 class SecuredServer(unittest.TestCase):
-    def test_values_of_many_records_pass(self):
+    def test_values_larger_than_a_tls_record_work(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         keys = workspace.file("keys")
@@ -124,7 +126,7 @@ class SecuredServer(unittest.TestCase):
 
 
 class ThreeServers(WholeCluster):
-    def test_a_node_that_dies_costs_only_what_it_was_asked(self):
+    def test_a_killed_node_fails_only_the_requests_that_it_had_received(self):
         endpoints = ",".join(daemon.endpoint for daemon in self.cluster.daemons)
         run = Cli(endpoints=endpoints, admin=self.cluster.daemons[0].admin_endpoint)
         run.environment["ASHLAR_TIMEOUT"] = SLOWEST_ANSWER
@@ -132,9 +134,9 @@ class ThreeServers(WholeCluster):
         self.assertEqual(code, 0, document)
 
         def more(*numbers):
-            """Many requests of each of these nodes, of 1,000 bytes at most, that came after now."""
-            enough = {number: heard(self.cluster.daemons[number]) + 500_000 for number in numbers}
-            wait_until("requests", lambda: all(heard(self.cluster.daemons[number]) > enough[number] for number in numbers))
+            """Waits until each of these nodes has received many more requests. A request has at most 1,000 bytes."""
+            enough = {number: received_bytes(self.cluster.daemons[number]) + 500_000 for number in numbers}
+            wait_until("requests", lambda: all(received_bytes(self.cluster.daemons[number]) > enough[number] for number in numbers))
 
         load = begin(run, "--for", "1h", "--keys", "1000", "--connections", "12", "--no-fill")
         self.addCleanup(load.kill)
@@ -155,8 +157,8 @@ class ThreeServers(WholeCluster):
 
 
 class Redis(unittest.TestCase):
-    def test_another_server_stands_beside_it(self):
-        # Redis is one program under several names. This one comes without a service that starts by itself.
+    def test_redis_can_be_benchmarked_for_comparison(self):
+        # Redis is a single program with several names. The package of this name does not start a service.
         program = shutil.which("redis-check-rdb")
         self.assertIsNotNone(program, "redis-tools is not installed: tools/setup installs it")
         port = closed_port()

@@ -1,4 +1,4 @@
-"""Caches of Django and Flask in a table: what their calls promise, values that are too large, and a node that is killed."""
+"""The Django and Flask cache backends: the semantics of their calls, oversized values and node failures."""
 
 import asyncio
 import concurrent.futures
@@ -17,7 +17,7 @@ from cluster import QUICK, Cluster
 from harness import PATIENCE_S, ROOT, Workspace, clean_environment, closed_port, wait_until
 
 PYTHON = os.path.join(ROOT, "clients", "python")
-RELEASE = "bcba4cb4"  # the last one whose caches have no atomic increment
+RELEASE = "bcba4cb4"  # The last release whose caches have no atomic increment.
 
 # Calls the released library's cache: the arguments are the key prefix, a method and its arguments as JSON.
 RELEASED_CACHE = """
@@ -46,7 +46,8 @@ def setUpModule():
 
 
 class Framework:
-    """What holds for each. `prefix` stands before its keys in the table, and `never` is its timeout for that."""
+    """Tests for both frameworks. `prefix` is the framework's key prefix, and `never` is its timeout for entries that do not
+    expire."""
 
     def setUp(self):
         self.cache = self.opened()
@@ -65,7 +66,7 @@ class Framework:
         self.assertTrue(self.cache.add("cup", "milk"))
         self.assertEqual(self.cache.get("cup"), "milk")
 
-    def test_how_long_they_live(self):
+    def test_how_timeouts_set_the_ttl(self):
         self.cache.set("usual", 1)
         self.cache.set_many({"hour": 1}, 3600)
         self.cache.add("always", 1, self.never)
@@ -76,7 +77,7 @@ class Framework:
         self.cache.set("hour", 1, 1)
         wait_until("its end", lambda: self.cache.get("hour") is None)
 
-    def test_what_is_too_large_is_not_cached_nor_is_what_was_there(self):
+    def test_values_too_large_are_not_cached_and_evict_the_old_value(self):
         self.cache.set_many({"page": "old", "other": "old"})
         with self.assertLogs("ashlar", "WARNING") as told:
             self.cache.set("page", os.urandom(20_000))
@@ -85,7 +86,7 @@ class Framework:
         self.assertEqual([self.cache.get(key) for key in ("page", "other", "small")], [None, None, "new"])
         self.assertEqual(len([line for line in told.output if "not cached" in line]), 1, told.output)
 
-    def test_a_table_that_is_not_there_is_an_error(self):
+    def test_a_table_that_does_not_exist_is_an_error(self):
         import ashlar
         self.assertRaises(ashlar.Rejected, self.opened(table="none").set, "cup", "tea")
 
@@ -95,14 +96,14 @@ class Framework:
         self.cache.clear()
         self.assertEqual(list(table.keys()), ["of another program"])
 
-    def test_of_values_written_at_the_same_moment_the_later_one_counts(self):
+    def test_of_two_concurrent_values_the_later_one_wins(self):
         self.cache.set("cup", "tea")
         before = table.get(self.prefix + "cup")
         self.cache.set("cup", "milk")
         table.save(before)
         self.assertEqual(self.cache.get("cup"), "tea")
 
-    def test_an_older_value_does_not_outlive_the_one_that_beat_it(self):
+    def test_an_older_sibling_expires_with_the_value_that_superseded_it(self):
         self.cache.set("cup", "tea")
         tea = table.get(self.prefix + "cup")
         self.cache.set("cup", "milk", 3600)
@@ -154,7 +155,7 @@ class Framework:
         self.assertEqual(said, [False, None, False, False, self.of_failed_set_many])
         self.assertEqual(len([line for line in told.output if "continues without it" in line]), 1, told.output)
 
-    def test_in_a_serial_table_one_adds_and_every_increment_counts(self):
+    def test_in_a_serial_table_only_one_add_succeeds_and_every_increment_counts(self):
         self.cache = self.opened(table="exact")
         self.addCleanup(self.cache.clear)
         with concurrent.futures.ThreadPoolExecutor(8) as threads:
@@ -164,7 +165,7 @@ class Framework:
         self.assertTrue(self.cache.delete("page"))
 
     def exact(self, **options):
-        """Makes self.cache one in the serial table, and returns the list to which its calls are added."""
+        """Switches self.cache to the serial table, and returns the list that records its calls."""
         calls = []
         self.cache = self.opened(table="exact", on_call=lambda event: event.attempt == 1 and calls.append(event.call), **options)
         self.addCleanup(self.cache.clear)
@@ -340,7 +341,7 @@ class FlaskCache(Framework, unittest.TestCase):
         self.cache.delete_many("pots", "cups")
         self.assertEqual(self.cache.get_dict("cups"), {"cups": None})
 
-    def test_in_a_serial_table_increments_of_nothing_count(self):
+    def test_in_a_serial_table_increments_of_a_missing_key_start_at_zero(self):
         cache = self.opened(table="exact")
         with concurrent.futures.ThreadPoolExecutor(8) as threads:
             self.assertEqual(sorted(threads.map(cache.inc, ["new"] * 8)), list(range(1, 9)))
@@ -358,7 +359,7 @@ class FlaskCache(Framework, unittest.TestCase):
         cache.set_many({"cups": (1, 2), "page": "tea " * 10_000})
         self.assertEqual(cache.get_many("cups", "page", "pickled"), [[1, 2], "tea " * 10_000, None])
 
-    def test_results_of_functions(self):
+    def test_results_of_functions_can_be_memoized(self):
         asked = []
         double = self.extension.memoize(60)(lambda number: asked.append(number) or 2 * number)
         self.assertEqual([double(1), double(1), double(2)], [2, 2, 4])

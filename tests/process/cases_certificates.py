@@ -1,4 +1,4 @@
-"""Certificates in the course of time, and those of a company: a node takes new ones by itself, and its clients stay."""
+"""Renewed certificates and certificates from a company's CA. A node loads new files by itself and keeps serving its clients."""
 
 import ctypes
 import errno
@@ -27,7 +27,7 @@ class Certificates(unittest.TestCase):
         self.folder = self.workspace.file("keys")
 
     def keys(self, *words, **environment):
-        """What `ashlar cert` says."""
+        """Runs `ashlar cert` and returns its output."""
         done = Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", self.folder, **environment)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout.decode()
@@ -36,13 +36,13 @@ class Certificates(unittest.TestCase):
         return self.workspace.daemon(security__mode="required", **SLOW_HANDSHAKES, **settings)
 
     def serial(self, daemon, tls):
-        """Of the certificate that a node shows to whoever comes now."""
+        """Returns the serial number of the certificate that the node presents to new connections."""
         with Store(daemon.client_port, tls=tls) as store:
             return store.socket.handle.getpeercert()["serialNumber"]
 
 
 class Renewal(Certificates):
-    def test_who_renews_as_status_says_keeps_the_clients_and_sends_no_signal(self):
+    def test_renewing_as_status_advises_keeps_clients_working_without_a_signal(self):
         self.keys("init")
         self.keys("node", "node1", "--address", "127.0.0.7", "--days", "20")
         installed = self.workspace.file("node.pem")
@@ -60,7 +60,7 @@ class Renewal(Certificates):
         self.assertEqual(client("--tls-dir", admin_keys, "get", "k").stdout, b"v")
         self.assertNotIn("does not cover", daemon.log())
 
-    def test_a_reload_says_what_is_new_and_which_addresses_are_gone(self):
+    def test_a_reload_logs_the_new_certificate_and_the_addresses_that_it_no_longer_covers(self):
         own = Authority(self.folder)
         bundle = own.bundle()
         daemon = self.node(security__bundle=bundle).start()
@@ -69,12 +69,12 @@ class Renewal(Certificates):
             out.write(read(key) + read(certificate) + read(own.certificate))
         daemon.process.send_signal(signal.SIGHUP)
         daemon.wait_told("does not cover localhost, ::1, which the old one did", "`ashlar cert node node1 --renew --address localhost --address ::1`")
-        # A look at the files may have come before the reload.
+        # The periodic check of the files may have loaded them before the signal did.
         new = "(the configuration was reloaded|loaded the renewed certificate files): this node has a new certificate issued by 'ashlar authority'"
         wait_until("what is new", lambda: re.search(new, daemon.log()))
 
-    def test_a_link_that_is_turned_to_new_files_is_followed(self):
-        """As Kubernetes does it with a secret that cert-manager has renewed."""
+    def test_a_symbolic_link_that_is_switched_to_new_files_is_followed(self):
+        """Kubernetes updates a mounted secret in this way after cert-manager has renewed it."""
         own, mount = Authority(self.folder), self.workspace.file("mount")
         os.mkdir(mount)
 
@@ -98,7 +98,7 @@ class Renewal(Certificates):
             wait_until("the new certificate", lambda: self.serial(daemon, shop) != first)
             before.get(GetRequest(table="default", key=b"k"))
 
-    def test_a_certificate_that_is_not_valid_yet_waits(self):
+    def test_a_certificate_that_is_not_valid_yet_is_not_loaded(self):
         own = Authority(self.folder)
         bundle, shop = own.bundle(), own.context(own.issue("shop"))
         daemon = self.node(security__bundle=bundle).start()
@@ -110,7 +110,7 @@ class Renewal(Certificates):
 
 
 class Revocation(Certificates):
-    def test_who_has_a_certificate_of_an_authority_that_is_gone_is_not_served_any_more(self):
+    def test_open_connections_are_rejected_once_their_ca_is_no_longer_trusted(self):
         old, new = Authority(self.folder), Authority(self.workspace.file("new"))
         bundle = self.workspace.file("node.pem")
         daemon = self.node(security__bundle=old.bundle(path=bundle)).start()
@@ -128,8 +128,8 @@ class Revocation(Certificates):
 
 
 class Company(Certificates):
-    def test_files_of_an_intermediate_authority_are_taken_by_node_and_command(self):
-        """Only this one is trusted, as the manual advises."""
+    def test_the_node_and_the_cli_accept_certificates_of_an_intermediate_ca(self):
+        """Only the intermediate CA is trusted, as the manual advises."""
         root = Authority(self.workspace.file("root"))
         issuing = Authority(self.folder, issuer=root)
         key, certificate = issuing.issue("node1", "node", "serverAuth,clientAuth", "IP:127.0.0.1")
@@ -146,7 +146,7 @@ class Company(Certificates):
         self.assertEqual([(one["role"], one["name"], one["issuer"]) for one in in_use],
                          [("node", "node1", "ashlar issuer"), ("client", "shop", "ashlar issuer")])
 
-    def test_keys_on_larger_curves_serve_nodes_and_clients_with_both_versions_of_tls(self):
+    def test_keys_on_larger_curves_work_with_tls_1_2_and_1_3(self):
         own = Authority(self.folder)
         daemon = self.node(security__bundle=own.bundle(curve="P-384")).start()
         for curve in ("P-256", "P-384", "P-521"):
@@ -157,11 +157,11 @@ class Company(Certificates):
                 with self.subTest(curve=curve, version=version), Store(daemon.client_port, tls=tls) as store:
                     self.assertEqual(store.get(GetRequest(table="default", key=b"k")).values, [])
 
-    def test_units_of_the_company_may_stand_before_and_behind_that_of_a_node(self):
+    def test_other_organisational_units_may_precede_or_follow_the_node_unit(self):
         own = Authority(self.folder)
         for number, units in enumerate(("platform/OU=node", "node/OU=platform")):
             key, certificate = own.issue("node1", units, "serverAuth,clientAuth", "IP:127.0.0.1")
-            # Only a node of a cluster needs the unit.
+            # The unit `node` is required only of a node that is part of a cluster.
             daemon = self.workspace.daemon("units%d" % number, node__name="node1", security__mode="required", security__key=key,
                                            security__certificate=certificate, security__authority=own.certificate,
                                            cluster__seeds="127.0.0.1:1", cluster__initial_size="2", listen__peers="127.0.0.1:0",
@@ -169,7 +169,7 @@ class Company(Certificates):
             with Operator(daemon.admin_port, tls=own.context(own.issue("shop", "sales/OU=client"))) as operator:
                 self.assertEqual(operator.status(admin.StatusRequest()).name, "node1")
 
-    def test_a_client_hears_whose_certificate_a_node_shows_and_for_what(self):
+    def test_the_cli_explains_a_certificate_with_the_wrong_address_or_issuer(self):
         own, other = Authority(self.folder), Authority(self.workspace.file("other"), "elsewhere")
         daemon = self.node(security__bundle=own.bundle(), listen__clients="127.0.0.7:0").start()
         client = Cli(endpoints="127.0.0.7:%d" % daemon.client_port, admin="127.0.0.1:1")
@@ -184,10 +184,11 @@ class Company(Certificates):
 
 
 def as_on_a_share():
-    """From now on this process works on file systems as many shares and USB disks are: without owners, rights, syncs and
-    renames that keep what is there (seccomp)."""
-    refused = [(90, errno.EPERM), (91, errno.EPERM), (93, errno.EPERM), (74, errno.EINVAL), (316, errno.EINVAL)]  # chmod, fchmod, ...
-    steps = [(0x20, 0, 0, 0)]  # the number of the call
+    """Installs a seccomp filter that makes file systems behave like many network shares and USB disks, which support neither
+    owners, permissions, fsync nor renaming without replacement."""
+    # chmod, fchmod, fchown, fsync and renameat2
+    refused = [(90, errno.EPERM), (91, errno.EPERM), (93, errno.EPERM), (74, errno.EINVAL), (316, errno.EINVAL)]
+    steps = [(0x20, 0, 0, 0)]  # Loads the number of the system call.
     for call, reason in refused:
         steps += [(0x15, 0, 1, call), (0x06, 0, 0, 0x50000 | reason)]
     steps.append((0x06, 0, 0, 0x7FFF0000))
@@ -200,7 +201,7 @@ def as_on_a_share():
 
 class Folder(Certificates):
     @unittest.skipIf(os.uname().machine != "x86_64", "its system calls have other numbers")
-    def test_may_be_on_a_share(self):
+    def test_the_ca_directory_may_be_on_a_network_share(self):
         for words in ["init"], ["node", "n1"], ["client", "shop"], ["renew", "--all"], ["renew", "--authority"]:
             done = subprocess.run([command_of(BUILD), "cert", *words, "--dir", self.folder], preexec_fn=as_on_a_share, capture_output=True,
                                   env=clean_environment(), timeout=PATIENCE_S)
@@ -208,7 +209,7 @@ class Folder(Certificates):
         client_context(self.folder + "/client-shop")
         self.assertEqual(sorted(name for name in os.listdir(self.folder) if "." not in name), ["client-admin", "client-shop"], "nothing is left over")
 
-    def test_whose_authority_has_ended_gets_another(self):
+    def test_an_expired_ca_can_be_replaced(self):
         root = Authority(self.workspace.file("root"))
         made = root.issue("authority of ashlar", "authority", "serverAuth,clientAuth\nbasicConstraints=critical,CA:TRUE",
                           begins="20200101000000Z", ends="20260101000000Z")
@@ -225,7 +226,7 @@ class Folder(Certificates):
 
 
 class Words(Certificates):
-    def test_the_variable_for_keys_may_name_the_folder_that_init_makes(self):
+    def test_the_tls_directory_variable_may_name_the_directory_that_init_creates(self):
         self.keys("init", ASHLAR_TLS_DIR=self.folder)
         self.keys("node", "node1", ASHLAR_TLS_DIR=self.folder)
         daemon = self.node(security__bundle=self.folder + "/node-node1.pem").start(ASHLAR_TLS_DIR=self.folder, ASHLAR_KEYS=self.folder)
@@ -234,7 +235,7 @@ class Words(Certificates):
         self.assertEqual(client("put", "k", "v", ASHLAR_TLS_DIR=self.folder).stderr, b"", "the folder has the first operator's")
         self.assertIn("cannot read", client("get", "k", ASHLAR_TLS_DIR=self.folder + "/none").stderr.decode())
 
-    def test_a_node_with_keys_does_not_say_that_it_encrypts_nothing(self):
+    def test_the_warning_about_plaintext_appears_only_if_tls_is_optional(self):
         network = Network(1)
         self.addCleanup(network.close)
         address, bundle = network.addresses[0], Authority(self.folder).bundle()

@@ -1,4 +1,4 @@
-"""The command retries a write whose answer was lost where that is safe, and `settle` tells what became of one."""
+"""The CLI retries a write whose response was lost if that is safe, and `ashlar settle` determines the outcome of a write."""
 
 import json
 import socket
@@ -78,7 +78,7 @@ class LostAnswers(OneNode):
             code, answer, sent = self.lossy(*words)
             self.assertEqual((code, len(answer["error"]["request_id"]), sent), (3, 32, 1), words)
 
-    def test_settle_tells_what_became_of_a_write_that_never_got_an_answer(self):
+    def test_settle_reports_the_outcome_of_a_write_that_never_got_a_response(self):
         began = time.time()
         code, answer, _ = self.lossy("put", "-t", "seats", "2A", "ann", "--if-absent", losses=100)
         request_id = answer["error"]["request_id"]
@@ -87,7 +87,7 @@ class LostAnswers(OneNode):
         done = self.cli("settle", "-t", "seats", "2A", "--request-id", request_id)
         self.assertEqual((done.returncode, done.stdout), (0, b"applied\n"))
 
-    def test_a_write_that_was_settled_as_not_applied_never_is(self):
+    def test_a_write_that_was_settled_as_not_applied_cannot_be_applied_later(self):
         request_id = new_id().hex()
         done = self.cli("settle", "-t", "seats", "3A", "--request-id", request_id)
         self.assertEqual((done.returncode, done.stdout), (6, b"not applied\n"))

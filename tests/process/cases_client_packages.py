@@ -1,6 +1,6 @@
-"""The packages of the Node.js and Go libraries: made, installed without a network, and used by the examples of their documentation.
+"""Builds the packages of the Node.js and Go libraries, installs them offline and runs the examples of their documentation.
 
-Each example prints what stands behind its `console.log` or `fmt.Println`.
+Each example must print the text of the comments after its `console.log` or `fmt.Println` calls.
 """
 
 import filecmp
@@ -31,7 +31,7 @@ def needs(package):
 
 
 def examples(language, fences):
-    """With more than the usual 2 s for a call: the machine may be busy."""
+    """Returns the examples in a library's README, with longer timeouts than the default 2 s because the machine may be busy."""
     with open(os.path.join(CLIENTS, language, "README.md"), encoding="utf-8") as text:
         found = re.findall(r"```(?:%s)\n(.*?)```" % fences, text.read(), re.DOTALL)
     return [one.replace("connect()", "connect(undefined, { timeout: 30_000 })")
@@ -55,7 +55,8 @@ try {
 }
 """ % CLIENTS
 
-# An answer that has come while the program did something else is there, however late the program looks. It may take long to come.
+# A response that arrived while the event loop was blocked must be used even after the timeout. The program blocks for longer each
+# time, because the response may be slow.
 BUSY_NODE = """
 import { connect } from '%s/node/index.js'
 
@@ -73,7 +74,7 @@ for (let busy = 1500; busy < 60_000; busy *= 2) {
 }
 """ % CLIENTS
 
-# A function that returns what a call gives.
+# The function that is passed to `together` may return the result of its call.
 TOGETHER = """
 import { connect } from 'ashlar'
 
@@ -98,7 +99,8 @@ console.log(await refusal(counters.increment('c', 0.5)), await refusal(counters.
 console.log(await refusal(counters.increment('c', 1, { max: 2n ** 60n })), (await counters.get('c')).exists)  // Rejected false
 """
 
-# Bundlers take the entry `module`. In what they make `require` fails for Node.js's own modules: the library must have been given them all.
+# Bundlers use the entry point `module`. In a bundle, `require` fails for the built-in modules of Node.js, so that entry point
+# must supply all of them to the library.
 AS_BUNDLED = """
 import { connect } from 'ashlar'
 import system from './node_modules/ashlar/lib/system.js'
@@ -110,7 +112,7 @@ const others = readdirSync(lib).filter(name => name !== 'system.js' && readFileS
 console.log(typeof connect, [...missing, ...others])
 """
 
-# What a strict project writes. It is compiled, and prints nothing.
+# Code for a project with strict compiler settings. It only has to compile.
 STRICT = """
 import { connect, StoreOptions } from 'ashlar'
 
@@ -121,7 +123,7 @@ async function read(key: string, signal?: AbortSignal): Promise<string> {
 export default read
 """
 
-# With the settings that `tsc --init` makes, and the library's own types checked, too. It has none of Node.js.
+# Compiled with the settings of `tsc --init`, without the types of Node.js, and with the library's own declarations checked too.
 AS_TSC_BEGINS = """
 import { connect, NotAuthorized, Rejected, type StoreOptions } from 'ashlar'
 
@@ -141,7 +143,7 @@ export async function read(key: string, signal?: AbortSignal): Promise<number> {
 }
 """
 
-# Around the example of the README.
+# A program that wraps the tracing example of the README.
 TRACED = """
 import { NodeTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
 
@@ -157,7 +159,7 @@ await tracer.startActiveSpan('request', async request => {
 })
 """
 
-# What programs wrote for 0.6.0, with stand-ins of their own for tests: what a store gained since must not be asked of them.
+# Code written for 0.6.0, with its own test doubles. The types must not require members that were added since then.
 STAND_INS = """
 import { connect, type Entry, type Store, type StoreOptions, type Table, type TableOptions, type Values } from 'ashlar'
 
@@ -227,7 +229,7 @@ class Project(unittest.TestCase):
         return folder
 
     def module(self, alone):
-        """A module that uses the Go library, and nothing from a network."""
+        """Creates a Go module that uses the library without any network access."""
         folder = self.project("shop")
         self.run_in(folder, "go", "mod", "init", "shop", **alone)
         self.run_in(folder, "go", "mod", "edit", "-replace", GO_PATH + "=" + os.path.join(CLIENTS, "go"), **alone)
@@ -236,7 +238,7 @@ class Project(unittest.TestCase):
 
 
 def go_alone():
-    """Settings with which any Go since 1.19 downloads nothing, and ignores the choices of whoever runs the tests."""
+    """Returns an environment in which Go 1.19 and later download nothing and ignore the user's own settings."""
     cache = subprocess.run(["go", "env", "GOCACHE"], capture_output=True, text=True, check=True).stdout.strip()
     return {"GOFLAGS": "-mod=mod", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOCACHE": cache}
 
@@ -282,7 +284,7 @@ class Packages(Project):
             self.run_in(folder, TSC, "--strict", "--target", "es2022", "--module", "node16", "--skipLibCheck", "--types", "node",
                         "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess",
                         "--typeRoots", ",".join(TYPES), "--outDir", ".", *("example%d.ts" % at for at in range(len(found))))
-        else:  # none of them has a type but this
+        else:  # Without a compiler, remove the few type annotations that the examples have.
             for at, example in enumerate(found):
                 with open(os.path.join(folder, "example%d.js" % at), "w", encoding="utf-8") as file:
                     file.write(example.replace("<string[]>", "").replace(": Promise<unknown>", ""))
@@ -291,7 +293,7 @@ class Packages(Project):
                 self.assertEqual(self.run_in(folder, "node", "example%d.js" % at).splitlines(), printed(example))
 
     def with_library(self, name, files):
-        """A project that has the library, and these files."""
+        """Creates a project with the library and the given files."""
         folder = self.project(name)
         shutil.copytree(os.path.join(CLIENTS, "node"), os.path.join(folder, "node_modules", "ashlar"))
         for file, text in {"package.json": '{"type": "module"}', **files}.items():
@@ -336,7 +338,7 @@ class Packages(Project):
                          ["Rejected", "get playground false false", "ashlar,get,playground,,", "put none true true", "ashlar,put,none,Rejected,11"])
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
-    def test_node_was_busy(self):
+    def test_node_uses_a_response_that_arrived_while_it_was_busy(self):
         self.assertEqual(self.run_in(self.workspace.path, "node", "--input-type=module", "-e", BUSY_NODE), "3000000\n")
 
     def test_go(self):
@@ -355,7 +357,7 @@ class Packages(Project):
             self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
 
     def clone(self):
-        """One commit, since git subtree looks at all of them."""
+        """Returns a clone with a single commit, because `git subtree` examines every commit."""
         if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", "HEAD:clients/go"], capture_output=True, check=False).returncode:
             self.skipTest("this is no clone")
         folder = tempfile.mkdtemp(dir=self.workspace.path)
@@ -374,30 +376,30 @@ class Packages(Project):
         self.assertEqual(self.run_in(folder, "node", "--input-type=module", "-e", example).splitlines(), printed(example))
 
     def served(self, clone):
-        """The server of the documentation is a clone on this machine: git takes its address for that. Nothing else is asked: with
-        GOPROXY=direct Go would look for the module's own path at example.org, and a git that does not know GIT_CONFIG_COUNT ends at the
-        proxy, which is not there."""
+        """Returns an environment in which git maps the server named in the documentation to a local clone, and nothing else is
+        contacted. With GOPROXY=direct, Go would look up the module's own path at example.org. A git that lacks GIT_CONFIG_COUNT
+        fails at the proxy, which does not exist."""
         return {**go_alone(), "GOFLAGS": "-mod=mod -modcacherw", "GOPRIVATE": "git.shop.example", "https_proxy": "http://127.0.0.1:1",
                 "GIT_ALLOW_PROTOCOL": "file:https", "GIT_CONFIG_COUNT": "1",
                 "GIT_CONFIG_KEY_0": "url.file://%s.insteadOf" % clone, "GIT_CONFIG_VALUE_0": "https://git.shop.example/ashlar"}
 
     @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go_under_a_path_of_ones_own(self):
-        """In a repository that has only the library."""
+    def test_go_under_a_custom_module_path(self):
+        """The repository contains only the library."""
         clone, folder = self.project("renamed"), self.project("shop-of-renamed")
         source = shutil.copytree(os.path.join(CLIENTS, "go"), os.path.join(clone, "clients", "go"))
         with open(os.path.join(source, "README.md"), encoding="utf-8") as text:
             command, = re.findall(r"clients/go/set-path \S+", text.read())
         self.run_in(clone, *command.split())
         path = command.split()[1]
-        self.run_in(source, "go", "list", "-deps", "-test", "./...", **go_alone())  # it finds all imports
+        self.run_in(source, "go", "list", "-deps", "-test", "./...", **go_alone())  # Fails unless all imports resolve.
         for words in ("init -b main", "add .", "-c user.name=ann -c user.email=ann@shop.example commit -m path"):
             self.run_in(clone, "git", *words.split())
         alone = {**self.served(clone), "GOMODCACHE": self.workspace.file("modules-of-renamed")}
         self.run_in(folder, "go", "mod", "init", "shop", **alone)
         self.run_in(folder, "go", "get", path + "@main", **alone)
         with open(os.path.join(source, "README.md"), encoding="utf-8") as text:
-            example = re.findall(r"```go\n(.*?)```", text.read(), re.DOTALL)[1]  # with memory://
+            example = re.findall(r"```go\n(.*?)```", text.read(), re.DOTALL)[1]  # This example uses memory://.
         self.workspace.file("shop-of-renamed/main.go", example)
         self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
 
@@ -414,11 +416,11 @@ class Packages(Project):
             file.write(example)
         self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
 
-    def test_each_has_the_licence(self):
+    def test_each_package_has_the_licence(self):
         for language in ("go", "node", "python"):
             self.assertTrue(filecmp.cmp(os.path.join(CLIENTS, language, "LICENSE"), os.path.join(ROOT, "LICENSE"), shallow=False), language)
 
-    def test_their_version_is_that_of_the_nodes(self):
+    def test_the_libraries_have_the_same_version_as_the_server(self):
         version = subprocess.run([ASHLAR, "--version"], capture_output=True, text=True, check=True).stdout.split()[1]
         for path in (os.path.join(CLIENTS, "node", "package.json"), os.path.join(ROOT, "package.json")):
             with open(path, encoding="utf-8") as file:
@@ -430,7 +432,7 @@ class Packages(Project):
 
 
 class Tls(Project):
-    """A node that serves only holders of a certificate."""
+    """The libraries against a node that requires client certificates."""
 
     @classmethod
     def setUpClass(cls):

@@ -1,4 +1,4 @@
-"""One judge for --check-config and a start: what the one refuses the other does, with the place and what to do."""
+"""--check-config and a real start reject the same configurations, and both say where the error is and what to do."""
 
 import os
 import subprocess
@@ -24,16 +24,16 @@ class OneJudge(unittest.TestCase):
             self.assertIn(word, said)
             self.assertIn(word, log)
 
-    def test_a_variable_that_names_no_setting(self):
+    def test_a_variable_that_names_no_setting_is_refused(self):
         self.both_refuse(self.workspace.daemon(), "ASHLAR_LIMITS_CONECTIONS", "did you mean ASHLAR_LIMITS_CONNECTIONS?", ASHLAR_LIMITS_CONECTIONS="5")
 
-    def test_what_only_a_plugin_knows(self):
+    def test_invalid_plugin_settings_are_refused(self):
         daemon = self.workspace.daemon(partitioner__equal_partitions__partitions=100)
         self.both_refuse(daemon, daemon.config + ":", "partitions", "power of two")
         daemon = self.workspace.daemon(failure_detector__heartbeat__down_after="1 s", failure_detector__heartbeat__suspect_after="2 s")
         self.both_refuse(daemon, daemon.config + ":", "down_after must be longer than suspect_after")
 
-    def test_what_the_data_was_made_with(self):
+    def test_settings_that_contradict_the_data_directory_are_refused(self):
         daemon = self.workspace.daemon(partitioner__equal_partitions__partitions=64).start()
         self.assertEqual(daemon.terminate(), 0)
         before = {name: os.stat(os.path.join(daemon.data, name)).st_mtime_ns for name in os.listdir(daemon.data)}
@@ -60,8 +60,8 @@ class OneJudge(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (0, b"ok\n"), done.stderr)
         daemon.start()
 
-    def test_an_engine_directory_whose_disk_is_not_mounted(self):
-        """An empty engine beside the ledger of a node that has stored something would answer that there is nothing."""
+    def test_an_empty_engine_directory_of_an_unmounted_disk_is_refused(self):
+        """A node that started with its metadata but an empty engine would report its stored keys as missing."""
         daemon = self.workspace.daemon().start()
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"k", value=b"v"))
@@ -76,7 +76,7 @@ class OneJudge(unittest.TestCase):
         with Store(daemon.client_port) as store:
             self.assertEqual(store.get(GetRequest(table="default", key=b"k")).values[0].value, b"v")
 
-    def test_a_name_that_is_not_utf_8(self):
+    def test_a_name_that_is_not_utf_8_is_refused(self):
         for setting in ("node.name", "node.rack", "node.datacentre", "cluster.name"):
             with self.subTest(setting):
                 daemon = self.workspace.daemon()
@@ -86,7 +86,7 @@ class OneJudge(unittest.TestCase):
                 self.assertEqual(done.returncode, 2)
                 self.assertIn(b"UTF-8", done.stderr)
 
-    def test_every_file_beside_it_is_read_or_named(self):
+    def test_every_file_in_conf_d_is_either_read_or_reported(self):
         os.mkdir(self.workspace.file("conf.d"))
         self.workspace.file("conf.d/10-a.yml", "node.rack: from-yml\n")
         self.workspace.file("conf.d/20-b.conf", "node.rack: never\n")
@@ -99,7 +99,7 @@ class OneJudge(unittest.TestCase):
         os.symlink(self.workspace.file("nowhere"), self.workspace.file("conf.d/30-c.yaml"))
         self.both_refuse(daemon, "30-c.yaml: cannot be read: No such file or directory")
 
-    def test_the_ring_keeps_the_partitions_it_was_made_with(self):
+    def test_the_ring_keeps_its_original_number_of_partitions(self):
         daemon = self.workspace.daemon(partitioner__equal_partitions__partitions=64).start()
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea"))
@@ -115,12 +115,12 @@ class OneJudge(unittest.TestCase):
         self.assertIn(words, done.stderr.decode())
         daemon.wait_told(words)
 
-    def test_one_address_for_two_ports(self):
+    def test_two_listeners_on_one_address_are_refused(self):
         daemon = self.workspace.daemon()
         daemon.settings["listen.admin"] = daemon.settings["listen.clients"] = "127.0.0.1:7311"
         self.both_refuse(daemon, "listen.admin: port ", "is already used by listen.clients")
 
-    def test_a_former_name_in_the_file_the_ring_was_made_with(self):
+    def test_a_ring_created_with_the_old_name_of_a_setting_accepts_the_new_name(self):
         daemon = self.workspace.daemon(partitioner__use="ordered", partitioner__ordered__claims=64).start()
         daemon.wait_told("partitioner.ordered.claims has been renamed to partitioner.ordered.initial_ranges")
         self.assertEqual(daemon.terminate(), 0)
@@ -133,7 +133,7 @@ class OneJudge(unittest.TestCase):
         self.assertEqual(entries["partitioner.ordered.initial_ranges"], "64")
         self.assertNotIn("partitioner.ordered.claims", entries)
 
-    def test_a_configuration_that_may_not_be_read_is_no_missing_one(self):
+    def test_an_unreadable_configuration_is_not_treated_as_missing(self):
         if os.geteuid() != 0:
             self.skipTest("only root can become another user")
         with open(self.workspace.file("own.yaml", "node.rack: r\n")) as own:

@@ -1,4 +1,4 @@
-"""The console in a browser, on three real nodes: what people see, click and type, and what other sites may not do."""
+"""The console in a browser, on three real nodes: its pages, its forms and its protection against other sites."""
 
 import json
 import os
@@ -15,12 +15,12 @@ from cluster import WholeCluster
 from harness import PATIENCE_S, Cli, Workspace, wait_until
 
 PAGES = ["overview", "nodes", "tables", "slow", "keys", "changes", "rights", "nodes/n1"]
-# Where pictures of the pages go, for people to look at; none without it.
+# If this is set, screenshots of the pages are saved in that directory for review.
 SHOTS = os.environ.get("ASHLAR_SHOTS")
 
 
 def ask(port, path, body=None, **headers):
-    """(status, body) of a program's request."""
+    """Sends an HTTP request without a browser, and returns the status and the body."""
     sent = {name.replace("_", "-"): value for name, value in headers.items()}
     request = urllib.request.Request("http://127.0.0.1:%d%s" % (port, path), body, sent)
     try:
@@ -60,7 +60,7 @@ class Console(WholeCluster):
 
 
 class Routes(Console):
-    def test_figures_are_for_whoever_reaches_the_port(self):
+    def test_figures_are_available_without_a_ticket(self):
         seen = self.healthy_overview()
         self.assertEqual((seen["cluster"], seen["node"]), ("play", "n1"))
         self.assertEqual(seen["may_lose"]["nodes"], 1)
@@ -74,7 +74,7 @@ class Routes(Console):
         self.assertEqual(self.api("nothing")[0], 404)
         self.assertEqual(ask(self.port, "/metrics")[0], 200)
 
-    def test_keys_and_changes_need_a_ticket_of_the_admin_port(self):
+    def test_keys_and_changes_need_a_ticket_from_the_admin_port(self):
         with self.cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea", overwrite=True))
         wanted = {"table": "default", "key": "cup"}
@@ -85,7 +85,7 @@ class Routes(Console):
         lets_in = {"Authorization": "Bearer " + self.ticket()}
 
         def found(sought):
-            """The node gives itself two seconds to find the value and who holds it."""
+            """The node allows only two seconds to find the value and its replicas, so the lookup may have to be repeated."""
             status, told = self.api("key", sought, **lets_in)
             return status == 200 and (told["owners"], [one.get("value") for one in told["versions"]]) == (3, ["tea"])
         wait_until("the value", lambda: found(wanted))
@@ -109,7 +109,7 @@ class Routes(Console):
         self.assertEqual(self.api("change", order, Content_Type="text/plain", **lets_in)[0], 415)
         self.assertEqual(ask(self.port, "/", Host="evil.example")[0], 403)
 
-    def test_a_flood_of_questions_is_told_to_wait_and_monitoring_goes_on(self):
+    def test_a_flood_of_requests_is_throttled_and_monitoring_keeps_working(self):
         answers = [ask(self.port, "/api/v1/nodes?find=%d" % i)[0] for i in range(300)]
         self.assertEqual(set(answers) - {200, 429}, set())
         self.assertEqual(ask(self.port, "/ready")[0], 200)
@@ -132,21 +132,22 @@ class Browsed(Console):
         self.addCleanup(self.nothing_odd)
 
     def nothing_odd(self):
-        """No error but refusals, and no request that leaves the node."""
+        """Asserts that the browser logged no errors except 4xx responses, and sent no request to another host."""
         errors = [line for line in self.browser.errors() if "status of 4" not in line]
         self.assertEqual(errors, [])
         strangers = [url for url in self.browser.requests() if not url.startswith((self.site, "about:", "data:", "chrome"))]
         self.assertEqual(strangers, [])
 
     def paste_ticket(self):
-        """Pastes a ticket into the address of the open page, which takes it a moment later."""
+        """Pastes a ticket into the URL of the open page, and waits until the page has stored it."""
         ticket = self.ticket()
         self.browser.run("location.hash = 'ticket=%s'" % ticket)
         self.browser.wait("sessionStorage.getItem('ticket') === '%s'" % ticket)
         self.browser.until("The cluster is healthy", "h1")
 
     def looked_up(self, wanted, css="main", again=None):
-        """A lookup shows what the replicas have said within two seconds, so it is repeated if one of them was late."""
+        """Waits for `wanted` in the result of a key lookup. A lookup shows only the replicas that respond within two seconds, so
+        it is repeated if one was late."""
         def is_shown():
             is_over = "Querying the replicas" not in self.browser.text()
             if wanted in self.browser.text(css):
@@ -160,7 +161,7 @@ class Browsed(Console):
 class Looking(Browsed):
     long = True
 
-    def test_the_verdict_comes_first_and_a_dead_node_is_found_by_a_click(self):
+    def test_the_health_summary_comes_first_and_links_to_a_dead_node(self):
         browser = self.browser
         browser.open(self.site)
         browser.until("The cluster is healthy", "h1")
@@ -175,7 +176,7 @@ class Looking(Browsed):
         browser.until("No live node can reach this node")
         browser.until("sudo systemctl start ashlard")
 
-    def test_all_of_it_by_keys(self):
+    def test_all_navigation_works_with_the_keyboard(self):
         browser = self.browser
         browser.open(self.site)
         browser.until("The cluster is healthy", "h1")
@@ -196,7 +197,7 @@ class Looking(Browsed):
         browser.press([ENTER])
         browser.until("n1", "h1")
 
-    def test_a_table_is_made_and_a_key_with_siblings_explained(self):
+    def test_a_table_is_listed_and_a_key_with_siblings_is_explained(self):
         browser = self.browser
         name = "console"
         self.assertEqual(self.cli("table", "create", name).returncode, 0)
@@ -250,7 +251,7 @@ class Looking(Browsed):
         browser.until("Removed 70 keys.", "#list")
         self.assertEqual(listed(self.cli, "carts"), ["bob/1"])
 
-    def test_old_figures_say_so_and_come_back(self):
+    def test_old_figures_are_marked_until_the_node_responds_again(self):
         browser = self.browser
         browser.open(self.site)
         browser.until("The cluster is healthy", "h1")
@@ -276,7 +277,7 @@ class Looking(Browsed):
         self.assertIn("M0.0 ", drawn)
         self.assertNotIn("NaN", drawn)
 
-    def test_every_page_at_every_size_and_odd_addresses(self):
+    def test_every_page_fits_every_screen_and_tolerates_odd_urls(self):
         browser = self.browser
         for width, phone in ((1400, False), (390, True)):
             browser.size(width, 900, phone)
@@ -297,10 +298,10 @@ class Looking(Browsed):
             browser.open(self.site + "#/" + page)
             browser.until(heading, "h1")
         browser.until("is not part of a playground")
-        browser.wait("!document.body.classList.contains('old')")  # all else is as new as ever
+        browser.wait("!document.body.classList.contains('old')")  # The rest of the page is still up to date.
 
     def drawn(self, page, answers, item="", state=None):
-        """The words of a page, drawn from these answers."""
+        """Renders a page from these API responses and returns its text."""
         self.browser.run("""
             window.drawn = null;
             Promise.all([import('/js/dom.js'), import('/js/pages/%s.js')]).then(([{patch}, pages]) => {
@@ -314,7 +315,7 @@ class Looking(Browsed):
         self.browser.wait("window.drawn")
         return self.browser.run("return window.drawn")
 
-    def test_sentences_are_true_of_what_the_node_answers(self):
+    def test_sentences_on_the_pages_match_the_api_responses(self):
         self.browser.open(self.site)
         overview = self.healthy_overview()
 
@@ -372,7 +373,7 @@ class Looking(Browsed):
         self.browser.wait("window.offered")
         self.assertEqual(self.browser.run("return window.offered"), ["leave n1", "join n4", "leave n1"])
 
-    def test_three_siblings_are_three(self):
+    def test_three_siblings_are_all_shown(self):
         browser = self.browser
         with self.cluster.store(0) as store:
             for value in (b"tea", b"milk", b"honey"):
@@ -400,7 +401,7 @@ class Looking(Browsed):
                 browser.wait("document.querySelector('main').textContent.includes('<i>%s</i>')" % name)
                 self.assertEqual(browser.run("return document.querySelectorAll('i').length"), 0)
 
-    def test_a_row_in_use_stays_where_it_is_when_others_go(self):
+    def test_a_row_keeps_its_focus_when_other_rows_are_removed(self):
         browser = self.browser
         browser.open(self.site)
         browser.run("""
@@ -417,7 +418,7 @@ class Looking(Browsed):
 
 
 class Changing(Browsed):
-    def test_a_node_joins_and_the_plan_says_before_what_it_will_do(self):
+    def test_a_node_is_added_after_a_preview_of_the_plan(self):
         browser = self.browser
         newcomer = self.cluster.newcomer("n4", cluster__join="manual")
         self.addCleanup(newcomer.kill)
@@ -430,7 +431,7 @@ class Changing(Browsed):
         browser.run("const action = document.querySelector('select[name=action]'); action.value = 'join'; action.onchange({target: action})")
         browser.click("form button.main")
         browser.until("The cluster stays available")
-        # An order that gets no answer says so, and can be given again.
+        # An action that gets no response is reported as failed and can be repeated.
         browser.run("""
             const ask = window.fetch;
             window.fetch = (url, asked) => {
@@ -453,13 +454,14 @@ class Changing(Browsed):
 
 @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
 class Visiting(unittest.TestCase):
-    """`ashlar playground --open`: somebody who has never seen the product."""
+    """`ashlar playground --open`, as a first-time user experiences it."""
 
     long = True
 
     def visit(self, *words):
-        """The playground, a browser, and the link that is open in it."""
-        browser = Browser()  # It may take long to start, and the playground's load would change the cluster meanwhile.
+        """Starts a playground and opens its link. Returns the playground, the browser and the link."""
+        # The browser starts first because it can be slow, and the playground's load would change the cluster meanwhile.
+        browser = Browser()
         self.addCleanup(browser.close)
         workspace = self.enterContext(Workspace())
         playing = self.enterContext(Playing(workspace, "--open", "--json", *words))
@@ -468,13 +470,13 @@ class Visiting(unittest.TestCase):
         browser.open(link)
         return playing, browser, link
 
-    def test_it_grows_and_shrinks_with_its_load(self):
+    def test_the_playground_grows_and_shrinks_with_its_load(self):
         _, browser, _ = self.visit("--waiting", "1", "--scale", "auto")
-        # Until a load is chosen it rises and falls by itself.
+        # Until the user chooses a load, the load rises and falls by itself.
         browser.until("3 nodes serving", "h1", 4 * PATIENCE_S)
         for load, nodes, why in (("max", "4 nodes serving", "adding n4"), ("min", "3 nodes serving", "removing n4")):
             browser.run("const load = document.querySelector('#load'); load.value = load.%s; load.oninput({target: load})" % load)
-            # Only the last lines stay: this one comes first.
+            # The log keeps only its last lines, so check it before the heading.
             browser.until(why, ".log", 4 * PATIENCE_S)
             browser.until(nodes, "h1", 4 * PATIENCE_S)
         browser.until("0 writes", ".facts")
@@ -490,7 +492,7 @@ class Visiting(unittest.TestCase):
             self.assertEqual((len(ends), max(ends) <= width - 3), (8, True), ends)
         browser.size(1280, 900)
         browser.until("% of the capacity of 3 nodes", ".wall")
-        # Without an answer of the playground a click is answered, too. The page says so for ten seconds only.
+        # A click gets feedback even if the playground does not respond. The page shows that feedback for only ten seconds.
         said = browser.run("""
             const ask = window.fetch;
             window.fetch = (url, asked) => (asked?.method === 'POST' ? new Promise(() => {}) : ask(url, asked));
@@ -498,7 +500,7 @@ class Visiting(unittest.TestCase):
             window.fetch = ask;
             return document.querySelector('.lead').innerText""")
         self.assertIn("Killing n", said)
-        # Before the page has heard of the first click.
+        # The second click comes before the page has the response to the first.
         browser.run("for (let i = 0; i < 2; ++i) document.querySelector('#stone-n2').dispatchEvent(new MouseEvent('click', {detail: 1}))")
         browser.until("n2 is down. The other nodes keep serving requests")
         browser.until("2 nodes serving", "h1")
@@ -518,4 +520,4 @@ class Visiting(unittest.TestCase):
         self.assertEqual(code, 0, out + words)
 
 
-del Console, Browsed  # only their heirs have cases
+del Console, Browsed  # These base classes have no tests of their own.

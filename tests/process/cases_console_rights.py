@@ -1,4 +1,4 @@
-"""The console of a cluster with users: the page Permissions in a browser, and what a ticket may do."""
+"""The console of a cluster with users: the Permissions page in a browser, and the permissions of a ticket."""
 
 import contextlib
 import http.client
@@ -22,14 +22,14 @@ LONG = "spiffe-like-name-of-a-service-" + "x" * 30
 
 
 class Tunnel(socketserver.ThreadingTCPServer):
-    """Shows a client's certificate for the browser, which would need a store of its own for it."""
+    """Presents a client certificate on behalf of the browser, which would otherwise need a certificate store."""
 
     daemon_threads = True
     request_queue_size = 64
 
     def __init__(self, port, tls):
         class Relay(socketserver.BaseRequestHandler):
-            unanswered = b""  # what the browser has sent; None once the node has responded or the browser has gone
+            unanswered = b""  # The bytes that the browser has sent, or None once the node has responded or the browser has disconnected.
 
             def handle(self):
                 """The HTTP port allows five seconds for a handshake and a request, whatever the settings are. If a busy machine needs
@@ -46,7 +46,7 @@ class Tunnel(socketserver.ThreadingTCPServer):
                     time.sleep(0.05)
 
             def relay(self, node):
-                node.settimeout(0.05)  # what is readable may be no more than a message of TLS itself
+                node.settimeout(0.05)  # The socket may be readable with only a TLS control message, so reads must not block.
                 while True:
                     for end in [node] if node.pending() else select.select([node, self.request], [], [])[0]:
                         try:
@@ -101,7 +101,7 @@ class InABrowser(WithTickets):
                 self.browser.shot(os.path.join(SHOTS, "%s-with-users-%d.png" % (page, width)))
         self.browser.size(1400, 900)
 
-    def test_the_page_follows_a_cluster_from_open_to_closed(self):
+    def test_the_permissions_page_follows_a_cluster_from_open_to_restricted(self):
         self.one_node("auditor", "report", "shop", "thief", **SLOW_HANDSHAKES)
         site = self.browse("auditor")
         browser = self.browser
@@ -139,7 +139,7 @@ class InABrowser(WithTickets):
         browser.until("None since", "#unnamed")
         self.assertEqual(browser.errors(), [])
 
-    def test_a_tab_with_a_revoked_ticket_says_why_its_figures_are_old(self):
+    def test_a_tab_with_a_revoked_ticket_says_why_its_figures_are_stale(self):
         self.one_node("ann", **SLOW_HANDSHAKES)
         site = self.browse("admin")
         self.browser.open(site + "#ticket=" + self.ticket_of("ann"))
@@ -150,7 +150,7 @@ class InABrowser(WithTickets):
 
 class Tickets(WithTickets):
     def api(self, route, ticket, body=None):
-        """As somebody who may look on, and has the link of another user."""
+        """Calls the API with the auditor's certificate, which allows only viewing, and with another user's ticket."""
         headers = {"Content-Type": "application/json", **({"Authorization": "Bearer " + ticket} if ticket else {})}
         end = time.monotonic() + PATIENCE_S
         while True:
@@ -162,7 +162,7 @@ class Tickets(WithTickets):
                     return answer.status, answer.read().decode()
             time.sleep(0.1)
 
-    def test_have_the_rights_of_their_user_at_each_use_and_die_with_a_revocation(self):
+    def test_a_ticket_has_the_current_permissions_of_its_user_and_ends_with_a_revocation(self):
         self.one_node("auditor", "ann", **SLOW_HANDSHAKES)
         for line in ("cluster grant admin admin", "cluster grant auditor status", "cluster grant ann status", "put cup tea",
                      "cluster alter --restricted --tables-restricted"):

@@ -1,7 +1,7 @@
-"""The container image, built from the packages: one node of it, and the clusters of compose.yaml and of the Helm chart;
-and the same image by Docker itself, where it is installed.
+"""Tests the container image that is built from the packages: a single node, and the clusters of compose.yaml and the Helm chart.
+Where Docker is installed, it also builds and runs the image.
 
-tools/check runs them with the packages (ASHLAR_PACKAGES), tools/package --test too.
+tools/check and tools/package --test run these tests, and set ASHLAR_PACKAGES for them.
 """
 
 import itertools
@@ -22,14 +22,14 @@ MEBIBYTE = 1 << 20
 
 
 def load_tests(_loader, cases, _pattern):
-    """None in an ordinary run of the process tests."""
+    """An ordinary run of the process tests only checks the Containerfile."""
     if os.environ.get("ASHLAR_PACKAGES", "no") == "no":
         return unittest.defaultTestLoader.loadTestsFromTestCase(Containerfile)
     return cases
 
 
 class Containerfile(unittest.TestCase):
-    def test_every_builder_knows_its_words(self):
+    def test_the_containerfile_uses_only_the_syntax_of_the_classic_builder(self):
         """Debian 12's Docker has only the classic builder: no flags of BuildKit such as COPY --chmod and RUN --mount, no
         here-documents, no line that chooses a syntax, and no variables that BuildKit sets."""
         classic = {"ARG": set(), "FROM": set(), "RUN": set(), "COPY": {"--from", "--chown"}, "ADD": {"--chown"}, "ENV": set(),
@@ -89,7 +89,7 @@ class Image(unittest.TestCase):
 
     def test_settings_come_from_the_environment_or_files_and_fit_the_memory(self):
         node = self.container(memory_bytes=256 * MEBIBYTE, ASHLAR_LIMITS_SCAN_BYTES="2 MiB", ASHLAR_SERVICE_HOST="10.0.0.1")
-        # What a comment names is not set.
+        # Settings in comments have no effect.
         node.write("/etc/ashlar/conf.d/mine.yaml", "# advertise: 10.0.0.1:7311\n# memtable_bytes: 64 MiB\nlisten: {http: '[::]:7325'}\n"
                    "storage_engine: {lsm: {block_cache_bytes: 5 MiB}}\n")
         node.start().wait_ready()
@@ -100,7 +100,7 @@ class Image(unittest.TestCase):
         self.assertEqual(node.stop(), (0, ""))
         self.assertNotIn("of memory, but", node.log(), "the node itself finds that its settings fit")
 
-    def test_with_keys_its_own_command_and_health_check_use_them(self):
+    def test_with_tls_the_cli_and_the_health_check_use_the_node_certificate(self):
         keys = self.workspace.file("keys")
         for words in (["init"], ["node", "node"]):
             self.assertEqual(Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", keys).returncode, 0)
@@ -119,7 +119,7 @@ class Image(unittest.TestCase):
                 self.ok(node, *self.image["Healthcheck"]["Test"][1:])
                 self.assertEqual(node.stop(), (0, ""))
 
-    def test_any_user_will_do(self):
+    def test_any_user_can_run_the_image(self):
         node = self.container(user="1234:0")
         os.chmod(node.volume, 0o777)
         node.start().wait_ready()
@@ -132,10 +132,11 @@ class Image(unittest.TestCase):
         self.assertRegex(other.log(), r"^ashlar \d")
 
     def cluster(self, names, user, environment_of):
-        """One for each list of names; all must form a ring, and find each other again at other addresses."""
+        """Starts a container for each list of host names. The nodes must form a ring, and find each other again at other
+        addresses."""
         network = Network(len(names))
         self.addCleanup(network.close)
-        self.addCleanup(self.workspace.close)  # before the network
+        self.addCleanup(self.workspace.close)  # Stops the nodes before their network is removed.
         for turn in range(2):
             places = [(network.namespaces[at - turn], network.addresses[at - turn]) for at in range(len(names))]
             hosts = "".join("%s %s\n" % (address, " ".join(known)) for known, (_, address) in zip(names, places))
@@ -143,7 +144,7 @@ class Image(unittest.TestCase):
                      for known, (namespace, _) in zip(names, places)]
             for node in nodes:
                 if user != "0:0":
-                    os.chown(node.volume, *map(int, user.split(":")))  # as fsGroup does
+                    os.chown(node.volume, *map(int, user.split(":")))  # Kubernetes does this for fsGroup.
                 node.start()
             for node in nodes:
                 node.wait_ready()
@@ -194,7 +195,7 @@ class Docker(unittest.TestCase):
         wait_until("its health check or its end", lambda: self.inspect(".State.Health.Status") != "starting" or self.inspect(".State.Running") != "true")
         self.assertEqual(self.inspect(".State.Health.Status"), "healthy", self.ok("docker", "logs", "ashlar"))
 
-    def test_it_builds_the_image_and_runs_it_by_the_lines_of_the_manual(self):
+    def test_docker_builds_the_image_and_runs_it_with_the_commands_of_the_manual(self):
         self.ok(os.path.join(ROOT, "packaging", "container", "build"), "--base", "made")
         run, status = (line.split() for line in re.findall(r"^ +(docker (?:run --detach|exec) .*)", manual_section("install", "Run in containers"), re.M))
         self.ok(*run)

@@ -57,7 +57,7 @@ class Addresses(unittest.TestCase):
         return self.machine("cat", "/root/log").stdout
 
     def run_in(self, *command):
-        """As `docker exec` and the health check run: without the variables that the entrypoint has set."""
+        """Runs a command as `docker exec` and the health check do, without the variables that the entrypoint has set."""
         return command_again(lambda: self.machine(*self.environment, *command))
 
     def open_ports(self):
@@ -90,7 +90,7 @@ class Addresses(unittest.TestCase):
                 self.assertEqual(self.open_ports(), ports)
                 self.wait_healthy()
 
-    def test_a_node_that_only_loopback_reaches_is_unhealthy_and_says_why(self):
+    def test_a_node_that_listens_only_on_loopback_is_unhealthy_and_says_why(self):
         for files, environment, reason in (({DROP_IN: "listen: {clients: '127.0.0.1:7311'}\n"}, [], "127.0.0.1:7311 (from %s:1)" % DROP_IN),
                                            ({}, ["ASHLAR_LISTEN_CLIENTS=[::1]:7311"], "[::1]:7311 (from environment ASHLAR_LISTEN_CLIENTS)"),
                                            ({CONFIG: "listen: {insecure_without_tls: 'no'}\n"}, [], "127.0.0.1:7311 (from default)")):
@@ -102,7 +102,7 @@ class Addresses(unittest.TestCase):
                 self.assertEqual(checked.returncode, 1)
                 self.assertIn(reason, checked.stdout)
 
-    def test_loopback_may_be_intended(self):
+    def test_loopback_only_is_healthy_if_it_is_intended(self):
         self.start({CONFIG: source("configs/ashlar.yaml")}, "LOOPBACK_ONLY=yes")
         self.assertEqual(self.open_ports(), set())
         self.wait_healthy()

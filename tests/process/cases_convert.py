@@ -106,7 +106,7 @@ class StoppedNode(unittest.TestCase):
         self.assertNotIn("conversion", os.listdir(self.engine))
         self.daemon.start()
 
-    def test_a_small_disk_of_its_own(self):
+    def test_an_engine_directory_on_a_small_separate_disk(self):
         disk = mount(16)
         self.addCleanup(os.rmdir, disk)
         self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True)
@@ -144,7 +144,7 @@ class StoppedNode(unittest.TestCase):
             self.says(1, "run the command as root or as", "lsm", user=owner.pw_uid - 1)
         self.says(0, "converted 5000", "lsm", user=owner.pw_uid)
 
-    def test_the_time_of_the_last_write_outlives_the_old_files(self):
+    def test_the_time_of_the_last_write_survives_the_conversion(self):
         self.store_keys()
         later = int(time.time()) + 3600
         os.utime(self.engine + "/current", (later, later))

@@ -17,7 +17,7 @@ from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"  # tools/test NAME builds the C++ library and its test program first.
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
-SOURCES = ("clients/cpp", "packaging/client")  # named so that tests/passed.py runs these cases again when they change
+SOURCES = ("clients/cpp", "packaging/client")  # Listed so that tests/passed.py runs these cases again when the sources change.
 
 
 class WithProgram(unittest.TestCase):
@@ -73,7 +73,7 @@ class Calls(WithProgram):
 
 
 class Composition(WithProgram):
-    """Calls that run within each other, are resumed, or outlive a fork."""
+    """Calls that are nested, are resumed or outlive a fork."""
 
     def setUp(self):
         super().setUp()
@@ -124,7 +124,7 @@ class Composition(WithProgram):
         self.assertEqual(self.ask("remove_many", keys=[invalid, *keys], fails="rejected")["failed"], [invalid])
         self.assertEqual(self.ask("keys"), [])
 
-        scripted = Node()  # which has a value for every key
+        scripted = Node()  # The scripted node returns a value for every key.
         self.addCleanup(scripted.close)
         self.ask("connect", nodes=[scripted.address], timeout_ms=120_000)
         self.assertEqual(self.ask("remove_many", keys=keys), 150)

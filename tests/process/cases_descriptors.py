@@ -1,4 +1,4 @@
-"""Fewer descriptors than clients and files want: storage and other nodes keep theirs, and what passes stops nothing for good."""
+"""With a low limit of open files, storage and peers keep their descriptors, and a temporary shortage does no lasting harm."""
 
 import os
 import socket
@@ -23,7 +23,7 @@ class Descriptors(unittest.TestCase):
         self.addCleanup(self.workspace.close)
 
     def put_all(self, store, name, count, kept):
-        """Slowing down when asked to, as a client does; anything else fails the test."""
+        """Writes `count` keys and retries when the node is overloaded. Any other error fails the test."""
         for i in range(count):
             key = b"%s%d" % (name, i)
             while True:
@@ -38,7 +38,7 @@ class Descriptors(unittest.TestCase):
         for key in kept:
             self.assertEqual([version.value for version in store.get(GetRequest(table="default", key=key)).values], [key * 100])
 
-    def test_a_crowd_of_clients_leaves_storage_what_it_needs(self):
+    def test_many_clients_cannot_use_up_the_descriptors_that_storage_needs(self):
         daemon = with_few(self.workspace.daemon(limits__connections=1000, **self.SMALL), 160).start()
         self.assertIn("the open file limit is 160", daemon.log())
         kept, crowd = [], []
@@ -56,7 +56,7 @@ class Descriptors(unittest.TestCase):
         with Store(daemon.client_port) as store:
             self.check_all(store, kept)
 
-    def test_more_table_files_than_descriptors(self):
+    def test_a_node_works_with_more_sstables_than_descriptors(self):
         daemon = with_few(self.workspace.daemon(**self.SMALL), 120).start()
         engine = os.path.join(daemon.data, "engine")
         kept = []
@@ -74,10 +74,10 @@ class Descriptors(unittest.TestCase):
             self.check_all(store, kept[::37])
             self.put_all(store, b"again", 100, kept)
 
-    def test_a_node_of_a_cluster_serves_with_few_while_strangers_hold_its_ports(self):
+    def test_a_cluster_node_keeps_serving_while_idle_connections_crowd_its_ports(self):
         daemon = with_few(self.workspace.daemon(cluster__initial_size=1, cluster__seeds="127.0.0.1:7314",
                                                 listen__peers="127.0.0.1:0"), 300)
-        # A seed that is the node itself: alone, and with all ports open.
+        # The node is its own seed, so it is alone but opens all of its ports.
         own = "127.0.0.1:%d" % closed_port()
         daemon.settings.update({"cluster.seeds": own, "listen.background": own})
         daemon.start()
@@ -90,7 +90,7 @@ class Descriptors(unittest.TestCase):
                 try:
                     crowd.append(socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S))
                 except ConnectionError:
-                    pass  # turned away already
+                    pass  # The node has already refused the connection.
         self.addCleanup(lambda: [one.close() for one in crowd])
         wait_until("the crowd to be turned away", lambda: len(os.listdir("/proc/%d/fd" % daemon.process.pid)) < 290)
         self.put_all(store, b"k", 200, kept)

@@ -1,4 +1,5 @@
-"""docs/disaster_recovery.md: its commands from the first mirror to the failback, and mirrors whose source or target loses data."""
+"""Runs the commands of docs/disaster_recovery.md from the first mirror to the failback, and tests mirrors whose source or target
+loses data."""
 
 import contextlib
 import json
@@ -66,7 +67,7 @@ class FailoverAndFailback(unittest.TestCase):
     long = True
 
     def words(self, command, *more):
-        """The page's command with the addresses of this test."""
+        """Returns a command from the manual with the addresses of this test."""
         out = list(command)
         for at, option in enumerate(command):
             if option in ("-e", "--into", "--admin"):
@@ -76,7 +77,7 @@ class FailoverAndFailback(unittest.TestCase):
                 out += ["--into-admin", site[0].admin_endpoint]
         return [*out, *more]
 
-    def test_no_write_is_lost_that_the_lag_had_covered(self):
+    def test_no_write_before_the_reported_recovery_point_is_lost(self):
         workspace = self.enterContext(Workspace())
         db = workspace.daemon("db", cluster__name="db").start()
         dr = Cluster(workspace, 3, partitioner__equal_partitions__partitions=16, **QUICK).start()
@@ -100,7 +101,7 @@ class FailoverAndFailback(unittest.TestCase):
         self.assertIn(b"is a mirror target", at_dr("put", "early", "x", "-t", "orders").stderr)
         wait_until("the lag metric", lambda: metrics(dr.daemons[0]).get(("ashlar_mirror_lag_seconds", 'table="orders"'), 1e9) < 600)
 
-        # The source's site is cut off, takes some more writes, and is lost.
+        # The source's site is cut off, accepts some more writes, and is lost.
         cable.cut()
         application.wait_writes()
         db.kill()
@@ -245,7 +246,7 @@ class Failback(TwoSites):
         ok(self.target, "put", "stray", "1", "-t", "unrelated")
         self.assertIn("2 written, 1 removed", self.mirror("t", "--into-table", "unrelated", "--force"))
 
-    def test_a_copy_that_had_everything_needs_no_decision(self):
+    def test_failback_needs_no_confirmation_if_the_copy_had_every_write(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
         self.run_all(self.source, "t", "put hot 0", "put cold 0", "update n --increment 9", "update s --add a --add b --add c")
@@ -271,7 +272,7 @@ class Failback(TwoSites):
 class LostData(TwoSites):
     @contextlib.contextmanager
     def source_going_back(self, name="copy"):
-        """Afterwards, the source is started from a copy of its disk that was made before."""
+        """At the end of the block, restarts the source from a copy of its disk that was made at the beginning."""
         copy = self.workspace.file(name)
         self.east.terminate()
         shutil.copytree(self.east.data, copy)
@@ -282,7 +283,7 @@ class LostData(TwoSites):
         os.rename(copy, self.east.data)
         self.source = cli_of(self.east.start())
 
-    def test_a_source_that_has_gone_back_gets_its_keys_from_the_mirror(self):
+    def test_a_rolled_back_source_recovers_its_keys_from_the_mirror(self):
         self.start()
         before = {"plain": "put old 1", "serial": "put old 1", "crdt": "update old --increment 5"}
         after = {"plain": ["put old 2", "put new 3 --ttl 1h"], "serial": ["put old 2", "put new 3"],
@@ -291,7 +292,7 @@ class LostData(TwoSites):
             ok(self.source, "table", "create", table, "--changes", "1h", *([] if table == "plain" else ["--resolver", table]))
             ok(self.source, *line.split(), "-t", table)
         with self.source_going_back():
-            time.sleep(1.5)  # A write just before the recovery point could still be on its way.
+            time.sleep(1.5)  # The mirror assumes that a write just before the recovery point could still be in flight.
             for table, lines in after.items():
                 for line in lines:
                     ok(self.source, *line.split(), "-t", table)
@@ -312,7 +313,7 @@ class LostData(TwoSites):
         self.run_all(self.source, "t", *("update %s --add a --add z" % key for key in keys[:3]),
                      *("update %s --field n --increment 1" % key for key in keys[3:]))
         with self.source_going_back():
-            time.sleep(1.5)  # A write just before the recovery point could still be on its way.
+            time.sleep(1.5)  # The mirror assumes that a write just before the recovery point could still be in flight.
             self.run_all(self.source, "t", "update set --add b --remove z", "update added --add b", "update removed --add b",
                          "update map --field n --increment 50", "update grown --field m --increment 7")
             self.mirror("t")
@@ -347,7 +348,7 @@ class LostData(TwoSites):
         self.mirror("t", "--copy-back", "-e", Overtaken(self, self.east).endpoint, code=6)
         self.assertEqual([ok(cli, "get", "a", "-t", "t") for cli in (self.source, self.target)], ["new", "the lost value"])
 
-    def test_each_loss_must_be_accepted_by_itself(self):
+    def test_each_loss_must_be_accepted_separately(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         ids = []
@@ -367,7 +368,7 @@ class LostData(TwoSites):
             self.assertEqual(exported(self.target, "t"), {})
         self.assertIn("has not stopped", self.mirror("t", "--accept-loss", ids[-1], code=2))
 
-    def test_consent_does_not_cover_a_loss_after_the_stop(self):
+    def test_accepting_a_loss_does_not_cover_a_later_one(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         with self.source_going_back("empty"):
@@ -387,7 +388,7 @@ class LostData(TwoSites):
             ok(self.source, "table", "create", table, "--changes", "1h", *(["--resolver", table] if table in resolvers else []))
             self.run_all(self.source, table, "put a 1", *(["remove a"] if table in resolvers else []))
         with self.source_going_back():
-            time.sleep(1.5)  # A write just before the recovery point could still be on its way.
+            time.sleep(1.5)  # The mirror assumes that a write just before the recovery point could still be in flight.
             for table in resolvers:
                 ok(self.source, "put", "a", "2", "-t", table)
                 self.mirror(table)
@@ -401,7 +402,7 @@ class LostData(TwoSites):
                 self.mirror(table, "--copy-back")
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
 
-    def test_a_target_that_goes_back_between_two_records_gets_the_writes_again(self):
+    def test_a_target_that_is_rolled_back_between_two_progress_records_gets_the_writes_again(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         mirror = Background(self, self.source, "follow", "t", *into(self.west, Cable(self, self.west).endpoint), "--lease", "1h")
@@ -419,7 +420,7 @@ class LostData(TwoSites):
         target = cli_of(self.west.start())
         mirror.wait_for("the write again", lambda: exported(target, "t"))
 
-    def test_a_snapshot_does_not_remove_a_large_share_unasked(self):
+    def test_a_snapshot_does_not_remove_a_large_fraction_of_the_keys_without_confirmation(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         fill(self.source, "t", ["%s-%d" % (kind, number) for kind in ("gone", "kept") for number in range(20)])

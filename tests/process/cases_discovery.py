@@ -13,7 +13,7 @@ class Discovery(WholeCluster):
             node.admin_address for number in range(3) for node in self.cluster.status(number).nodes))
 
     def names(self, *words, at=0):
-        """The nodes on which a job has run, once none of them was too slow to answer."""
+        """Runs a job and returns the names of the nodes that ran it. Retries if a node was too slow to respond."""
         def answer():
             code, told = Cli(self.cluster.daemons[at]).json(*words)
             return code == 0 and told

@@ -1,4 +1,4 @@
-"""ashlar doctor: what it says of a machine before and while a node runs there."""
+"""What `ashlar doctor` reports about a machine, before and while a node runs there."""
 
 import json
 import os
@@ -23,12 +23,12 @@ class Doctor(unittest.TestCase):
         self.addCleanup(self.workspace.close)
 
     def checks(self, daemon):
-        """The checks by name, and the exit code says whether one is bad."""
+        """Returns the checks by name, and asserts that the exit code shows whether any of them failed."""
         code, said = Cli(endpoints="127.0.0.1:1").json("doctor", "--config", daemon.config, "--ashlard", ASHLARD)
         self.assertEqual(code, 0 if all(check["good"] for check in said["checks"]) else 1)
         return {check["name"]: check for check in said["checks"]}
 
-    def test_a_taken_port_is_named_with_its_owner(self):
+    def test_a_port_in_use_is_reported_with_its_process(self):
         with socket.create_server(("127.0.0.1", 0)) as taken:
             port = taken.getsockname()[1]
             daemon = self.workspace.daemon(listen__clients="127.0.0.1:%d" % port)
@@ -39,19 +39,19 @@ class Doctor(unittest.TestCase):
             self.assertIn("listen.clients", found["remedy"])
         self.assertTrue(self.checks(daemon)["port %d" % port]["good"])
 
-    def test_an_address_of_another_machine_is_named(self):
+    def test_an_address_of_another_machine_is_reported(self):
         daemon = self.workspace.daemon(listen__clients="192.0.2.1:7311", listen__insecure_without_tls="yes-i-know")
         daemon.write_config()
         self.assertIn("does not have that address", self.checks(daemon)["port 7311"]["measured"])
 
-    def test_a_running_node_is_no_stranger(self):
+    def test_the_ports_of_the_running_node_are_not_conflicts(self):
         daemon = self.workspace.daemon()
         daemon.write_config()
         with socket.create_server(("127.0.0.1", 0)) as free:
             daemon.settings["listen.clients"] = "127.0.0.1:%d" % free.getsockname()[1]
         daemon.start()
 
-        def names():  # but for those that the node itself gives its files now and then, while it writes them anew
+        def names():  # Ignore the temporary files that the node creates while it rewrites its metadata.
             return set(os.listdir(daemon.data)) - {"ledger.new", "watermark.new"}
         before = names()
         found = self.checks(daemon)
@@ -59,7 +59,7 @@ class Doctor(unittest.TestCase):
         self.assertRegex(found["syncs"]["measured"], r"^median \d+ us, slowest \d+ us, over \d+ syncs in " + daemon.data)
         self.assertEqual(names(), before)
 
-    def test_a_certificate_that_ends_soon_is_told_and_a_secured_node_is_asked_with_its_own_keys(self):
+    def test_an_expiring_certificate_is_reported_and_a_tls_node_is_queried_with_its_own_certificate(self):
         authority = Authority(self.workspace.file("keys"))
         with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
             ports = ["127.0.0.1:%d" % free.getsockname()[1] for free in (one, other)]
@@ -75,7 +75,7 @@ class Doctor(unittest.TestCase):
         self.assertIn("expires in 5 days", found["measured"])
         self.assertIn("ashlar cert node node1", found["remedy"])
 
-    def test_few_descriptors_are_counted(self):
+    def test_a_low_limit_of_open_files_is_reported(self):
         daemon = self.workspace.daemon()
         before = resource.getrlimit(resource.RLIMIT_NOFILE)
         daemon.command = ["sh", "-c", 'ulimit -n 500; exec "$@"', "sh", *daemon.command]
@@ -85,7 +85,7 @@ class Doctor(unittest.TestCase):
         self.assertFalse(found["good"])
         self.assertRegex(found["measured"], r"^500 open files allowed, 16\d\d\d needed$")
 
-    def test_settings_above_the_memory_and_the_disk_are_told(self):
+    def test_settings_that_exceed_the_memory_or_the_disk_are_reported(self):
         daemon = self.workspace.daemon(limits__buffer_bytes="64 GiB", limits__scan_bytes="64 GiB",
                                        storage_engine__lsm__block_cache_bytes="1024 GiB", storage_engine__lsm__disk_reserve_bytes="1024 GiB")
         daemon.write_config()
@@ -93,7 +93,7 @@ class Doctor(unittest.TestCase):
         self.assertIn("the node is configured to use up to 1179936 MiB", found["memory"]["measured"])
         self.assertEqual((found["memory"]["good"], found["disk space"]["harm"]), (False, "The node refuses writes."))
 
-    def test_a_directory_in_memory_is_told(self):
+    def test_a_data_directory_in_memory_is_reported(self):
         with tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
             daemon = self.workspace.daemon(node__data_directory=os.path.join(memory, "later", "data"))
             daemon.write_config()
@@ -101,7 +101,7 @@ class Doctor(unittest.TestCase):
         self.assertIn("a reboot loses all data", found["file system"]["harm"])
         self.assertEqual(os.path.exists(memory), False)
 
-    def test_a_missing_parent_is_told_with_the_command_that_makes_it(self):
+    def test_a_missing_parent_directory_is_reported_with_the_command_that_creates_it(self):
         daemon = self.workspace.daemon(node__data_directory=self.workspace.file("no/such/place"))
         daemon.write_config()
         found = self.checks(daemon)["data directory"]
@@ -110,10 +110,10 @@ class Doctor(unittest.TestCase):
         self.assertTrue(self.checks(daemon)["data directory"]["good"])
         daemon.start()
 
-    def test_in_a_container_its_memory_counts_and_not_the_machines(self):
+    def test_in_a_container_its_memory_limit_counts_instead_of_the_machine_memory(self):
         daemon = self.workspace.daemon()
         daemon.write_config()
-        # As ashlard tells it there.
+        # This wrapper makes ashlard report the memory limit of a container.
         inside = self.workspace.file("ashlard", """#!/bin/sh
             %s "$@" | sed 's/"memory_limit": {[^}]*}/"memory_limit": {"bytes": 536870912, "is_of_cgroup": true}/'
             """.lstrip() % ASHLARD)
@@ -123,7 +123,7 @@ class Doctor(unittest.TestCase):
         self.assertFalse(found["good"])
         self.assertIn("this container is limited to 512 MiB", found["measured"])
 
-    def test_chrony_may_keep_the_clock_without_telling_the_kernel(self):
+    def test_chrony_counts_as_synchronisation_even_if_the_kernel_does_not_know(self):
         daemon = self.workspace.daemon()
         daemon.write_config()
         programs = self.workspace.file("programs")
@@ -139,7 +139,7 @@ class Doctor(unittest.TestCase):
         if "chrony" in found["measured"]:
             self.assertEqual(found["measured"], "synchronised by chrony, at most 3 ms off")
 
-    def test_a_configuration_that_is_refused_is_the_first_finding(self):
+    def test_an_invalid_configuration_is_the_first_finding(self):
         daemon = self.workspace.daemon(limits__conections=5)
         daemon.write_config()
         found = self.checks(daemon)
@@ -151,7 +151,7 @@ class Doctor(unittest.TestCase):
 
 
 class OfAService(unittest.TestCase):
-    """What keeps the service from its data, though root could start the node; and the remedy, which must work."""
+    """Problems that stop the service although root could start the node. The suggested remedies must work."""
     long = True
 
     @classmethod
@@ -178,8 +178,8 @@ class OfAService(unittest.TestCase):
     def checks(self):
         return {check["name"]: check for check in json.loads(self.machine("ashlar", "doctor", "--json").stdout)["checks"]}
 
-    def mend(self, check):
-        """Does what the remedy says: a command, or lines for `systemctl edit`."""
+    def apply_remedy(self, check):
+        """Applies a remedy, which is either a command or lines for `systemctl edit`."""
         remedy = check["remedy"]
         edit = "run sudo systemctl edit ashlard, add the lines [Service], "
         if remedy.startswith(edit):
@@ -192,12 +192,12 @@ class OfAService(unittest.TestCase):
     def starts(self):
         return self.machine("systemctl", "restart", "ashlard").returncode == 0
 
-    def test_a_service_that_runs_and_one_that_failed_are_the_first_finding(self):
+    def test_a_service_is_reported_as_running_or_failed_and_a_failure_comes_first(self):
         self.assertIn("stopped", self.checks()["service"]["measured"])
         self.assertTrue(self.starts())
         found = self.checks()
         self.assertIn("running; serving", found["service"]["measured"])
-        of_this_machine = {"clock", "file system"}  # which is in memory
+        of_this_machine = {"clock", "file system"}  # The test machine's file system is in memory.
         self.assertEqual({name for name, check in found.items() if not check["good"]} - of_this_machine, set())
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:7312\n")
         self.assertFalse(self.starts())
@@ -206,20 +206,20 @@ class OfAService(unittest.TestCase):
         self.assertIn("failed: cannot start: ", found["service"]["measured"])
         self.assertIn("7312", found["service"]["measured"])
 
-    def test_its_remedies_let_the_service_to_its_data(self):
+    def test_its_remedies_give_the_service_access_to_its_data(self):
         for data in ("/data/ashlar", "/home/data/ashlar"):
             with self.subTest(data):
                 self.place(data)
                 self.assertFalse(self.starts())
                 remedies = 0
                 while not self.checks()["data directory"]["good"]:
-                    self.mend(self.checks()["data directory"])
+                    self.apply_remedy(self.checks()["data directory"])
                     remedies += 1
                     self.assertLess(remedies, 4)
                 self.assertGreater(remedies, 0)
                 self.assertTrue(self.starts(), self.machine("systemctl", "status", "--full", "ashlard").stdout)
 
-    def test_a_port_that_only_root_may_open_is_told(self):
+    def test_a_port_that_only_root_may_open_is_reported(self):
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:311\n")
         self.assertFalse(self.starts())
         self.assertIn("Give this node a higher port", self.checks()["service"]["measured"])
@@ -239,7 +239,7 @@ class OfAService(unittest.TestCase):
             named = self.machine("ashlar", "--admin", "127.0.0.1:7312", "status")
             self.assertIn("127.0.0.1:7312 (Connection refused)", named.stderr, "what was named is not replaced")
 
-    def test_the_nodes_own_words_name_the_steps_as_well(self):
+    def test_the_startup_error_of_the_node_also_lists_the_remedy(self):
         for data in ("/data/ashlar", "/home/data/ashlar"):
             with self.subTest(data):
                 self.machine("rm", "-rf", "/etc/systemd/system/ashlard.service.d")
@@ -254,26 +254,26 @@ class OfAService(unittest.TestCase):
                 self.machine("systemctl", "daemon-reload")
                 self.assertTrue(self.starts(), self.machine("systemctl", "status", "--full", "ashlard").stdout)
 
-    def test_files_of_root_are_told_and_the_next_start_gives_them_to_the_node(self):
+    def test_files_owned_by_root_are_reported_and_the_next_start_corrects_their_owner(self):
         self.assertTrue(self.starts())
         self.machine("systemctl", "stop", "ashlard")
         self.machine("chown", "root:", "/var/lib/ashlar/ledger")
         self.assertIn("ashlar cannot access /var/lib/ashlar/ledger", self.checks()["data directory"]["measured"])
         self.assertTrue(self.starts())
 
-    def test_a_configuration_that_only_root_can_read_is_told(self):
+    def test_a_configuration_that_only_root_can_read_is_reported(self):
         self.machine("chmod", "600", "/etc/ashlar/ashlar.yaml")
         self.addCleanup(self.machine, "chmod", "644", "/etc/ashlar/ashlar.yaml")
         self.assertFalse(self.starts())
         self.assertIn("/etc/ashlar/ashlar.yaml", self.checks()["configuration"]["measured"])
 
 
-# What else the doctor may find where tests run: a slow disk, say, which others use, too.
+# Checks that may fail on any machine that runs the tests, for example because its disk is shared and slow.
 OF_THIS_MACHINE = {"clock", "syncs", "disk space", "file system", "memory", "swap", "descriptors"}
 
 
 class Firewall(unittest.TestCase):
-    """Nodes with a network each: what the doctor of one machine tells of the way to others."""
+    """Each node has its own network namespace, and the doctor reports whether it can reach the other."""
 
     def setUp(self):
         self.network = Network(2)
@@ -287,13 +287,13 @@ class Firewall(unittest.TestCase):
                                "--config", self.cluster.daemons[number].config], capture_output=True, text=True, timeout=60)
         return {check["name"]: check for check in json.loads(done.stdout)["checks"]}
 
-    def test_a_seed_behind_a_firewall_is_told(self):
+    def test_a_seed_behind_a_firewall_is_reported(self):
         seed = "seed %s:7314" % self.network.addresses[0]
         wait_until("an answer of its machine", lambda: "no node is listening" in self.checks(1)[seed]["measured"])
         self.network.cut([1], [0])
         self.assertEqual(self.checks(1)[seed]["measured"], "unreachable: Connection timed out")
 
-    def test_a_way_that_is_open_in_one_direction_is_told_on_both_sides(self):
+    def test_a_one_way_firewall_is_reported_on_both_sides(self):
         self.cluster.start()
         self.cluster.wait_settled()
 

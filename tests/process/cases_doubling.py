@@ -25,7 +25,7 @@ class Doubling(ChangingCluster):
     def partitions(self, node):
         return sum(share.partitions for share in self.ownership(node))
 
-    def test_under_load_and_before_a_restart_a_join_and_a_restore(self):
+    def test_doubling_under_load_is_followed_by_a_restart_a_join_and_a_restore(self):
         sys.path.append(os.path.join(ROOT, "clients", "python"))
         import ashlar
         store = ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30)
@@ -88,7 +88,7 @@ class Doubling(ChangingCluster):
 class Refusals(ChangingCluster):
     nodes = 1
 
-    def test_invalid_numbers_and_combinations(self):
+    def test_invalid_numbers_and_combinations_are_refused(self):
         for words, reason in (("256",), "already has 256"), (("128",), "cannot be reduced"), (("600",), "such as 1024"), \
                              (("0",), "--partitions"), (("131072",), "65"), (("many",), "--partitions"), \
                              (("512", "--capacity", "n1=2"), "cannot be combined"), (("512", "balance"), "cannot be combined"):
@@ -98,7 +98,7 @@ class Refusals(ChangingCluster):
                 with self.assertRaisesRegex(Exception, "partitions"):
                     operator.change_ring(admin.ChangeRingRequest(action="plan", **request))
 
-    def test_the_other_partitioners(self):
+    def test_other_partitioners_refuse_doubling(self):
         for partitioner in "hash_ring", "ordered":
             daemon = self.workspace.daemon(partitioner, partitioner__use=partitioner).start()
             self.assertIn(b"equal_partitions", Cli(daemon)("cluster", "plan", "--partitions", "4096").stderr)

@@ -1,4 +1,4 @@
-"""Nodes join and leave under load: no error reaches an application, no read is wrong, every acknowledged write is there."""
+"""Nodes join and leave under load. Applications see no errors and no wrong reads, and no acknowledged write is lost."""
 
 import contextlib
 import json
@@ -14,23 +14,24 @@ from cluster import QUICK, Cluster
 from harness import BUILD, PATIENCE_S, SANITIZER, Workspace, clean_environment, command_again, command_of, daemon_of, wait_until
 from traffic import ALL, Traffic, level, lost, missing, value_of
 
-# Of what passes by itself, as docs/client_author.md says: tried again, the same write by its request_id.
-PASSES = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED)
+# Transient errors. As docs/client_author.md prescribes, the request is retried, and a write keeps its request_id.
+TRANSIENT_ERRORS = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED)
 
 
 class PatientTraffic(Traffic):
-    """An application whose client does what docs/client_author.md says: what it notes are errors that reach people."""
+    """Traffic from a client that retries as docs/client_author.md prescribes. It records only the errors that an application
+    would see."""
 
-    patience_s = 30  # a node that is killed may take so long to start again
+    patience_s = 30  # A killed node may need this long to restart.
 
     def write(self, store, key, own):
         options = RequestOptions(consistency=self.options.consistency, request_id=uuid.uuid4().bytes)
-        if self.insist("put", lambda: store.put(PutRequest(table=self.table, key=key, value=value_of(key), options=options))):
+        if self.retry("put", lambda: store.put(PutRequest(table=self.table, key=key, value=value_of(key), options=options))):
             own.append(key)
             self.acknowledged.append(key)
 
     def read(self, store, key):
-        found = self.insist("get", lambda: store.get(GetRequest(table=self.table, key=key, options=self.options)))
+        found = self.retry("get", lambda: store.get(GetRequest(table=self.table, key=key, options=self.options)))
         if not found:
             return
         self.reads += 1
@@ -38,14 +39,14 @@ class PatientTraffic(Traffic):
         if values != {value_of(key)}:
             self.note("get: %r gave %r" % (key, values))
 
-    def insist(self, what, call):
-        """The answer, or None and a note."""
+    def retry(self, what, call):
+        """Retries transient errors and returns the response. Otherwise records the error and returns None."""
         end = time.monotonic() + self.patience_s
         while True:
             try:
                 return call()
             except StoreError as refusal:
-                if refusal.error_code not in PASSES or time.monotonic() > end:
+                if refusal.error_code not in TRANSIENT_ERRORS or time.monotonic() > end:
                     self.note("%s: error %d, %s" % (what, refusal.error_code, refusal.detail))
                     return None
             time.sleep(0.05)
@@ -65,7 +66,7 @@ class ChangingCluster(unittest.TestCase):
         self.cluster.start()
 
     def ashlar(self, *words, node=0):
-        """The command's answer; a refusal ends the test."""
+        """Runs the CLI and returns its JSON output. The test fails if the command does."""
         told = self.told("--json", *words, node=node)
         self.assertEqual(told.returncode, 0, told.stderr.decode() + told.stdout.decode())
         return json.loads(told.stdout)
@@ -90,7 +91,8 @@ class ChangingCluster(unittest.TestCase):
 
     @contextlib.contextmanager
     def cancelled(self, silent, *words):
-        """Begins a change, and cancels it at the end. One node that takes part is silent, or all might have moved before."""
+        """Begins a ring change and cancels it at the end of the block. The node `silent` is paused so that rebalancing cannot
+        finish first."""
         planned = self.planned(*words)
         self.cluster.pause(silent)
         try:
@@ -127,7 +129,8 @@ class Elastic(ChangingCluster):
         added = [self.add_node(name) for name in ("n4", "n5", "n6")]
         planned = self.change("--join", "n4", "--join", "n5", "--join", "n6")
         self.assertLessEqual(planned["moved_over_least_milli"], 1100)
-        # A node that joins, a source of the data, and whoever proposes the steps: the voter with the lowest id.
+        # Kill a joining node, a node that streams data to it, and the node that proposes the steps, which is the voter with the
+        # lowest ID.
         added[0].kill()
         added[0].start()
         with self.cluster.operator(0) as operator:
@@ -153,18 +156,18 @@ class Elastic(ChangingCluster):
         with self.cluster.store(1) as store:
             self.assertEqual(lost(store, traffic.acknowledged, ALL), [])
 
-    def test_what_a_plan_refuses_names_the_way_out(self):
+    def test_a_refused_plan_says_what_to_do_instead(self):
         self.assertIn("--allow few-nodes", self.refusal("cluster", "plan", "--leave", "n3"))
         self.assertIn("cluster.join", self.refusal("cluster", "plan", "--join", "n9"))
         self.assertIn("is up", self.refusal("cluster", "plan", "--dead", "n2"))
         self.assertIn("Run `ashlar cluster plan` again", self.refusal("cluster", "commit", "beef"))
 
     @unittest.skipIf(SANITIZER != "none", "its parts are in the first case")
-    def test_a_node_whose_move_was_cancelled_joins_later_as_the_refusal_says(self):
+    def test_a_node_whose_join_was_cancelled_can_join_after_its_data_is_removed(self):
         newcomer = self.add_node("n4")
         with self.cancelled(2, "--join", "n4"), Operator(newcomer.admin_port) as operator:
             wait_until("it is a member", lambda: operator.status(admin.StatusRequest()).epoch)
-        # Until gossip says that n4 was a member it could still come back: nothing is forgotten so soon.
+        # The plan is refused only once gossip has reported that n4 was a member.
         wait_until("n1 has heard of it", lambda: self.told("cluster", "plan", "--join", "n4").returncode != 0)
         self.assertIn("move the contents of its data_directory away", self.refusal("cluster", "plan", "--join", "n4"))
         newcomer.terminate()
@@ -176,19 +179,19 @@ class Elastic(ChangingCluster):
         self.assertEqual(self.members(), {"n1", "n2", "n3", "n4"})
 
     @unittest.skipIf(SANITIZER != "none", "a calculation, which unit tests make too")
-    def test_nodes_that_do_not_exist_can_be_planned_with_and_not_begun(self):
+    def test_a_simulation_can_add_hypothetical_nodes_but_yields_no_plan_to_commit(self):
         seen = self.ashlar("cluster", "simulate", "--today", "--join", "3")
         self.assertEqual(seen["plan"], "")
         self.assertEqual([node["name"] for node in seen["nodes"]], ["n1", "n2", "n3", "new1", "new2", "new3"])
         self.assertEqual(seen["survives_after"], {"nodes": 1, "racks": 1})
         self.assertIn("at most 2 of the 3 nodes can be removed", self.refusal("cluster", "simulate", "--today", "--leave", "3"))
 
-    def test_every_node_says_which_one_a_move_waits_for_until_it_is_given_up(self):
+    def test_every_node_reports_the_dead_node_that_blocks_rebalancing_until_it_is_removed(self):
         leaving = self.add_node("n4")
         self.change("--join", "n4")
         self.wait_moved("four nodes share the data")
         planned = self.planned("--leave", "n4")
-        leaving.kill()  # before it begins, or all might have moved
+        leaving.kill()  # Kill it before the commit, or rebalancing might finish first.
         self.ashlar("cluster", "commit", planned["plan"])
         for node in range(3):
             wait_until("the reason", lambda: self.ashlar("cluster", "status", node=node)["waits_for"] == "n4 is down")
@@ -199,7 +202,7 @@ class Elastic(ChangingCluster):
         self.wait_moved("three nodes have it all again")
         self.assertEqual(self.members(), {"n1", "n2", "n3"})
 
-    def test_a_node_that_waits_founds_nothing_and_says_what_it_waits_for(self):
+    def test_a_node_waiting_to_join_forms_no_cluster_and_says_what_it_waits_for(self):
         waiting = self.add_node("n4")
         with Operator(waiting.admin_port) as operator:
             wait_until("what it waits for", lambda: "cluster plan --join n4" in operator.status(admin.StatusRequest()).problem)
@@ -209,14 +212,14 @@ class Elastic(ChangingCluster):
 
 @unittest.skipIf(SANITIZER != "none", "it takes the same ways as Elastic")
 class ByItself(ChangingCluster):
-    def test_a_node_with_join_auto_is_taken_in_without_anybody(self):
+    def test_a_node_with_join_auto_joins_without_an_operator(self):
         newcomer = self.cluster.newcomer("n4", cluster__join="auto", node__rack="r4", **self.settings).start()
         wait_until("n4 is a member", lambda: "n4" in self.members())
         self.wait_moved("it has its share")
         with Operator(newcomer.admin_port) as operator:
             self.assertIn("n4", {share.name for share in operator.ownership(admin.OwnershipRequest()).shares})
 
-    def test_not_beyond_this_machine(self):
+    def test_join_auto_without_tls_is_refused_beyond_loopback(self):
         told = subprocess.run([daemon_of(BUILD), "--check-config", "/dev/null", "--set", "cluster.join=auto", "--set", "cluster.seeds=10.0.0.1:7314",
                                "--set", "listen.peers=10.0.0.2:7313", "--set", "listen.background=10.0.0.2:7314",
                                "--set", "listen.insecure_without_tls=yes-i-know"], capture_output=True, timeout=PATIENCE_S, env=clean_environment(), check=False)
@@ -228,7 +231,7 @@ class ByItself(ChangingCluster):
 class Datacentres(ChangingCluster):
     settings = {"replicator__use": "datacentre_aware", **ChangingCluster.settings}
 
-    def test_a_data_centre_is_added_and_given_up(self):
+    def test_a_data_centre_is_added_and_removed(self):
         traffic = PatientTraffic(self.cluster.stores(0, 1), "centres", options=level(constants.LEVEL_LOCAL_QUORUM))
         self.addCleanup(traffic.join)
         added = [self.add_node(name, node__datacentre="west") for name in ("w1", "w2")]
@@ -236,7 +239,7 @@ class Datacentres(ChangingCluster):
         self.wait_moved("the new data centre has a copy of everything")
         written = list(traffic.acknowledged)
         with Store(added[0].client_port) as store:
-            # The last writes may be on their way: the other data centre has answered for them.
+            # The last writes may still be in flight, because the other data centre acknowledged them.
             wait_until("it has every write", lambda: missing(store, written, level(constants.LEVEL_LOCAL_QUORUM)) == [])
         self.assertIn("west", self.refusal("cluster", "plan", "--leave", "w1", "--leave", "w2"))
         self.change("--leave", "w1", "--leave", "w2", "--allow", "empty-datacentre")
@@ -250,13 +253,13 @@ class Datacentres(ChangingCluster):
 
 @unittest.skipIf(SANITIZER != "none", "it takes the same ways as Elastic")
 class Alone(ChangingCluster):
-    """A node that was a cluster by itself."""
+    """A single-node cluster that grows."""
 
     nodes = 1
 
     def begin(self):
         alone = self.cluster.daemons[0]
-        # With seeds it opens its ports for others.
+        # A node opens its peer ports only if it has seeds.
         place = self.cluster.layout["nodes"][0]
         for setting in ("cluster.seeds=" + place["background"], "listen.background=" + place["background"], "listen.peers=" + place["peers"]):
             alone.command = [*alone.command, "--set", setting]
@@ -281,7 +284,7 @@ if __name__ == "__main__":
 
 
 class Described(unittest.TestCase):
-    """Clusters that do not exist."""
+    """`ashlar cluster simulate` with hypothetical clusters."""
 
     def simulate(self, *words, code=0):
         told = subprocess.run([command_of(BUILD), "--json", "cluster", "simulate", *words],
@@ -296,7 +299,7 @@ class Described(unittest.TestCase):
         self.assertGreaterEqual(found["survives_racks"], 1)
         self.assertLess(found["busiest_over_mean_milli"], 1200)
 
-    def test_what_a_loss_costs_is_a_share_of_the_keys(self):
+    def test_the_cost_of_a_failure_is_reported_as_a_fraction_of_the_keys(self):
         one_rack = self.simulate("--nodes", "4", "--lose", "rack")
         self.assertEqual(one_rack["writes_refused_ppm"], 1_000_000)
         none = self.simulate("--nodes", "4", "--lose", "node")
@@ -309,5 +312,5 @@ class Described(unittest.TestCase):
         self.assertAlmostEqual(found["moved_ppm"] / 1e6, 1 / 2, delta=0.02)
         self.assertLessEqual(found["moved_over_least_milli"], 1100)
 
-    def test_what_cannot_be_is_refused(self):
+    def test_an_impossible_change_is_refused(self):
         self.assertIn("at most 2 of the 3 nodes can be removed", self.simulate("--nodes", "3", "--leave", "3", code=1))

@@ -1,4 +1,5 @@
-"""The status, `slow` and `safe-to-stop` say yes only on evidence, and a recovery ends or says what it waits for."""
+"""`status`, `slow` and `safe-to-stop` report that all is well only if they have evidence, and a recovery either finishes or says
+what it waits for."""
 
 import contextlib
 import json
@@ -50,7 +51,7 @@ class WithWorkspace(Recovering, unittest.TestCase):
 
 
 class HungDisk(WithWorkspace):
-    def test_a_disk_that_hangs_in_an_idle_cluster_is_named_everywhere_until_it_works_again(self):
+    def test_a_disk_that_hangs_in_an_idle_cluster_is_reported_everywhere_until_it_works_again(self):
         cluster = Cluster(self.workspace, 3, partitioner__equal_partitions__partitions="16")
         cluster.daemons[2].environment.update(hanging_disk(self.workspace))
         cluster.start()
@@ -87,7 +88,8 @@ class OneNodeInTrouble(WithWorkspace):
         daemon = self.workspace.daemon(limits__connections=1).start()
         with Store(daemon.client_port) as store:
             def warns():
-                with contextlib.suppress(Exception):  # On a busy machine, this connection may have had to make room.
+                # On a busy machine, the node may have closed this connection to make room for another.
+                with contextlib.suppress(Exception):
                     store.get(GetRequest(table="default", key=b"cup"))
                 with contextlib.ExitStack() as crowd:
                     for _ in range(3):
@@ -97,7 +99,7 @@ class OneNodeInTrouble(WithWorkspace):
 
 
 class LostDataCentre(WithWorkspace):
-    def test_a_table_that_lay_only_in_the_lost_data_centre_holds_up_nothing(self):
+    def test_a_table_stored_only_in_the_lost_data_centre_does_not_block_the_recovery(self):
         cluster = Cluster(self.workspace, 4, dcs=2, **SETTINGS).start()
         places = {node.name: node.datacentre for node in cluster.status(0).nodes}
         here = places["n1"]

@@ -1,4 +1,4 @@
-"""An export is a backup: what it says of a table is what an import makes of it again, and the file is whole or not there."""
+"""An import recreates exactly what was exported, and an export file is either complete or absent."""
 
 import json
 import os
@@ -17,7 +17,7 @@ HARD = bytes(range(256))
 
 
 def told(export):
-    """What an export says but for dots and the order."""
+    """Returns the contents of an export, ignoring the dots and the order of the entries."""
     entries, settings = [], None
     for line in export.splitlines():
         entry = json.loads(line)
@@ -44,7 +44,7 @@ class Backup(unittest.TestCase):
         return done.stdout
 
     def comes_back(self, table):
-        """Exported, imported into the other cluster, exported there: the same."""
+        """Asserts that a table exports the same after an import into the other cluster, and returns the export."""
         file = self.workspace.file(table + ".jsonl")
         self.ok(self.cli, "export", "-t", table, "-o", file)
         self.ok(self.other, "import", file, "-t", table)
@@ -73,7 +73,7 @@ class Backup(unittest.TestCase):
                 if resolver != "last_write_wins":
                     self.assertEqual(there.count(b'"dot"'), 4)
 
-    def test_values_that_merge_go_on_merging(self):
+    def test_values_that_are_crdts_still_merge_after_an_import(self):
         self.ok(self.cli, "table", "create", "merging", "--resolver", "crdt", "--ttl", "0")
         steps = {"hits": ["--increment", "42"], "register": ["--assign", "42"], "zero": ["--increment", "0"],
                  "list": ["--assign", '["a"]'], "low": ["--increment", str(-2 ** 63 + 1)],
@@ -100,7 +100,7 @@ class Backup(unittest.TestCase):
         self.assertEqual(self.ok(self.other, "get", "low", "-t", "merging"), str(-2 ** 63 + 6).encode())
         self.assertEqual(len(json.loads(self.ok(self.other, "get", "cart", "-t", "merging"))), 499)
         self.assertEqual(json.loads(self.ok(self.other, "get", "ann", "-t", "merging"))["counters"], {"visits": 2})
-        # Once more over what is there: replaced, not added.
+        # Importing again replaces the CRDTs instead of adding to them.
         self.ok(self.other, "import", self.workspace.file("merging.jsonl"), "-t", "merging", "--no-resume")
         self.same(self.ok(self.other, "export", "-t", "merging"), self.ok(self.cli, "export", "-t", "merging"))
 
@@ -111,7 +111,7 @@ class Backup(unittest.TestCase):
         _, table = self.other.json("table", "describe", "empty")
         self.assertEqual([table[name] for name in ("resolver", "replicas", "read", "write", "ttl_s")], ["crdt", 4, "1", "all", 0])
 
-    def test_tables_are_made_only_where_that_is_meant(self):
+    def test_tables_are_created_only_on_request(self):
         self.ok(self.cli, "table", "create", "first", "--ttl", "1h")
         self.ok(self.cli, "put", "k", "v", "-t", "first", "--ttl", "0")
         file = self.workspace.file("first.jsonl")
@@ -128,7 +128,7 @@ class Backup(unittest.TestCase):
         _, answer = self.other.json("get", "k")
         self.assertNotIn("expires_us", answer["values"][0])
 
-    def test_a_table_that_keeps_values_gets_the_text_of_those_that_merge(self):
+    def test_a_table_without_crdts_imports_crdts_as_plain_text(self):
         self.ok(self.cli, "table", "create", "counting", "--resolver", "crdt")
         self.ok(self.cli, "update", "n", "-t", "counting", "--increment", "7")
         file = self.workspace.file("counting.jsonl")
@@ -136,7 +136,7 @@ class Backup(unittest.TestCase):
         self.assertIn(b"stored as plain text", self.ok(self.other, "import", file))
         self.assertEqual(self.ok(self.other, "get", "n"), b"7")
 
-    def test_without_the_admin_port_an_import_finds_out_whether_the_table_merges(self):
+    def test_without_the_admin_port_an_import_finds_out_whether_the_table_has_crdts(self):
         self.ok(self.cli, "table", "create", "probed", "--resolver", "crdt")
         self.ok(self.cli, "table", "create", "probed-plain")
         cli = Cli(endpoints=self.daemon.endpoint, admin=self.other_daemon.admin_endpoint)
@@ -146,7 +146,7 @@ class Backup(unittest.TestCase):
         self.assertEqual(self.ok(cli, "get", "n", "-t", "probed"), b"8")
         self.assertIn(b"stored as plain text", self.ok(cli, "import", file, "-t", "probed-plain"))
 
-    def test_without_the_admin_port_the_entries_are_there(self):
+    def test_without_the_admin_port_the_entries_are_still_exported(self):
         cli = Cli(endpoints=self.daemon.endpoint, admin=self.other_daemon.admin_endpoint)
         self.ok(self.cli, "put", "k", "v")
         done = cli("export")
@@ -158,7 +158,7 @@ class Backup(unittest.TestCase):
 
 
 class Files(unittest.TestCase):
-    """What becomes of the file, with a node that gives as much as a case needs."""
+    """How the output file is written. A stub node returns as much data as each case needs."""
 
     def setUp(self):
         self.workspace = Workspace()
@@ -169,7 +169,7 @@ class Files(unittest.TestCase):
 
     @staticmethod
     def pages(count, then=None):
-        """Scans of `count` pages of 1 MB; then the end, or what the case wants."""
+        """Returns a script that serves `count` pages of 1 MB, and then ends the scan or calls `then`."""
         def scan(request):
             page = int(request.page or b"0")
             if page >= count and then is not None:
@@ -190,7 +190,7 @@ class Files(unittest.TestCase):
     def size(self):
         return os.path.getsize(self.file)
 
-    def test_a_file_is_replaced_with_its_rights_or_not_at_all(self):
+    def test_a_file_is_replaced_atomically_and_keeps_its_permissions(self):
         with open(self.file, "w") as older:
             older.write("older")
         os.chmod(self.file, 0o600)
@@ -206,7 +206,7 @@ class Files(unittest.TestCase):
         self.assertEqual(self.export("-o", self.file, **self.pages(3)).returncode, 0)
         self.assertEqual((stat.S_IMODE(os.stat(self.file).st_mode), os.path.getsize(self.file) > 3_000_000), (0o600, True))
 
-    def test_a_file_over_the_size_that_may_be_written_leaves_nothing(self):
+    def test_exceeding_the_file_size_limit_leaves_no_file(self):
         with StubNode(**self.pages(3)) as node:
             done = subprocess.run(["sh", "-c", 'ulimit -f 2000; exec "$@"', "sh", ASHLAR, "export", "-o", self.file],
                                   env=Cli(endpoints=node.endpoint).environment, capture_output=True)
@@ -215,7 +215,7 @@ class Files(unittest.TestCase):
 
     def test_an_interrupted_export_leaves_nothing(self):
         told = threading.Event()
-        # The command waits for what is under way: the node drops that once the signal was sent.
+        # The command waits for its request in flight, which the node drops once the signal has been sent.
         with StubNode(**self.pages(3, lambda _: told.wait() and None)) as node:
             process = subprocess.Popen([ASHLAR, "export", "-o", self.file, "--timeout", SLOWEST_ANSWER],
                                        env=Cli(endpoints=node.endpoint).environment, stderr=subprocess.PIPE)
@@ -246,14 +246,14 @@ class Files(unittest.TestCase):
         self.assertEqual(os.listdir(self.folder), ["export"])
         self.assertTrue(stat.S_ISFIFO(os.stat(self.file).st_mode))
 
-    def test_a_share_that_knows_no_rights(self):
+    def test_an_export_to_a_share_without_permissions_works(self):
         share = as_on_a_share(self.workspace)
         for _ in range(2):
             done = self.export("-o", self.file, environment=share, **self.pages(3))
             self.assertEqual((done.returncode, os.listdir(self.folder)), (0, ["export"]), done.stderr)
             self.assertGreater(self.size(), 3_000_000)
 
-    def test_a_disk_that_fills_up_keeps_the_older_file_and_has_the_new_one_once_there_is_room(self):
+    def test_a_full_disk_keeps_the_old_file_and_the_export_succeeds_once_there_is_space(self):
         disk = small_disk(self, self.workspace.file("disk"), 3000)
         self.file = disk + "/export"
         self.assertEqual(self.export("-o", self.file, **self.pages(1)).returncode, 0)
@@ -267,8 +267,8 @@ class Files(unittest.TestCase):
         self.assertEqual(self.export("-o", self.file, **self.pages(3)).returncode, 0)
         self.assertGreater(self.size(), 3_000_000)
 
-    def test_a_single_file_that_is_mounted(self):
-        """It cannot be replaced. Its disk is another than that of its neighbours."""
+    def test_an_export_to_a_bind_mounted_file_works(self):
+        """A mounted file cannot be replaced by renaming, and is on another disk than its directory."""
         disk = small_disk(self, self.workspace.file("disk"), 3000)
         for path in (disk + "/mounted", self.file):
             with open(path, "w") as older:
@@ -284,7 +284,7 @@ class Files(unittest.TestCase):
             with open(disk + "/mounted") as lines:
                 self.assertEqual([json.loads(line)["key"] for line in lines], ["k%d" % i for i in range(count + 1)])
 
-    def test_a_mounted_file_beside_which_nothing_can_be_written_is_whole_or_empty(self):
+    def test_a_mounted_file_in_a_read_only_directory_is_complete_or_empty(self):
         disk = small_disk(self, self.workspace.file("disk"), 3000)
         open(disk + "/mounted", "w").close()
         root = small_disk(self, self.workspace.file("root"), 100)

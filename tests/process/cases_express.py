@@ -1,4 +1,5 @@
-"""Express applications with a real node: sessions of two applications, changes beside a login, and the rate limiter of docs/recipes.md."""
+"""Express applications with a real node: sessions of two applications, changes concurrent with a login, and the rate limiter of
+docs/recipes.md."""
 
 import http.client
 import os
@@ -67,7 +68,7 @@ class Express(ExpressApp, unittest.TestCase):
         cls.port = int(program.stdout.readline())
 
     def after(self, *requests):
-        """The keys of a new visitor's session after these requests."""
+        """Returns the keys of a new visitor's session after these requests."""
         browser = {}
         return [self.ask(browser, "/shop?" + one) for one in (*requests, "")][-1]
 
@@ -121,7 +122,7 @@ class Express(ExpressApp, unittest.TestCase):
         self.assertEqual([self.ask(ann, "/shop?" + one) for one in ("add=cart", "login=copy&add=user&large=1", "")], ["cart", "Rejected", "cart"])
 
     def test_the_rate_limiter_of_the_manual(self):
-        """With a limit of three and a longer window, because the machine may be busy."""
+        """The test lowers the limit to three and lengthens the window, because the machine may be busy."""
         with open(os.path.join(ROOT, "docs", "recipes.md"), encoding="utf-8") as page:
             recipe, = re.findall(r"```javascript\n(.*?)```", page.read(), re.DOTALL)
         for old, new in (("100", "3"), ("60_000", "3_600_000"), ("connect()", "connect(undefined, { timeout: 30_000 })"), ("?? 3000", ", '127.0.0.1'")):

@@ -32,7 +32,7 @@ def content(path):
 
 
 class Watch(OneNode):
-    def test_a_key_is_written_removed_and_expires(self):
+    def test_a_key_is_reported_when_it_is_written_removed_or_expires(self):
         watch = Background(self, self.cli, "watch", "flag", "--count", "5")
         for line, words in enumerate((["put", "flag", "on\tair"], ["remove", "flag"], ["put", "flag", "brief", "--ttl", "1h"]), 1):
             watch.wait_lines(line)
@@ -58,7 +58,7 @@ class Watch(OneNode):
         self.assertEqual(watch.ended()[0], 5)
         self.assertEqual(watch.lines(), ["present\tann/1\tv", "present\tann/2\tv", "absent\tann/1"])
 
-    def test_it_ends_when_its_reader_does_or_no_node_is_there(self):
+    def test_it_ends_when_its_reader_exits_or_no_node_is_reachable(self):
         done = subprocess.run(["sh", "-c", '"$0" watch idle | head -1', self.cli.program], env=self.cli.environment, capture_output=True, timeout=PATIENCE_S)
         self.assertEqual((done.stdout, done.stderr), (b"absent\tidle\n", b""))
         self.assertEqual(self.cli("watch", "idle", "-e", "127.0.0.1:%d" % closed_port()).returncode, 3)
@@ -175,7 +175,7 @@ class Follow(OneNode):
                                timeout=PATIENCE_S)
         self.assertEqual(content(path), b'{"key":"a","val\n' + 2 * b'{"snapshot":"begin"}\n{"snapshot":"end"}\n')
 
-    def test_one_follower_has_the_file_until_its_table_is_dropped(self):
+    def test_one_follower_locks_the_position_file_until_its_table_is_dropped(self):
         position = self.table("twice", ["a"])
         follower = Background(self, self.cli, "follow", "twice", "--position", position)
         follower.wait_for("a position", lambda: os.path.exists(position))
@@ -251,7 +251,8 @@ class Limits(OneNode):
             return store.wait_for_write(WaitRequest(table="default", key=b"k", wait_ms=1))
 
         def connected():
-            """A connection that the node serves. Those that were closed may take a moment to stop counting."""
+            """Returns a connection that the node serves, or None. Closed connections may still count against the limit for a
+            moment."""
             store = self.enterContext(Store(daemon.client_port))
             with contextlib.suppress(Exception):
                 store.get(GetRequest(table="default", key=b"k"))

@@ -1,4 +1,4 @@
-"""Frames as libraries send and take them."""
+"""Thrift frames as client libraries send and receive them."""
 
 import ctypes
 import re
@@ -11,19 +11,20 @@ from client import *  # noqa: F403
 from harness import Workspace, closed_port, wait_until
 from traffic import make_sure
 
-# Thrift's libraries refuse a larger one unless they are told otherwise.
+# Thrift's libraries refuse larger frames by default.
 CLIENT_FRAME_MAX = 16_384_000
 
 
 def delayed_acknowledgements():
-    """Of all connections in this network namespace, which is the test's own where that is allowed."""
+    """Returns the number of delayed ACKs in this network namespace. The test has its own namespace where that is permitted."""
     with open("/proc/net/netstat") as lines:
         names, figures = [line.split() for line in lines if line.startswith("TcpExt:")]
     return int(figures[names.index("DelayedACKs")])
 
 
 def unanswered_probes(here, there):
-    """Of the connection between two local ports, as its system counts them; None: there is none."""
+    """Returns the kernel's count of unanswered keepalive probes for the connection between two local ports, or None if there is
+    no such connection."""
     with open("/proc/net/tcp") as lines:
         for line in list(lines)[1:]:
             fields = line.split()
@@ -33,22 +34,22 @@ def unanswered_probes(here, there):
 
 
 class KeepAlive(unittest.TestCase):
-    def test_a_silent_machine_is_asked_three_times(self):
-        """One lost packet is no dead node."""
+    def test_a_silent_peer_gets_three_keepalive_probes(self):
+        """A single lost packet must not close the connection."""
         with Workspace() as workspace:
             own = "127.0.0.1:%d" % closed_port()
-            # Alone, and with all ports open.
+            # The node is its own seed, so it is alone but opens all of its ports.
             daemon = workspace.daemon(cluster__seeds=own, listen__background=own, listen__peers="127.0.0.1:0").start()
             for _ in range(10):
                 probes = self.probes_of_a_silent_machine(daemon)
                 if probes >= 3:
-                    break  # else the last may have been missed: it is there for a second
+                    break  # The last probe is visible for only a second, so a lower count may just have missed it.
             self.assertEqual(probes, 3)
 
     def probes_of_a_silent_machine(self, daemon):
         connection = zmtp.dealer(daemon.background_port)
         self.addCleanup(connection.close)
-        # Nothing reaches this socket any more, nor its system's answers the node.
+        # This filter drops all incoming packets, so the kernel no longer answers the node's probes.
         drop_all = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))
         program = struct.pack("HL", 1, ctypes.addressof(drop_all))
         connection.setsockopt(socket_options.SOL_SOCKET, 26, program)  # SO_ATTACH_FILTER
@@ -68,7 +69,7 @@ class Frames(unittest.TestCase):
         self.addCleanup(self.workspace.close)
 
     def test_a_frame_in_two_pieces_is_acknowledged_at_once(self):
-        """The client's system holds the second piece back until then."""
+        """With Nagle's algorithm, the client holds back the second piece until the first is acknowledged."""
         daemon = self.workspace.daemon().start()
         call = frame(binary_call("hello", b"\x0c\x00\x01\x00\x00"))
         rounds = 40
@@ -83,10 +84,10 @@ class Frames(unittest.TestCase):
                     size = struct.unpack(">I", connection.recv(4, socket_options.MSG_WAITALL))[0]
                     connection.recv(size, socket_options.MSG_WAITALL)
                 return delayed_acknowledgements() - before
-            # A node that does not ask for them has one in each round. A busy machine may come to the first piece late, at times.
+            # Without quick acknowledgements, every round has a delayed ACK. A busy machine may also cause a few.
             self.assertLess(min(delayed() for _ in range(5)), rounds // 2)
 
-    def test_a_request_within_all_other_limits_is_refused_with_the_numbers(self):
+    def test_an_oversized_frame_is_refused_with_its_size_and_the_limit(self):
         daemon = self.workspace.daemon(limits__frame_bytes="256 KiB").start()
         for protocol in ("binary", "compact"):
             with Store(daemon.client_port, protocol) as store:
@@ -107,7 +108,7 @@ class Frames(unittest.TestCase):
         daemon.terminate()
         self.assertNotIn("not a framed Thrift call", daemon.log())
 
-    def test_no_answer_is_larger_than_clients_take(self):
+    def test_no_response_exceeds_the_frame_limit_of_clients(self):
         daemon = self.workspace.daemon(limits__entry_bytes="1 MiB", limits__frame_bytes="32 MiB", limits__page_bytes="64 MiB").start()
         value, count = bytes(1_000_000), 24
         with Store(daemon.client_port) as store:

@@ -1,4 +1,4 @@
-"""Keys in groups and touches on real nodes: the command, the API, the console, exports, backups, repair and the status."""
+"""Key groups and touches on real nodes: the CLI, the API, the console, exports, backups, repair and the status."""
 
 import re
 import time
@@ -26,7 +26,8 @@ def fill(store, table, keys, value=b"value"):
 
 
 def miss_one_of(cluster, keys):
-    """The table orders gets a group of so many keys, and one more that n3 loses. The nodes keep in memory what is not synced."""
+    """Creates the table orders with a group of `keys` keys, and writes one more key that n3 loses in a crash. The nodes must be
+    configured to keep unsynced writes in memory."""
     create(cluster, "orders", "--group-by", "/")
     with cluster.store(0) as store:
         fill(store, "orders", ["ann/%05d" % number for number in range(1, keys)], b"v" * 1000)
@@ -89,7 +90,7 @@ class Groups(WholeCluster):
             self.assertIn(RingTable(name="binary", group_by=b"\0"), store.ring(RingRequest()).tables)
             self.assertNotIn("default", [table.name for table in store.ring(RingRequest()).tables])
 
-    def test_the_separator_is_one_byte_and_stays(self):
+    def test_the_separator_is_one_byte_and_cannot_be_changed(self):
         self.assertIn(b"a single byte", self.cli("table", "create", "odd", "--group-by", "::").stderr)
         self.shop("fixed", "0x2f")
         self.assertEqual(self.cli.json("table", "describe", "fixed")[1]["group_by"], "/")
@@ -133,7 +134,7 @@ class Groups(WholeCluster):
         self.assertEqual(self.cli("remove", "-t", "large", "--prefix", "zoe/1").stdout, b"removed 1111 keys\n")
         wait_until("no warning", lambda: not warns("in table large has"))
 
-    def test_a_touched_value_outlives_its_time_and_a_node(self):
+    def test_a_touched_value_keeps_its_extended_ttl_when_a_node_dies(self):
         self.assertEqual(self.cli("put", "session", "ann", "--ttl", "1h").returncode, 0)
         touched = self.cli("get", "session", "--touch", "1d")
         self.assertEqual((touched.stdout, touched.stderr), (b"ann", b""))
@@ -176,17 +177,17 @@ class GroupWithoutReplicas(unittest.TestCase):
             self.assertEqual(Cli(cluster.daemons[0])("remove", "-t", "large", "--prefix", "zoe/1").stdout, b"removed 111 keys\n")
             wait_until("no warning", lambda: not warns("in table large has"))
 
-    def test_a_node_that_is_alone_names_a_large_group(self):
+    def test_a_single_node_reports_a_large_group(self):
         self.named_until_it_shrinks(1)
 
-    def test_the_only_owner_names_a_large_group(self):
+    def test_the_only_replica_reports_a_large_group(self):
         self.named_until_it_shrinks(3)
 
 
 class RepairInAGroup(unittest.TestCase):
     def test_one_missed_write_in_twenty_thousand_moves_few_bytes(self):
         with Workspace() as workspace:
-            # What is acknowledged stays in memory, so that kill -9 makes a node lose it.
+            # Acknowledged writes stay in memory, so that a killed node loses them.
             cluster = Cluster(workspace, 3, repair__convergence_target="400 d", sync__mode="never", sync__write_interval="1 h").start()
             miss_one_of(cluster, 20_000)
             cli = Cli(cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in cluster.daemons))
@@ -196,7 +197,7 @@ class RepairInAGroup(unittest.TestCase):
 
 
 class KeysInOrder(unittest.TestCase):
-    def test_a_scan_reads_only_its_prefix_and_groups_are_refused(self):
+    def test_with_the_ordered_partitioner_a_scan_reads_only_its_prefix_and_groups_are_refused(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, partitioner__use="ordered", **QUICK).start()
             cli = Cli(cluster.daemons[0])

@@ -20,7 +20,7 @@ BACKUP = {"enabled": True, "claimName": "backups", "tlsSecretName": "client"}
 
 
 def node_environment(objects, record=None):
-    """What a pod of these objects gets when it starts while the ConfigMap is that of `record`."""
+    """Returns the environment of a pod of these objects that starts while the ConfigMap of `record` is installed."""
     return chart.environment(record or objects, objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0], "ashlar-0")
 
 
@@ -134,7 +134,7 @@ class Rendering(unittest.TestCase):
         data = node_environment(chart.render(settings=settings))
         self.assertEqual([data["ASHLAR_" + name] for name in ("LOG_LEVEL", "LIMITS_HINT_BYTES", "CLUSTER_SEEDS")], ["debug", "2000000000", "a:1,b:2"])
 
-    def test_mistakes_in_the_values_are_named(self):
+    def test_mistakes_in_the_values_are_reported(self):
         for values, words in (({"replicas": 0}, "replicas"), ({"tsl": {}}, "tsl"), ({"tls": {"secretName": "a", "caConfigMap": "b"}}, "not both"),
                               ({"backup": {"enabled": True}}, "backup.claimName"),
                               ({"backup": {"enabled": True, "claimName": "b"}, "tls": {"secretName": "a"}}, "backup.tlsSecretName"),
@@ -240,7 +240,7 @@ class Pods(unittest.TestCase):
         refused = self.shrink(scaling={"automatic": False})
         self.assertEqual((refused.returncode, self.members()), (1, self.names))
         self.assertIn(b"these nodes hold data: ashlar-3", refused.stdout)
-        # To the release, this is a node that `kubectl scale` has added.
+        # From the release's point of view, `kubectl scale` has added this node.
         self.machines.record(chart.render()["ConfigMap"]["data"])
         refused = self.shrink()
         self.assertEqual((refused.returncode, self.members()), (1, self.names))
@@ -296,7 +296,7 @@ class Pods(unittest.TestCase):
         self.install()
         self.assertEqual(self.shrink().returncode, 0)
 
-    def test_pods_that_do_not_run_are_not_taken_for_empty(self):
+    def test_pods_that_do_not_run_are_not_assumed_to_be_empty(self):
         self.install(replicas=4)
         self.publish(0)
         job = self.enter(4, "shrink", chart.render(settings=SETTINGS)["Job"]["spec"]["template"]["spec"]).launch()
@@ -355,7 +355,7 @@ class Pods(unittest.TestCase):
         own, other = Authority(self.workspace.file("own"), issuer=root), Authority(self.workspace.file("other"), "payroll", issuer=root)
 
         def secret(name, issuer, *subject):
-            """As cert-manager fills it: the certificate with its chain, and the root as ca.crt."""
+            """Creates a secret as cert-manager does: the certificate with its chain, and the root as ca.crt."""
             key, certificate = issuer.issue(*subject)
             os.mkdir(self.workspace.file(name))
             for file, text in ("tls.key", read(key)), ("tls.crt", read(certificate) + read(issuer.certificate)), ("ca.crt", read(root.certificate)):

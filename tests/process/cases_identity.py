@@ -1,4 +1,4 @@
-"""Who a node is: an older copy of its data directory, a clone that runs beside it, names of nodes that are gone."""
+"""The identity of a node: outdated copies of its data directory, clones that run beside it, and the names of former nodes."""
 
 import ctypes
 import os
@@ -13,7 +13,7 @@ from cluster import QUICK, Cluster
 from harness import PATIENCE_S, READY, UNHURRIED, Workspace, wait_until
 from traffic import ALL, TWO, Traffic, lost, make_sure, value_of
 
-# An empty node takes its old place soon; the detectors condemn within seconds.
+# An emptied node soon takes over its old place, and failures are detected within seconds.
 SETTINGS = {"cluster__replace_dead_node_after": "2 s", **QUICK}
 
 
@@ -24,7 +24,7 @@ def put(cluster, number, keys):
 
 
 def copy_of_running(cluster, number, path):
-    """Of the node's directory as it is at one moment: no file is written or renamed while it is copied."""
+    """Copies the data directory of a running node. The node is paused meanwhile, so that the copy is consistent."""
     cluster.pause(number)
     try:
         return shutil.copytree(cluster.daemons[number].data, path)
@@ -33,7 +33,8 @@ def copy_of_running(cluster, number, path):
 
 
 def backdate(data, seconds):
-    """Makes the data directory of a node that has heard all members and stopped cleanly look as if it had been copied that long ago."""
+    """Makes a data directory look as if it had been copied `seconds` ago. The node must have heard from all members and stopped
+    cleanly."""
     with open(os.path.join(data, "watermark"), "r+b") as file:
         body = file.read()[:-8]
         varint = rb"[\x80-\xff]*[\x00-\x7f]"
@@ -59,7 +60,7 @@ class OlderCopy(unittest.TestCase):
         self.backup = self.workspace.file("backup")
 
     def back_up(self):
-        """A copy of the third node's directory, made while it is down."""
+        """Stops the third node and copies its data directory."""
         self.cluster.terminate(2)
         shutil.copytree(self.data, self.backup)
 
@@ -71,7 +72,7 @@ class OlderCopy(unittest.TestCase):
         node = self.cluster.daemons[2]
 
         def gave_up():
-            """Where no other could answer in time it begins, and stands aside once they do: then the next start is refused."""
+            """If no peer responds in time, the node starts and stops serving once they do. Its next start is then refused."""
             node.launch()
             wait_until("an end, or its word", lambda: not node.alive() or READY.search(node.log()) and "outdated copy" in node.log())
             return not node.alive() or node.terminate() is None
@@ -82,7 +83,7 @@ class OlderCopy(unittest.TestCase):
         self.assertIn("outdated copy", said)
         self.assertIn("empty data directory", said)
 
-    def test_one_write_more_makes_a_copy_an_older_one(self):
+    def test_one_more_write_makes_a_copy_outdated(self):
         before = keys_of(b"before", 50)
         put(self.cluster, 2, before)
         self.back_up()
@@ -92,8 +93,8 @@ class OlderCopy(unittest.TestCase):
         self.cluster.terminate(2)
         self.restore()
         self.refused()
-        self.refused()  # trying again makes it no newer
-        # As the sentence says.
+        self.refused()  # A second attempt is refused too.
+        # Follow the advice of the error message.
         shutil.rmtree(self.data)
         self.cluster.restart(2)
         wait_until("its own place", lambda: all(status.epoch >= 2 for status in self.cluster.statuses()))
@@ -101,7 +102,7 @@ class OlderCopy(unittest.TestCase):
         with self.cluster.store(2) as store:
             self.assertEqual(lost(store, [*before, b"one more"], ALL)[:5], [])
 
-    def test_a_copy_of_a_running_node_is_older_once_that_has_started_again(self):
+    def test_a_copy_of_a_running_node_is_outdated_once_the_node_has_restarted(self):
         copy_of_running(self.cluster, 2, self.backup)
         self.cluster.kill(2)
         self.cluster.restart(2)
@@ -110,13 +111,14 @@ class OlderCopy(unittest.TestCase):
         self.restore()
         self.refused()
 
-    def test_where_all_start_at_once_an_older_copy_loses_no_write(self):
-        """Nobody has heard of the others while it ran, so nobody can refuse it: but names of writes are used once."""
+    def test_if_all_nodes_start_at_once_an_outdated_copy_loses_no_write(self):
+        """No running node remembers the newer state, so none can refuse the copy. It must still not reuse the dots of earlier
+        writes."""
         self.back_up()
         self.cluster.restart(2)
         self.cluster.wait_settled()
         self.cluster.kill(2)
-        self.cluster.restart(2)  # as another actor, which the copy would be next
+        self.cluster.restart(2)  # The node now writes as a new actor, the same one that the copy would choose next.
         self.cluster.wait_settled()
         keys = keys_of(b"key", 60)
         put(self.cluster, 2, keys)
@@ -137,7 +139,7 @@ class OlderCopy(unittest.TestCase):
                       for key in keys]
         self.assertEqual(values, [{value_of(key)} | ({b"beside"} if number % 2 == 0 else set()) for number, key in enumerate(keys)])
 
-    def test_one_that_began_while_nobody_could_say_so_stands_aside_when_they_are_back(self):
+    def test_a_copy_that_started_while_its_peers_were_down_stops_serving_when_they_return(self):
         self.back_up()
         self.cluster.restart(2)
         self.cluster.wait_settled()
@@ -179,7 +181,7 @@ class OlderCopy(unittest.TestCase):
         with self.cluster.store(2) as store:
             self.assertEqual(lost(store, [b"key"], ALL), [])
 
-    def test_on_another_machine_under_another_name_it_is_refused(self):
+    def test_a_copy_started_under_another_node_name_is_refused(self):
         self.back_up()
         other = self.cluster.newcomer("n4", cluster__initial_size=3)
         shutil.copytree(self.backup, other.data)
@@ -212,7 +214,7 @@ class OlderCopy(unittest.TestCase):
                 found = make_sure(store.get, GetRequest(table="default", key=key, options=ALL))
                 self.assertEqual({one.value for one in found.values}, {b"tea", b"milk", b"sugar"})
 
-    def test_a_copy_that_is_as_new_goes_on(self):
+    def test_an_up_to_date_copy_is_accepted(self):
         put(self.cluster, 2, keys_of(b"first", 50))
         self.back_up()
         self.restore()
@@ -224,7 +226,7 @@ class OlderCopy(unittest.TestCase):
 
 
 class SeveralOlderCopies(unittest.TestCase):
-    """Two of three were set back to copies of one moment: the third alone has what was written since."""
+    """Two of three nodes are restored from copies of the same moment, so only the third has the later writes."""
 
     def setUp(self):
         self.workspace = Workspace()
@@ -256,7 +258,7 @@ class SeveralOlderCopies(unittest.TestCase):
             self.daemons[number].wait_ready()
 
     def read(self, number, key):
-        """What a quorum says; a refusal, which is no wrong answer, is None."""
+        """Returns the values of a quorum read, or None if the read is refused, which is not a wrong answer."""
         try:
             with self.cluster.store(number) as store:
                 return [version.value for version in store.get(GetRequest(table="default", key=key, options=TWO)).values]
@@ -264,21 +266,21 @@ class SeveralOlderCopies(unittest.TestCase):
             return None
 
     def all_is_read(self):
-        """No read ends without what was acknowledged; soon none is refused."""
+        """Asserts that no read misses an acknowledged write, and returns whether all reads succeeded."""
         read = [self.read(number, key) for number in range(3) for key in self.late]
         right = [[value_of(key)] for number in range(3) for key in self.late]
         self.assertEqual([pair for pair in zip(read, right) if pair[0] not in (None, pair[1])][:5], [])
         return read == right
 
-    def test_that_start_together_answer_for_nothing_until_they_were_compared(self):
+    def test_copies_that_start_with_the_third_node_serve_no_stale_reads_before_they_are_repaired(self):
         self.launch(0, 1, 2)
-        for number in (0, 1):  # at the start, or a moment later if the third was slow to begin
+        for number in (0, 1):  # This is logged at the start, or a moment later if the third node started slowly.
             self.daemons[number].wait_told("outdated copy")
         self.assertNotIn("outdated copy", self.daemons[2].log())
         wait_until("all that was written", self.all_is_read)
         wait_until("nothing to tell", lambda: not any(status.problem or status.warnings for status in self.cluster.statuses()))
 
-    def test_that_start_before_the_third_learn_it_from_that(self):
+    def test_copies_that_start_before_the_third_node_learn_from_it_that_they_are_outdated(self):
         self.launch(0, 1)
         put(self.cluster, 0, [b"meanwhile"])
         self.launch(2)
@@ -291,12 +293,12 @@ class SeveralOlderCopies(unittest.TestCase):
 
 class Clone(unittest.TestCase):
     def clone_of(self, cluster, data):
-        """A second machine with the third node's directory and name."""
+        """Starts a second process with the third node's name and a copy of its data directory."""
         clone = cluster.newcomer("n3", cluster__initial_size=3)
         shutil.copytree(data, clone.data)
         return clone.start()
 
-    def named_by_both(self, cluster, clone):
+    def wait_conflict_reported(self, cluster, clone):
         places = [cluster.layout["nodes"][2]["background"], "127.0.0.1:%d" % clone.background_port]
         with Operator(clone.admin_port) as operator:
             wait_until("the clone's word", lambda: all(
@@ -305,11 +307,11 @@ class Clone(unittest.TestCase):
         for daemon in (clone, cluster.daemons[2]):
             daemon.wait_told("another process is running with the identity of this node")
 
-    def see_it_through(self, cluster, clone):
-        """Nothing the node acknowledges beside its clone is lost, nor does any client of the cluster notice."""
+    def assert_clone_is_harmless(self, cluster, clone):
+        """Asserts that no write is lost and that no client sees an error while the node runs beside its clone."""
         traffic = Traffic(cluster.stores(0, 2), "beside")
         try:
-            self.named_by_both(cluster, clone)
+            self.wait_conflict_reported(cluster, clone)
             wait_until("some writes", lambda: len(traffic.acknowledged) > 200)
             with Store(clone.client_port) as store, self.assertRaises(StoreError) as refusal:
                 store.put(PutRequest(table="default", key=b"cloned", value=b"-"))
@@ -322,16 +324,16 @@ class Clone(unittest.TestCase):
         with cluster.store(0) as store:
             self.assertEqual(lost(store, traffic.acknowledged, ALL)[:5], [])
 
-    def test_a_clone_takes_no_part_and_both_name_both(self):
+    def test_a_clone_serves_nothing_and_both_processes_report_both_addresses(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **UNHURRIED).start()
             cluster.terminate(2)
             backup = shutil.copytree(cluster.daemons[2].data, workspace.file("backup"))
             cluster.restart(2)
             cluster.wait_settled()
-            self.see_it_through(cluster, self.clone_of(cluster, backup))
+            self.assert_clone_is_harmless(cluster, self.clone_of(cluster, backup))
 
-    def test_of_two_that_start_together_one_stays(self):
+    def test_of_two_clones_that_start_together_only_one_serves(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **UNHURRIED).start()
             cluster.terminate(2)
@@ -350,16 +352,16 @@ class Clone(unittest.TestCase):
                 problems.append(wait_until("its word", problem))
             self.assertEqual(sum("is not serving requests" in problem for problem in problems), 1, problems)
 
-    def test_so_does_a_copy_that_was_made_while_the_node_ran(self):
+    def test_a_clone_copied_from_a_running_node_serves_nothing(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **UNHURRIED).start()
             backup = copy_of_running(cluster, 2, workspace.file("backup"))
             cluster.wait_settled()
-            self.see_it_through(cluster, self.clone_of(cluster, backup))
+            self.assert_clone_is_harmless(cluster, self.clone_of(cluster, backup))
 
 
 class Gone(unittest.TestCase):
-    def test_a_node_that_was_tried_and_an_old_id_leave_by_themselves(self):
+    def test_a_node_that_never_joined_and_a_replaced_id_disappear_from_the_status(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **SETTINGS).start()
             names = lambda number: sorted(node.name for node in cluster.status(number).nodes)
@@ -377,11 +379,11 @@ class Gone(unittest.TestCase):
 
 
 class ClockSetBack(unittest.TestCase):
-    def test_where_the_latest_wins_a_write_behind_a_restart_is_the_latest(self):
+    def test_with_last_write_wins_timestamps_do_not_go_back_after_a_restart(self):
         with Workspace() as workspace:
             daemon = workspace.daemon("n1", conflict_resolver__use="last_write_wins").start()
             daemon.terminate()
-            # As if the clock had shown this when the node was stopped, and had been set back since.
+            # Pretend that the clock showed this time when the node stopped, and has been set back since.
             then = time.time() + 3600
             os.utime(os.path.join(daemon.data, "ledger"), (then, then))
             daemon.start()
@@ -392,7 +394,7 @@ class ClockSetBack(unittest.TestCase):
 
 
 class WhichCluster(unittest.TestCase):
-    def test_all_members_tell_one_id_for_good_and_no_namesake_has_it(self):
+    def test_the_cluster_id_is_shared_permanent_and_differs_between_clusters_of_one_name(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 2).start()
             (told,) = {status.cluster_id for status in cluster.statuses()}

@@ -9,7 +9,7 @@ from harness import OneNode
 
 class Idle(OneNode):
     def sleeps(self):
-        """How often the event loop has gone to sleep so far."""
+        """Returns how often the event loop has gone to sleep so far."""
         status = pathlib.Path("/proc/%d/status" % self.daemon.process.pid).read_text()
         return int(re.search(r"^voluntary_ctxt_switches:\s*(\d+)", status, re.M).group(1))
 

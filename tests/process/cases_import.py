@@ -1,4 +1,4 @@
-"""Imports that are interrupted, lose their node, or get files as people have them: nothing is lost, doubled or misread."""
+"""Imports that are interrupted, lose their node or read real-world files. No record is lost, duplicated or misread."""
 
 import fcntl
 import gzip
@@ -22,7 +22,7 @@ def lines(count):
 
 
 class GoingOn(unittest.TestCase):
-    """A note of an earlier run belongs to one file, one cluster and one table."""
+    """A progress file applies to only one input file, one cluster and one table."""
 
     count = 3000
 
@@ -38,7 +38,8 @@ class GoingOn(unittest.TestCase):
         return len(done.stdout.splitlines())
 
     def interrupted(self, table, cli):
-        """A part of the file is stored, then comes Ctrl-C: over a line so slow that all of it would take minutes."""
+        """Interrupts an import with Ctrl-C after part of the file is stored. The link is so slow that the whole file would take
+        minutes."""
         pipe = self.workspace.file("input-" + table)
         text = lines(self.count)
         with open(pipe, "w") as out:
@@ -55,7 +56,7 @@ class GoingOn(unittest.TestCase):
         self.assertGreater(json.loads(out)["stored"], 0)
         return pipe
 
-    def test_a_table_made_anew_gets_all_of_the_file(self):
+    def test_a_table_that_was_recreated_gets_all_of_the_file(self):
         for table, cli in (("anew", Cli(self.daemon)), ("anew-blind", Cli(endpoints=self.daemon.endpoint))):
             with self.subTest(table):
                 operator = Cli(self.daemon)
@@ -95,7 +96,7 @@ class GoingOn(unittest.TestCase):
         caught = int(text.split("SigCgt:")[1].split()[0], 16)
         return caught >> (signal.SIGINT - 1) & 1 and "\nState:\tS" in text
 
-    def test_only_notes_are_written_over_or_removed(self):
+    def test_only_progress_files_are_overwritten_or_removed(self):
         file = self.workspace.file("few.jsonl", lines(3))
         letter = self.workspace.file("letter", "dear reader")
         done = Cli(self.daemon)("import", file, "--state", letter)
@@ -108,8 +109,8 @@ class GoingOn(unittest.TestCase):
 
 
 class OtherEndpoints(unittest.TestCase):
-    def test_what_a_lost_node_had_goes_to_the_next(self):
-        """Whether it drops the connection, says nothing any more, or refuses because it stops."""
+    def test_the_records_sent_to_a_lost_node_go_to_the_next_endpoint(self):
+        """The node either drops the connection, stops responding, or refuses requests because it is shutting down."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         file = workspace.file("in.jsonl", lines(1000))
@@ -130,7 +131,8 @@ class OtherEndpoints(unittest.TestCase):
                 return take(request) if turn[0] < 4 else ending(request)
 
             with StubNode(multi_put=dying, ring=ring) as first, StubNode(multi_put=take, ring=ring) as second:
-                # The second is named often: the stubs may be slow to greet, and each endpoint is asked once.
+                # The second node is listed several times, because each endpoint is tried only once and the stubs may be slow to
+                # respond.
                 endpoints = ",".join([first.endpoint] + 5 * [second.endpoint])
                 code, report = Cli(endpoints=endpoints).json("import", file, "--timeout", "2s")
             self.assertEqual((code, report["stored"], report["complete"]), (0, 1000, True))
@@ -141,8 +143,8 @@ class OtherEndpoints(unittest.TestCase):
 
 
 class OverASlowLine(OneNode):
-    def test_it_ends_though_no_answer_could_come_in_time_for_all_at_once(self):
-        """At 0.4 Mbit/s: what fits into one call would take twice as long as an answer is waited for (5 s, and 2 more)."""
+    def test_an_import_finishes_although_a_full_batch_would_time_out(self):
+        """At 0.4 Mbit/s, a full batch would take twice as long as the client waits for a response (5 s plus 2 s)."""
         file = self.workspace.file("slow.jsonl", "".join('{"key":"k%d","value":"%s"}\n' % (i, "x" * 8000) for i in range(100)))
         with SlowLine(self.daemon.client_port, 50_000) as line:
             code, report = Cli(endpoints=line.endpoint, admin=self.daemon.admin_endpoint).json("import", file, "--timeout", "5s")
@@ -154,7 +156,7 @@ class LosingANode(WholeCluster):
     name = "losing"
     settings = QUICK
 
-    def test_an_import_goes_on_without_loss_or_siblings(self):
+    def test_an_import_continues_without_loss_or_siblings(self):
         with self.cluster.operator(0) as operator:
             operator.create_table(admin.CreateTableRequest(name="merging", resolver="crdt"))
         self.cluster.wait_table("merging")
@@ -186,13 +188,13 @@ class LosingANode(WholeCluster):
 
 class Files(OneNode):
     def stored(self, name, text, *words):
-        """Into a table of its own: (the command, what is there)."""
+        """Imports the text into a new table. Returns the finished process and the contents of the table."""
         table = name.split(".")[0].lower()
         done = self.cli("import", self.workspace.file(name, text), "-t", table, "--create-table", *words)
         export = self.cli("export", "-t", table).stdout.splitlines()
         return done, {entry["key"]: entry["value"] for entry in map(json.loads, export) if "key" in entry}
 
-    def test_keys_that_came_more_than_once_are_told(self):
+    def test_keys_that_appear_more_than_once_are_reported(self):
         done, there = self.stored("cities.csv", "country,city\nFR,Paris\nFR,Lyon\nFR,Nice\nDE,Bonn\nDE,Ulm\nIT,Rome\n")
         self.assertEqual(done.returncode, 0)
         self.assertIn(b"first column was used as the key: country", done.stdout)
@@ -220,7 +222,8 @@ class Files(OneNode):
         self.assertIn(b"1 of 2 records were refused", done.stderr)
 
     def import_piped(self, text, *words):
-        """All of it is in the pipe before the command starts: what pauses counts as coming slowly."""
+        """Imports from a pipe that is filled before the command starts, because the import treats input with pauses as a slow
+        stream."""
         reading, writing = os.pipe()
         with open(reading, "rb") as pipe:
             with open(writing, "wb", buffering=0) as into:
@@ -228,8 +231,9 @@ class Files(OneNode):
                 self.assertEqual(into.write(text), len(text))
             return subprocess.run([ASHLAR, "import", "-", *words], stdin=pipe, capture_output=True, env=self.cli.environment)
 
-    def test_a_code_page_in_a_pipe_is_found_wherever_its_first_letter_stands(self):
-        """As in a file: nothing is stored, and the option is named. Only what comes slowly, or is very long, is begun before."""
+    def test_a_code_page_in_a_pipe_is_detected_wherever_its_first_character_is(self):
+        """As with a file, nothing is stored and the error names the option. Only slow or very long input is stored before all of
+        it has been checked."""
         last = "last,Zürich\n".encode("latin-1")
         for name, head, row, end in (("csv", b"id,name\n", b"%d,tea\n", last),
                                      ("json", b"", b'{"key":"%d","value":"tea"}\n', b'{"key":"last","value":"Z\xfcrich"}\n')):
@@ -246,7 +250,7 @@ class Files(OneNode):
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertIn("Zürich", self.cli("get", "last", "-t", table).stdout.decode())
 
-    def test_a_code_page_behind_what_is_stored_already_ends_the_import(self):
+    def test_a_code_page_that_appears_after_stored_records_ends_the_import(self):
         with subprocess.Popen([ASHLAR, "import", "-", "--format", "json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=self.cli.environment) as process:
             process.stdin.write(b'{"key":"early","value":"tea"}\n' * 300)
@@ -257,7 +261,7 @@ class Files(OneNode):
         self.assertRegex(said.decode(), r"at line 301: the input is not UTF-8. Specify its encoding, for example --encoding windows-1252")
         self.assertEqual([self.cli("get", key).returncode for key in ("late", "later")], [5, 5])
 
-    def test_times_to_live_of_other_stores(self):
+    def test_times_to_live_of_other_stores_are_imported_on_request(self):
         text = '{"key":"s","ttl":3600,"value":"x"}\n{"key":"t","ttl":-1,"value":"y"}\n'
         done, there = self.stored("sessions.json", text)
         self.assertEqual(there, {"s": "x", "t": "y"})
@@ -272,14 +276,14 @@ class Files(OneNode):
         self.assertEqual(self.cli("put", "temperature", "-5", "--json").returncode, 0)
         self.assertEqual(self.cli("get", "temperature").stdout.strip(), b"-5")
 
-    def test_the_list_of_stored_keys_is_never_the_file_itself(self):
+    def test_the_list_of_stored_keys_cannot_overwrite_the_input_file(self):
         file = self.workspace.file("own.csv", "id,name\n1,tea\n")
         self.assertEqual(self.cli("import", file, "--acked", file).returncode, 2)
         with open(file) as kept:
             self.assertEqual(kept.read(), "id,name\n1,tea\n")
 
-    def test_memory_does_not_grow_with_what_a_file_holds(self):
-        """One record of 400 MB, packed."""
+    def test_memory_does_not_grow_with_the_size_of_a_record(self):
+        """The file contains one record of 400 MB, compressed."""
         pipe = self.workspace.file("large.json.gz")
         with gzip.open(pipe, "wb", compresslevel=1) as out:
             out.write(b'{"key":"')

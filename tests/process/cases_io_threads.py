@@ -1,4 +1,4 @@
-"""threads.io: what clients may do, and what a node does about the others, is the same with sockets in threads of their own."""
+"""With threads.io, sockets are served by separate threads. Valid and invalid clients must be treated exactly as without them."""
 
 import glob
 import pathlib
@@ -14,7 +14,7 @@ from harness import Daemon, Workspace
 
 
 class InThreads:
-    """The cases of another class, with two such threads in each node."""
+    """Runs the cases of another class with two I/O threads in each node."""
 
     @classmethod
     def setUpClass(cls):
@@ -59,8 +59,8 @@ class Stalling(InThreads, cases_hostile.Stalling):
 
 
 class Required(InThreads, cases_tls.Required):
-    # Of the handshake, which these threads have no part in.
-    test_no_weak_protocol_cipher_or_signature_is_spoken = test_sslscan_finds_nothing_weak = None
+    # These cases test only the handshake, which does not involve the I/O threads.
+    test_no_weak_protocol_cipher_or_signature_is_accepted = test_sslscan_finds_nothing_weak = None
 
 
 class Modes(InThreads, cases_tls.Modes):
@@ -72,6 +72,6 @@ class EachCall(InThreads, cases_rights.EachCall):
 
 
 class Thieves(InThreads, cases_rights.Thieves):
-    # Of nodes among each other.
-    test_a_node_that_is_cut_off_is_named_and_can_be_told_by_hand = None
-    test_a_node_whose_file_was_stolen_stays_if_it_is_renewed_first_and_else_is_cut_off = None
+    # These cases test only connections between nodes.
+    test_an_unreachable_node_is_reported_and_can_get_the_revocation_in_its_configuration = None
+    test_a_node_with_a_stolen_key_is_cut_off_unless_it_is_renewed_first = None

@@ -165,7 +165,7 @@ class Scaling(Release):
         self.assertIn("refusing to lower replicas to 2", self.kubelet.jobs[-1].log())
         self.assertEqual((self.settle(), self.racks()), ([], six))
 
-        # This goes past the job. The pods stop only as long as every key keeps its quorum.
+        # Patching the StatefulSet bypasses the shrink job. Pods then stop only as long as every key keeps its quorum.
         self.api.call("PATCH", "/apis/apps/v1/namespaces/shop/statefulsets/ashlar?fieldManager=helm", {"spec": {"replicas": 4}})
         wait_until("one of the two to wait", lambda: any("would have no quorum" in hook.log() for hook in list(self.kubelet.hooks.values())))
         self.api.call("PATCH", "/apis/apps/v1/namespaces/shop/statefulsets/ashlar?fieldManager=helm", {"spec": {"replicas": 6}})
@@ -174,7 +174,7 @@ class Scaling(Release):
 
 
 class Interruptions(Release):
-    def test_only_the_latest_wish_removes_a_node(self):
+    def test_only_the_latest_upgrade_can_remove_a_node(self):
         self.install("--set", "replicas=4")
         self.take_down("ashlar-2", others=3)
         wait_until("the others to notice", lambda: b"ashlar-2 is down" in self.ashlar("status").stdout)
@@ -231,7 +231,7 @@ class BeginningAndEnd(Release):
 
 
 class Zones(Release):
-    def test_empty_pods_join_before_the_plans_and_the_account_can_be_dropped(self):
+    def test_emptied_pods_rejoin_before_the_racks_change_and_the_service_account_can_be_dropped(self):
         self.install("--set", "settings.cluster.replace_dead_node_after=2s")
         self.upgrade("zones.enabled=true,replicas=4", *WAIT)
         self.settle()

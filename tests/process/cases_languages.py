@@ -21,13 +21,13 @@ CPP = os.path.join(BUILD, "interfaces", "thrift")
 JARS = ":".join("/usr/share/java/%s.jar" % name for name in ("thrift", "slf4j-api", "slf4j-nop"))
 QUICK_JVM = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
 
-# Names of one machine only: that of a node, and one that no certificate has.
+# The private /etc/hosts of the programs. It has the name of a node, and a name that no certificate covers.
 HOSTS = "127.0.0.1 localhost n1.example\n127.0.0.2 other.example\n"
 NAMED = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"']
 
 
 class Languages(unittest.TestCase):
-    """Programs that find the right node, and those that they must refuse."""
+    """Each program must connect to the right node and refuse the wrong ones."""
 
     long = True
 
@@ -54,17 +54,17 @@ class Languages(unittest.TestCase):
 
     @classmethod
     def node(cls, folder, name, address):
-        """Its certificate has its name, NAME.example, localhost and 127.0.0.1."""
+        """Starts a node whose certificate covers its name, NAME.example, localhost and 127.0.0.1."""
         cls.keys(folder, "node", name, "--address", name + ".example")
         bundle = cls.workspace.file("%s/node-%s.pem" % (folder, name))
         node = cls.workspace.daemon(name, listen__clients=address + ":0", limits__entry_bytes="1MiB", security__mode="required",
-                                    security__bundle=bundle, limits__handshake_timeout="1 h").start()  # a Java program begins slowly
+                                    security__bundle=bundle, limits__handshake_timeout="1 h").start()  # A Java program starts slowly.
         node.tls = ssl.create_default_context(cafile=cls.workspace.file(folder + "/authority.crt"))
         node.tls.load_cert_chain(*(cls.workspace.file("%s/client-app/client.%s" % (folder, end)) for end in ("crt", "key")))
         return node
 
     def generator(self, language, program):
-        """What the manual's table of languages says for `thrift --gen`."""
+        """Returns the argument of `thrift --gen` from the manual's table of languages."""
         with open(os.path.join(ROOT, "docs", "client_author.md"), encoding="utf-8") as text:
             return re.search(r"^\| %s \| `([^`]+)` \|" % re.escape("[%s](examples/%s)" % (language, program)), text.read(), re.MULTILINE).group(1)
 
@@ -83,7 +83,8 @@ class Languages(unittest.TestCase):
         return done
 
     def check(self, language, name, program, run, compile_it=None, needs=(), **environment):
-        """`needs`: commands and files; `run` and `compile_it` are commands in a folder with the generated code."""
+        """Builds and tests one program. `needs` lists the required commands and files. `run` and `compile_it` are commands that
+        run in the directory with the generated code."""
         missing = [need for need in needs if not (glob.glob(need) if "/" in need else shutil.which(need))]
         if missing:
             self.skipTest("%s: no %s here; tools/setup languages installs all" % (language, ", ".join(missing)))
@@ -100,7 +101,7 @@ class Languages(unittest.TestCase):
         self.build(folder, program, compile_it, source, environment)
         # At least twice, so that a put without `overwrite` would show a sibling.
         for number, host in enumerate(["127.0.0.1", *self.right_hosts]):
-            value = "%04d " % number * 20000  # several TLS records
+            value = "%04d " % number * 20000  # The value spans several TLS records.
             before = self.asked(self.right)
             done = start(self.right, host, value)
             self.assertEqual((done.returncode, done.stdout), (0, value + "\n"), (host, done.stderr[-3000:]))
@@ -110,7 +111,7 @@ class Languages(unittest.TestCase):
             done = start(daemon, host)
             self.assertNotEqual(done.returncode, 0, host)
             self.assertEqual(done.stdout, "", host)
-            # Some say in TLS that they go: at most 31 bytes.
+            # Some libraries send a TLS close_notify, which has at most 31 bytes.
             self.assertLess(self.asked(daemon), before + 32, "a request was sent to a node that is not the right one")
 
         without = re.sub(r".*(client-app/client\.(crt|key)|setKeyStore).*\n", "", source)
@@ -121,7 +122,7 @@ class Languages(unittest.TestCase):
         self.assertRegex(done.stdout, "^rejected: %d .*no certificate was presented.*ashlar cert client" % constants.ERROR_NOT_AUTHORIZED)
 
     def asked(self, daemon):
-        """How many bytes a node has received from clients, without their handshakes."""
+        """Returns the number of bytes that a node has received from clients, excluding handshakes."""
         with Operator(daemon.admin_port, tls=daemon.tls) as operator:
             counters = operator.status(admin.StatusRequest(counters=True)).counters
         return int(next(one.text for one in counters if one.name == "front_clients_received_bytes"))

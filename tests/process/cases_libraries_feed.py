@@ -10,7 +10,7 @@ from harness import wait_until
 
 
 class Copy:
-    """What a follower holds, and the position from which it resumes."""
+    """A follower's copy of a table, and the position from which it resumes."""
 
     def __init__(self, program, **options):
         self.program, self.options = program, options
@@ -46,7 +46,7 @@ def states(entries):
 
 
 class Contract:
-    """What holds on real nodes and in memory alike. Each library has its own key groups in the tables t and other."""
+    """Cases that must pass both on real nodes and in memory. Each library has its own key groups in the tables t and other."""
 
     def test_a_watch_yields_each_state(self):
         def check(name, program):
@@ -147,7 +147,7 @@ class OnNodes(Contract, libraries.EachLibrary):
             return "wait_for_write" in calls and "get" in calls[calls.index("wait_for_write"):]
 
         def count_reads():
-            """Python's waiter renews its wait twice a second, which reads nothing."""
+            """Calls of wait_for_write are not counted, because the Python library repeats that call twice a second."""
             return sum(one["call"] != "wait_for_write" for one in program.ask("events"))
 
         def is_quiet():

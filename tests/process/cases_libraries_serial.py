@@ -1,4 +1,5 @@
-"""The client libraries on real nodes with serial tables: one winner, no change lost or doubled, and a lock around a file."""
+"""The client libraries on real nodes with serial tables: races have one winner, no update is lost or applied twice, and a lock
+protects a file."""
 
 import concurrent.futures
 import os
@@ -12,7 +13,7 @@ import libraries
 from cases_libraries import programs
 from harness import PATIENCE_S, ROOT, wait_until
 
-# A program whose clock is off by so many seconds.
+# Runs the Python test program with a clock that is off by the given number of seconds.
 WRONG_CLOCK = """
 import runpy, sys, time
 off, sys.path[0] = int(sys.argv[1]), sys.argv[2]
@@ -23,7 +24,8 @@ runpy.run_path(sys.argv[2] + "/program.py")
 
 
 class FencedFile:
-    """A file with a number, which refuses a writer with a lower token than it has seen. `entered` is told of each who has read it."""
+    """A file that holds a number and rejects a writer whose fencing token is lower than the highest it has seen. `entered` is
+    called after each read."""
 
     def __init__(self, path, entered):
         self.path, self.entered, self.lock = pathlib.Path(path), entered, threading.Lock()
@@ -31,7 +33,8 @@ class FencedFile:
         self.highest, self.readers, self.writers = 0, [], []
 
     def door(self, program):
-        """For the clients of one program; the command `fenced` of tests/clients/README.md has what they say."""
+        """Starts a server for the clients of one program. tests/clients/README.md describes its protocol under the command
+        `fenced`."""
         def visit(plug, *_):
             with plug.makefile() as lines:
                 token = int(lines.readline())
@@ -62,7 +65,7 @@ class WithSerialTable(libraries.EachLibrary):
         return [daemon.name for daemon in self.cluster.daemons].index(name)
 
     def all_at_once(self, work):
-        """What `work` gives for the connected program of each library, and its place among them."""
+        """Calls `work(program, index)` concurrently for the program of each library, and returns the results."""
         all_of_them = [self.connected(command) for _, command in programs()]
         for program in all_of_them:
             program.patience = 4 * PATIENCE_S
@@ -71,7 +74,7 @@ class WithSerialTable(libraries.EachLibrary):
 
 
 class Serial(WithSerialTable):
-    def test_of_many_who_want_a_seat_one_gets_it(self):
+    def test_only_one_of_many_concurrent_creates_wins(self):
         seats = ["seat-%d" % at for at in range(5)]
         wishes = [(seat, at) for seat in seats for at in range(5)]
         told = self.all_at_once(lambda program, place: program.ask("many", calls=[
@@ -96,7 +99,7 @@ class Serial(WithSerialTable):
                 if rounds == 3 and not place:
                     self.cluster.kill(leader)
                     killed.set()
-                elif rounds == 30:  # the value must stay below the size of an entry
+                elif rounds == 30:  # Stop growing the value before it exceeds the size limit of an entry.
                     killed.wait(PATIENCE_S)
         self.all_at_once(work)
         there = self.connected(next(programs())[1]).ask("get", key="stock")["value"].split()
@@ -137,7 +140,7 @@ class Serial(WithSerialTable):
             self.assertEqual(program.ask("get", key=key)["exists"], made)
         self.each(check)
 
-    def test_what_is_refused_in_words(self):
+    def test_what_a_table_cannot_do_is_refused_with_a_reason(self):
         def check(_name, program):
             self.assertIn("--resolver serial", program.ask("create", table="plain", key="a", value="tea", fails="rejected")["detail"])
             self.assertIn("quorum", program.ask("put", key="a", value="tea", consistency="one", fails="rejected")["detail"])
@@ -164,8 +167,9 @@ class Serial(WithSerialTable):
         self.assertEqual(tokens, sorted(set(tokens)))
         self.assertEqual(program.ask("get", key="clocks-count")["value"], "xxxx")
 
-    def test_the_libraries_of_the_last_release(self):
-        """They write with a context, and hear when that is out of date: also that of nothing."""
+    def test_the_libraries_of_the_last_release_can_use_a_serial_table(self):
+        """These libraries write with a causal context and get a conflict if it is stale, even if it is the context of a missing
+        key."""
         def check(name, old):
             key = "released-" + name
             for there in ("first", "second"):
@@ -199,7 +203,7 @@ class Fence(WithSerialTable):
                     program.process.send_signal(signal.SIGCONT)
 
         def work(program, place):
-            """A client whose write is refused comes again."""
+            """A client whose write is refused tries again."""
             left, told = len(range(place, 100, libraries_here)), []
             with file.door(program) as door:
                 while left:

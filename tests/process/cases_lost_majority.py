@@ -1,4 +1,4 @@
-"""Most nodes are lost for good: the survivors go on, and the removed nodes do no harm when they return."""
+"""Most nodes are lost permanently. The survivors recover, and the removed nodes do no harm when they return."""
 
 import json
 import os
@@ -21,7 +21,7 @@ SETTINGS = {"partitioner__equal_partitions__partitions": "64", **QUICK}
 
 
 class Recovering:
-    """What an operator does, for the cases here and those with nodes of the last release."""
+    """The operator's recovery steps, which the cases with nodes of the last release also use."""
 
     def ok(self, cluster, *words, node=0):
         done = Cli(cluster.daemons[node])(*words)
@@ -45,7 +45,7 @@ class Recovering:
                 wait_until("n%d is down" % (of + 1), lambda: cluster.standing(at, of).state == "down")
 
     def lose(self, cluster, survivors):
-        """Returns the words of the plan that removes the others."""
+        """Kills all but the first `survivors` nodes, and returns the arguments of the plan that removes them."""
         for number in range(survivors, len(cluster)):
             cluster.kill(number)
         self.wait_down(cluster, survivors)

@@ -1,4 +1,4 @@
-"""`ashlar machine setup`: the nodes that it writes the files of run, and what is there already is kept."""
+"""`ashlar machine setup` writes configurations that run, and preserves existing ones."""
 
 import json
 import os
@@ -24,11 +24,11 @@ class NodeOfMachine(Daemon):
         box.workspace.daemons.append(self)
 
     def write_config(self):
-        """The command has."""
+        """Does nothing, because `ashlar machine setup` has written the configuration."""
 
 
 class Box:
-    """A machine: a folder like /etc/ashlar, and an address of loopback that nobody else has."""
+    """A simulated machine: a directory like /etc/ashlar and a loopback address of its own."""
 
     def __init__(self, workspace, name, **settings):
         self.workspace, self.name = workspace, name
@@ -161,7 +161,7 @@ class Setup(unittest.TestCase):
             box.start(*range(1, nodes + 1))
         wait_until("a ring of both", lambda: boxes[1].members() == [("a", "a"), ("a-n2", "a"), ("b", "b")])
 
-    def test_each_node_gets_keys_in_its_own_name(self):
+    def test_each_node_gets_a_certificate_in_its_own_name(self):
         folder = self.workspace.file("keys")
         subprocess.run([ASHLAR, "cert", "init", "--dir", folder], check=True, capture_output=True, timeout=PATIENCE_S)
         box = Box(self.workspace, "box", security__mode="required", security__bundle=self.workspace.file("box/node.pem"))
@@ -172,7 +172,7 @@ class Setup(unittest.TestCase):
         box.start(1, 2)
         wait_until("a ring with TLS", lambda: len(box.members("--tls-dir", folder + "/client-admin")) == 2)
 
-    def test_what_cannot_work_is_refused_and_nothing_is_left_of_it(self):
+    def test_an_impossible_setup_is_refused_and_leaves_no_files(self):
         box = Box(self.workspace, "box")
         self.refuses(box, "must be auto or a number", "--nodes", "0")
         self.refuses(box, "is used in file names", "--name", "../box")
@@ -230,7 +230,7 @@ class Units(unittest.TestCase):
         self.ok("systemctl", "stop", "ashlard@3")
         before = self.processes()
         self.machine.write("/root/postinst", pathlib.Path(ROOT, "packaging/debian/ashlar-server.postinst").read_text())
-        # Debian's own obeys /usr/sbin/policy-rc.d of the machine around, and containers forbid every start there.
+        # Debian's own script obeys the host's /usr/sbin/policy-rc.d, which forbids starting services in containers.
         self.machine.write("/usr/local/sbin/deb-systemd-invoke", '#!/bin/sh\nexec systemctl "$@"\n')
         self.ok("chmod", "+x", "/usr/local/sbin/deb-systemd-invoke")
         self.ok("sh", "/root/postinst", "configure", "0.6.0")
@@ -242,7 +242,7 @@ class Units(unittest.TestCase):
         self.ok("systemctl", "stop", "ashlar.target")
         wait_until("all to stop", lambda: self.processes() == [0, 0, 0])
 
-    def test_a_further_node_has_the_sandbox_of_the_first(self):
+    def test_additional_nodes_have_the_same_sandbox_as_the_first(self):
         first, further = (pathlib.Path(BUILD, "packaging/systemd", name).read_text().splitlines() for name in ("ashlard.service", "ashlard@.service"))
         self.assertEqual({line.split("=")[0] for line in set(further) - set(first) if not line.startswith("#")},
                          {"Description", "ExecStartPre", "ExecStart", "ExecReload", "WantedBy"})

@@ -82,7 +82,7 @@ class Machines(unittest.TestCase):
         for number in 4, 5:
             self.cluster.kill(number)
         self.all_keys_are_read(TWO_OWNERS)
-        # One that starts now never hears those two, and knows their machine from the ring.
+        # A node that starts now never hears from those two nodes, but knows their machine from the ring.
         self.cluster.terminate(0)
         self.start(0)
         self.wait_said("machine m3 is down (n5, n6)", "status")

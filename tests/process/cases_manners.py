@@ -1,4 +1,4 @@
-"""How the command `ashlar` takes what people type: empty values, numbers, mistyped verbs, other words for them, Ctrl-C."""
+"""How the CLI handles what users type: empty values, numbers, mistyped commands, synonyms and Ctrl-C."""
 
 import fcntl
 import json
@@ -22,7 +22,7 @@ from stub_server import StubNode, hang
 ID = "00112233445566778899aabbccddeeff"
 
 
-class Manners(OneNode):
+class WithCrdtTable(OneNode):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -33,7 +33,7 @@ class Manners(OneNode):
         self.assertEqual(done.returncode, 0, (arguments, done.stderr))
         return done.stdout
 
-    def misread(self, *arguments, saying=()):
+    def assert_usage_error(self, *arguments, saying=()):
         done = self.cli(*arguments)
         self.assertEqual(done.returncode, 2, (arguments, done))
         self.assertTrue(done.stderr.startswith(b"ashlar: "), done.stderr)
@@ -41,14 +41,14 @@ class Manners(OneNode):
             self.assertIn(word, done.stderr.decode(), arguments)
 
 
-class ClosedDescriptors(Manners):
-    """`ashlar get KEY >&-` in a shell: the number of the closed descriptor must not become a connection or a file."""
+class ClosedDescriptors(WithCrdtTable):
+    """With `ashlar get KEY >&-`, the number of the closed descriptor must not be reused for a connection or a file."""
 
     def shell(self, line):
         return command_again(lambda: subprocess.run(["/bin/sh", "-c", line, ASHLAR], env=self.cli.environment, capture_output=True,
                                                     timeout=PATIENCE_S, check=False))
 
-    def test_what_cannot_be_printed_is_a_failure(self):
+    def test_output_to_a_closed_descriptor_is_a_failure(self):
         self.ok("put", "closed-1", "text")
         for verb in ("get closed-1", "scan", "export"):
             with self.subTest(verb):
@@ -56,7 +56,7 @@ class ClosedDescriptors(Manners):
                 self.assertEqual(done.returncode, 1, done)
                 self.assertIn(b"cannot write to standard output", done.stderr)
 
-    def test_messages_go_into_no_file(self):
+    def test_messages_never_end_up_in_another_file(self):
         records, stored = self.workspace.file("closed.jsonl"), self.workspace.file("closed.acked")
         with open(records, "w", encoding="utf-8") as out:
             out.write('{"key":"","value":"no key"}\n{"key":"closed-2","value":"text"}\n')
@@ -67,8 +67,8 @@ class ClosedDescriptors(Manners):
         self.assertEqual(self.ok("get", "closed-2"), b"text")
 
 
-class EmptyValues(Manners):
-    def test_an_empty_value_does_not_swallow_what_stands_behind_it(self):
+class EmptyValues(WithCrdtTable):
+    def test_an_empty_value_does_not_consume_the_next_argument(self):
         self.ok("put", "empty-1", "kept")
         backup = self.workspace.file("backup")
         self.ok("export", "--prefix=", "--output", backup)
@@ -80,37 +80,37 @@ class EmptyValues(Manners):
         self.ok("update", "set", "-t", "sums", "--add=", "--add", "x")
         self.assertEqual(len(json.loads(self.ok("get", "set", "-t", "sums"))), 2)
 
-    def test_an_empty_value_that_can_mean_nothing_is_refused(self):
+    def test_an_empty_value_that_has_no_meaning_is_refused(self):
         for words in (["get", "k", "--table="], ["put", "k", "v", "--ttl="], ["put", "k", "v", "--ttl", ""], ["repair", "--table="],
                       ["get", "k", "--level="], ["scan", "--limit="], ["export", "--output="], ["get", "k", "--timeout="],
                       ["put", "k", "v", "--context="], ["remove", "k", "--context", ""], ["update", "k", "--add", "x", "--context="],
                       ["get", "k", "-t", ""], ["playground", "--keep=", "--prepare"], ["import", "--state=", "file"]):
             with self.subTest(words):
-                self.misread(*words, saying=["empty value"])
+                self.assert_usage_error(*words, saying=["empty value"])
 
-    def test_no_option_of_any_verb_takes_json_for_its_value(self):
+    def test_no_option_of_any_command_takes_the_json_flag_as_its_value(self):
         verbs = [[verb] for verb in ("get put update remove exists scan import export key status ring repair verify job table config playground").split()]
         verbs += [["key", "explain"], ["table", "create"], ["config", "check"]]
         for verb in verbs:
             shown = self.ok(*verb, "--help").decode()
             for option in re.findall(r"^  (?:-\w,)?(--[a-z-]+) [A-Z]+", shown, re.M):
                 with self.subTest(verb=verb, option=option):
-                    # Without its arguments, or with one that is nowhere, no verb gets to work.
+                    # No command does any work here, because its arguments are missing or its endpoints do not exist.
                     done = self.cli(*verb, option + "=", "--json", "-e", "127.0.0.1:1", "--admin", "127.0.0.1:1", "--prepare" if verb == ["playground"] else "--hex")
                     self.assertIn(done.returncode, (2, 3), done.stderr)
                     self.assertEqual(json.loads(done.stdout)["error"]["exit"], done.returncode)
 
-    def test_an_empty_name_is_none(self):
-        self.misread("table", "describe", "")
+    def test_an_empty_name_matches_no_table_or_plugin(self):
+        self.assert_usage_error("table", "describe", "")
         self.assertEqual(self.cli("table", "drop", "", "--yes").returncode, 5)
         self.assertEqual(self.cli("plugin", "info", "").returncode, 5)
 
-    def test_an_empty_context_never_means_replace_whatever_is_there(self):
+    def test_an_empty_context_never_means_an_unconditional_overwrite(self):
         self.ok("put", "lock", "mine", "--if-context=")
         for empty in (["--if-context="], ["--if-context", ""]):
             self.assertEqual(self.cli("put", "lock", "theirs", *empty).returncode, 6)
-        self.misread("put", "lock", "theirs", "--context", "")
-        self.misread("remove", "lock", "--context=")
+        self.assert_usage_error("put", "lock", "theirs", "--context", "")
+        self.assert_usage_error("remove", "lock", "--context=")
         self.assertEqual(self.ok("get", "lock"), b"mine")
 
     def test_a_dash_is_a_value_too(self):
@@ -121,16 +121,16 @@ class EmptyValues(Manners):
             self.assertEqual(self.ok("get", "dash"), value.encode())
         self.ok("put", "dash", "-5")
         self.assertEqual(self.ok("get", "dash"), b"-5")
-        self.misread("put", "dash", saying=["--value"])
+        self.assert_usage_error("put", "dash", saying=["--value"])
 
 
-class Numbers(Manners):
-    def test_are_decimal(self):
+class Numbers(WithCrdtTable):
+    def test_numbers_are_decimal(self):
         self.ok("update", "sum", "-t", "sums", "--increment", "010")
         self.ok("update", "sum", "-t", "sums", "--increment", "-3")
         self.assertEqual(self.ok("get", "sum", "-t", "sums").strip(), b"7")
 
-    def test_out_of_range_or_no_number_is_refused(self):
+    def test_out_of_range_and_malformed_numbers_are_refused(self):
         too_large = str(2**63)
         for words in (["update", "k", "--increment"], ["scan", "--limit"], ["get", "k", "--sibling"], ["get", "k", "--replicas"],
                       ["import", "f", "--batch"], ["import", "f", "--header-line"], ["import", "f", "--record-bytes-max"],
@@ -138,9 +138,9 @@ class Numbers(Manners):
                       ["table", "create", "t", "--replicas"], ["put", "k", "v", "--ttl"], ["get", "k", "--timeout"], ["get", "k", "--level"]):
             for bad in (too_large, "0x10", "1e3", "ten"):
                 with self.subTest(words=words, bad=bad):
-                    self.misread(*words, bad, saying=[bad])
+                    self.assert_usage_error(*words, bad, saying=[bad])
         for words in (["scan", "--limit=-1"], ["get", "k", "--sibling=0"], ["playground", "--nodes=0"], ["import", "f", "--batch=-1"]):
-            self.misread(*words)
+            self.assert_usage_error(*words)
 
     def test_times_and_sizes_have_units_everywhere(self):
         self.ok("put", "ttl", "v", "--ttl", "1h30m", "--timeout", "1m30s")
@@ -156,38 +156,38 @@ class Numbers(Manners):
             self.assertEqual((code, report["refused"]["count"]), (refused, refused), report)
 
 
-class Contradictions(Manners):
+class Contradictions(WithCrdtTable):
     def test_a_put_takes_one_value_and_one_condition(self):
         for words in ([], ["v", "--file", "name"], ["v", "-x"], ["v", "--value", "-"]):
-            self.misread("put", "k", *words, saying=["one value"])
+            self.assert_usage_error("put", "k", *words, saying=["one value"])
         for words in (["--blind", "--if-absent"], ["--context", "AAAA", "--if-context="]):
-            self.misread("put", "k", "v", *words, saying=["mutually exclusive"])
+            self.assert_usage_error("put", "k", "v", *words, saying=["mutually exclusive"])
 
     def test_a_range_is_two_tokens_of_which_either_may_be_left_out(self):
         token = "00000000000000ff"
         for good in (token + "..0FFFFFFFFFFFFFFF", token + "..", ".." + token):
             self.ok("verify", "--range", good)
         for bad in ("ff..", "..ff", token, token + "-" + token, "x..y", "00000000000000fg..", token + "..." + token):
-            self.misread("verify", "--range", bad, saying=["16 hex digits"])
+            self.assert_usage_error("verify", "--range", bad, saying=["16 hex digits"])
 
-    def test_options_that_exclude_each_other_or_have_few_values(self):
-        self.misread("cluster", "simulate", "--today", "--nodes", "3", saying=["--today", "--nodes"])
-        self.misread("cluster", "simulate", "--today", saying=["--join 3"])
-        self.misread("cluster", "simulate", "--lose", "all", saying=["rack"])
-        self.misread("backup", "restore", "--from", "here", "--overwrite", "--keep-existing", saying=["--overwrite"])
-        self.misread("cluster", "autoscale", "--max-nodes", "3", "--min-nodes", "4", saying=["--min-nodes"])
-        self.misread("cluster", "advice", "--scale-up-after", "25h", saying=["at most 24 hours"])
+    def test_options_that_conflict_or_have_invalid_values_are_refused(self):
+        self.assert_usage_error("cluster", "simulate", "--today", "--nodes", "3", saying=["--today", "--nodes"])
+        self.assert_usage_error("cluster", "simulate", "--today", saying=["--join 3"])
+        self.assert_usage_error("cluster", "simulate", "--lose", "all", saying=["rack"])
+        self.assert_usage_error("backup", "restore", "--from", "here", "--overwrite", "--keep-existing", saying=["--overwrite"])
+        self.assert_usage_error("cluster", "autoscale", "--max-nodes", "3", "--min-nodes", "4", saying=["--min-nodes"])
+        self.assert_usage_error("cluster", "advice", "--scale-up-after", "25h", saying=["at most 24 hours"])
 
 
 class ManualPage(unittest.TestCase):
     def below(self, *verb):
-        """The verb and all below it, each with its options."""
+        """Yields the command and all of its subcommands, each with its options."""
         shown = subprocess.run([ASHLAR, *verb, "--help"], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
         yield verb, re.findall(r"^  (?:-\w,)?(--[a-z-]+)", shown, re.M)
         for word in re.findall(r"^  ([a-z]+) ", "".join(re.findall(r"^\w.*commands:\n((?:  .*\n)+)", shown, re.M)), re.M):
             yield from self.below(*verb, word)
 
-    def test_names_every_verb_and_every_option(self):
+    def test_the_man_page_lists_every_command_and_option(self):
         with open(os.path.join(ROOT, "packaging", "man", "ashlar.1"), encoding="utf-8") as page:
             text = re.sub(r"\\f.", "", page.read()).replace("\\-", "-")
         verbs = dict(self.below())
@@ -198,32 +198,32 @@ class ManualPage(unittest.TestCase):
         self.assertEqual(missing, [])
 
 
-class Verbs(Manners):
-    def test_a_word_that_is_no_verb_is_named_with_what_was_meant(self):
+class Verbs(WithCrdtTable):
+    def test_a_word_that_is_not_a_command_gets_a_suggestion(self):
         for typed, meant in (("gte", "ashlar get"), ("remo", "ashlar remove"), ("stats", "ashlar status"), ("tabel", "ashlar table")):
-            self.misread(typed, "k", saying=['"%s"' % typed, "did you mean " + meant + "?"])
-        self.misread("frobnicate", saying=['"frobnicate"', "scan"])
-        self.misread("delte", "k", saying=["did you mean ashlar remove?"])
-        self.misread("get", "k", "-t", "a", "--table", "b", saying=["--table", "twice"])
-        self.misread("get", saying=["key", "ashlar get --help"])
-        self.misread("table", "craete", "t", saying=["did you mean ashlar table create?"])
-        self.misread("get", "k", "--tabel", "x", saying=["--tabel", "did you mean --table?"])
+            self.assert_usage_error(typed, "k", saying=['"%s"' % typed, "did you mean " + meant + "?"])
+        self.assert_usage_error("frobnicate", saying=['"frobnicate"', "scan"])
+        self.assert_usage_error("delte", "k", saying=["did you mean ashlar remove?"])
+        self.assert_usage_error("get", "k", "-t", "a", "--table", "b", saying=["--table", "twice"])
+        self.assert_usage_error("get", saying=["key", "ashlar get --help"])
+        self.assert_usage_error("table", "craete", "t", saying=["did you mean ashlar table create?"])
+        self.assert_usage_error("get", "k", "--tabel", "x", saying=["--tabel", "did you mean --table?"])
         for typed, instead in (("incr", "--increment"), ("keys", "scan --keys-only"), ("ping", "ashlar status")):
-            self.misread(typed, "k", saying=[instead])
-        self.misread("put", "greeting", "good", "morning", saying=['"morning"', "quoted"])
-        self.misread("scan", "user:", saying=['"user:"', "ashlar scan --help"])
-        self.misread("help", "frobnicate", saying=['"frobnicate"'])
-        self.misread("table", saying=["create", "drop"])
-        self.misread(saying=["get, put"])
+            self.assert_usage_error(typed, "k", saying=[instead])
+        self.assert_usage_error("put", "greeting", "good", "morning", saying=['"morning"', "quoted"])
+        self.assert_usage_error("scan", "user:", saying=['"user:"', "ashlar scan --help"])
+        self.assert_usage_error("help", "frobnicate", saying=['"frobnicate"'])
+        self.assert_usage_error("table", saying=["create", "drop"])
+        self.assert_usage_error(saying=["get, put"])
 
-    def test_help_is_a_word_too(self):
+    def test_help_and_version_also_work_as_commands(self):
         for words, same in ((["help"], ["--help"]), (["help", "get"], ["get", "--help"]), (["help", "table", "create"], ["table", "create", "--help"]),
                             (["table", "help"], ["table", "--help"]), (["help", "set"], ["put", "--help"]), (["version"], ["--version"])):
             self.assertEqual(self.ok(*words), self.ok(*same))
         self.ok("put", "help", "a key")
         self.assertEqual(self.ok("get", "help"), b"a key")
 
-    def test_what_other_stores_call_them(self):
+    def test_the_command_names_of_other_stores_are_synonyms(self):
         self.ok("set", "alias", "1")
         self.assertIn(b"alias\t1\n", self.ok("ls", "--prefix", "alias"))
         self.assertEqual(self.ok("list", "--prefix", "alias"), self.ok("scan", "--prefix", "alias"))
@@ -237,7 +237,7 @@ class Verbs(Manners):
         self.assertIn(b"passing", self.ok("table", "ls"))
         self.ok("table", "rm", "passing", "--yes")
 
-    def test_a_wrong_command_line_is_json_too(self):
+    def test_a_wrong_command_line_is_reported_as_json_on_request(self):
         for words in (["nosuch"], [], ["get"], ["get", "k", "--level", "most"], ["scan", "--limit", "-1"], ["get", "k", "--table="], ["get", "k", "--nosuch"],
                       ["get", "k", "-e", "a:b:c"]):
             with self.subTest(words):
@@ -245,27 +245,27 @@ class Verbs(Manners):
                 self.assertEqual((code, answer["schema"], answer["error"]["exit"]), (2, 1, 2))
                 self.assertTrue(answer["error"]["detail"])
 
-    def test_settings_of_a_playground_may_stand_behind_each_other(self):
+    def test_several_playground_settings_may_follow_one_set_option(self):
         folder = self.workspace.file("prepared")
         self.ok("playground", "--prepare", "--keep", folder, "--nodes", "1", "--set", "sync.mode=interval", "limits.entry_bytes=4 KiB")
         with open(folder + "/n1/ashlar.yaml", encoding="utf-8") as config:
             self.assertIn("4 KiB", config.read())
 
 
-class Writes(Manners):
-    def test_a_write_that_is_tried_again_by_its_id_is_made_once(self):
+class Writes(WithCrdtTable):
+    def test_a_write_retried_with_its_request_id_is_applied_once(self):
         for _ in range(2):
             self.ok("update", "hits", "-t", "sums", "--increment", "5", "--request-id", ID)
             self.ok("put", "once", "v", "--blind", "--request-id", ID)
         self.assertEqual(self.ok("get", "hits", "-t", "sums").strip(), b"5")
         self.assertEqual(self.ok("get", "once"), b"v", "no sibling of itself")
         self.assertEqual(self.cli("remove", "once", "--request-id", ID).returncode, 1, "another write of the key")
-        self.misread("put", "once", "v", "--request-id", "12", saying=["16 bytes"])
+        self.assert_usage_error("put", "once", "v", "--request-id", "12", saying=["16 bytes"])
 
     def test_an_update_that_may_have_happened_says_how_to_try_again(self):
         with StubNode(put=hang, remove=hang, put_if=hang, ring=lambda _: RingResponse(status=1)) as node:
             def sent(*words):
-                """A busy machine may not even reach the node in so short a time."""
+                """On a busy machine, the CLI may not even reach the node within a short timeout."""
                 for timeout in ("100ms", "1s", "10s"):
                     done = Cli(endpoints=node.endpoint)(*words, "--timeout", timeout)
                     if b"cannot reach any node" not in done.stdout + done.stderr:
@@ -281,11 +281,11 @@ class Writes(Manners):
                 self.assertEqual((done.returncode, json.loads(done.stdout)["error"]["request_id"]), (3, ID))
 
 
-class Ports(Manners):
-    def test_blanks_between_endpoints_are_not_part_of_them(self):
+class Ports(WithCrdtTable):
+    def test_blanks_around_endpoints_are_ignored(self):
         self.assertEqual(self.cli("exists", "k", ASHLAR_ENDPOINTS=" 127.0.0.1:1, %s " % self.daemon.endpoint).returncode, 5)
 
-    def test_the_other_port_of_a_node_is_named_as_what_it_is(self):
+    def test_confusing_the_client_and_admin_ports_is_explained(self):
         done = self.cli("get", "k", "-e", self.daemon.admin_endpoint)
         self.assertEqual(done.returncode, 1)
         self.assertIn(b"admin port", done.stderr)
@@ -296,9 +296,9 @@ class Ports(Manners):
 
 
 class OneDown(WholeCluster):
-    settings = {"repair__convergence_target": "400 d"}  # no round begins that nobody ordered
+    settings = {"repair__convergence_target": "400 d"}  # Keeps background anti-entropy from starting.
 
-    def test_a_node_that_is_down_is_not_said_to_have_been_asked(self):
+    def test_verify_reports_a_node_that_is_down_as_not_compared(self):
         self.cluster.kill(2)
         wait_until("n3 to be down", lambda: self.cluster.standing(0, 2).state == "down")
         done = Cli(self.cluster.daemons[0])("verify")
@@ -308,7 +308,7 @@ class OneDown(WholeCluster):
 
 class Terminals(unittest.TestCase):
     def on_terminal(self, columns, *arguments, **environment):
-        """What a terminal of so many columns gets as standard error."""
+        """Runs the CLI with a terminal of this width as its standard error, and returns what it wrote there."""
         mine, theirs = pty.openpty()
         fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("HHHH", 24, columns, 0, 0))
         process = subprocess.Popen([ASHLAR, *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=theirs,
@@ -319,7 +319,7 @@ class Terminals(unittest.TestCase):
             while piece := os.read(mine, 65536):
                 out += piece
         except OSError:
-            pass  # how Linux says that the other side is closed
+            pass  # Linux reports a closed pseudo-terminal as an error.
         os.close(mine)
         self.assertEqual(process.wait(), 0, out)
         return out.decode()
@@ -338,7 +338,7 @@ class Terminals(unittest.TestCase):
 
 
 class CtrlC(unittest.TestCase):
-    # Nothing else ends them, however late the signal comes.
+    # The timeouts are so long that only the signal can end these commands.
     environment = clean_environment(ASHLAR_TIMEOUT="%ds" % PATIENCE_S)
 
     def ends_with_130(self, words, ready):
@@ -351,30 +351,30 @@ class CtrlC(unittest.TestCase):
             self.assertEqual(process.returncode, 130, words)
 
     def signals(self, pid, mask):
-        """Whether SIGINT is among those that /proc/PID/status names there."""
+        """Returns whether SIGINT is in the given signal mask of /proc/PID/status."""
         with open("/proc/%d/status" % pid, encoding="utf-8") as status:
             found = next(int(line.split()[1], 16) for line in status if line.startswith(mask))
         return found >> (signal.SIGINT - 1) & 1
 
-    def test_ends_verbs_for_data_with_130(self):
+    def test_ctrl_c_ends_data_commands_with_130(self):
         with StubNode(get=hang, put=hang, remove=hang, scan=hang, ring=hang) as node:
             for words in (["get", "k"], ["put", "k", "v"], ["remove", "k"], ["scan"], ["export"], ["update", "k", "--increment", "1"]):
                 before = len(node.calls)
                 self.ends_with_130([*words, "-e", node.endpoint, "--admin", "127.0.0.1:1"], lambda _: len(node.calls) > before)
 
-    def test_ends_what_waits_for_a_node_or_for_input_with_130(self):
+    def test_ctrl_c_ends_commands_that_wait_for_a_node_or_for_input_with_130(self):
         with socket.create_server(("127.0.0.1", 0)) as mute:
             admin = "127.0.0.1:%d" % mute.getsockname()[1]
             for words in ("status", "ring", "table list", "plugin list", "config show", "key explain k", "repair", "verify", "scrub", "job list", "put k -"):
                 self.ends_with_130([*words.split(), "--admin", admin], lambda pid: self.signals(pid, "SigCgt"))
 
-    def test_ends_the_loop_of_a_shell_too(self):
-        """bash goes on behind a program that gives 130 by itself, and would have to be interrupted once for each round."""
+    def test_ctrl_c_also_ends_a_shell_loop(self):
+        """If the program exited with 130 instead of dying from the signal, bash would continue with the next iteration."""
         with StubNode(get=hang) as node:
             loop = "for key in 1 2 3; do '%s' get $key -e %s; echo $?; done" % (ASHLAR, node.endpoint)
             process, terminal = pty.fork()
             if process == 0:
-                signal.signal(signal.SIGINT, signal.SIG_DFL)  # who runs the tests in the background ignores it, and bash would, too
+                signal.signal(signal.SIGINT, signal.SIG_DFL)  # A background run of the tests ignores SIGINT, and bash would inherit that.
                 os.execvpe("bash", ["bash", "-c", loop], self.environment)
             wait_until("the first get", lambda: len(node.calls) > 0)
             os.write(terminal, b"\x03")
@@ -383,16 +383,16 @@ class CtrlC(unittest.TestCase):
             self.assertEqual(os.waitstatus_to_exitcode(status), -signal.SIGINT)
             self.assertEqual(len(node.calls), 1)
 
-    def test_ends_a_playground_that_is_not_ready_with_130(self):
+    def test_ctrl_c_ends_a_playground_that_is_not_ready_with_130(self):
         with Workspace() as workspace:
             idle = workspace.file("idle", "#!/bin/sh\nexec sleep 60\n")
             os.chmod(idle, 0o755)
             self.ends_with_130(["playground", "--nodes", "1", "--ashlard", idle], lambda pid: self.signals(pid, "SigBlk"))
 
 
-class Completion(Manners):
+class Completion(WithCrdtTable):
     def complete(self, line):
-        """The candidates at the end of the line, whose words are divided as readline does it."""
+        """Returns the completions at the end of the line, which is split into words as readline does."""
         words = re.findall(r"[:=]+|[^\s:=]+", line) + ([""] if line.endswith(" ") else [])
         script = 'source "$1"; COMP_LINE=$2 COMP_POINT=${#2}; shift 2; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _ashlar; printf "%s\\n" "${COMPREPLY[@]}"'
         done = subprocess.run(["bash", "-c", script, "bash", os.path.join(ROOT, "packaging", "completion", "ashlar.bash"), line, *words],
@@ -421,7 +421,7 @@ class Completion(Manners):
                    ("ashlar ge", "ashlar get "), ("ashlar put --level=quo", "--level=quorum "), ("ashlar put --if-a", "--if-absent "))
 
     def types(self, shell, begin, *lines):
-        """Begins the lines at a terminal, and sees what the tab key makes of them."""
+        """Types the beginning of each line into a shell, and checks what the tab key completes it to."""
         process, terminal = pty.fork()
         if process == 0:
             os.environ.update(TERM="dumb", PATH=os.path.dirname(ASHLAR) + ":" + os.environ["PATH"])
@@ -444,7 +444,7 @@ class Completion(Manners):
         os.waitpid(process, 0)
         os.close(terminal)
 
-    def test_goes_on_behind_an_endpoint(self):
+    def test_it_continues_after_an_endpoint(self):
         for options in ("", "-e 127.0.0.1:7311 ", "--endpoints=127.0.0.1:7311 ", "-e [::1]:7311,a:1 --admin 127.0.0.1:7312 ", "--json "):
             with self.subTest(options):
                 self.assertEqual(self.complete("ashlar " + options + "ge"), ["get"])
@@ -452,13 +452,13 @@ class Completion(Manners):
                 self.assertEqual(self.complete("ashlar " + options + "put --level any --if-a"), ["--if-absent"])
         self.assertEqual(self.complete("ashlar -e 127.0.0.1:73"), [])
 
-    def test_asks_the_node_that_is_named_for_its_tables(self):
+    def test_a_table_name_is_completed_from_the_given_node(self):
         for line in ("table describe de", "get -t de", "get --table=de", "-e a:1 scan -t de"):
             whole = "%s --admin %s %s" % (ASHLAR, self.daemon.admin_endpoint, line)
             # The node has a second to answer, which may be too short on a busy machine.
             self.assertEqual(wait_until("tables for " + line, lambda whole=whole: self.complete(whole)), ["default"], line)
 
-    def test_knows_every_option_of_every_verb(self):
+    def test_it_knows_every_option_of_every_command(self):
         verbs = self.complete("ashlar ")
         self.assertIn("import", verbs)
         for verb in verbs:

@@ -19,12 +19,13 @@ def on_loopback(text):
 
 
 def typed(text):
-    """The commands in the code blocks of a text that need no other machine and no root, where they are shown without a prompt."""
+    """Returns the commands that the code blocks of a text show without a prompt, and that need neither another machine nor
+    root."""
     return [line for block in manual.blocks(on_loopback(text)) for line in block.text.splitlines() if line.startswith(("ashlar ", "export "))]
 
 
 def settings_in(text):
-    """The only configuration in a text, as the lines below each top-level key."""
+    """Returns the only YAML configuration in a text, as a map from each top-level key to its lines."""
     found, = (block.text for block in manual.blocks(on_loopback(text)) if block.language == "yaml")
     return dict(re.findall(r"^(\w+):\n((?: .*\n)+)", found, re.M))
 
@@ -44,7 +45,7 @@ class WithWorkspace(unittest.TestCase):
 
 @release_only
 class Procedures(WithWorkspace):
-    """Each machine of the manual is an address of 127.0.0.0/8, with the manual's ports."""
+    """Each machine in the manual is an address in 127.0.0.0/8, with the ports of the manual."""
 
     def setUp(self):
         super().setUp()
@@ -109,7 +110,7 @@ class Procedures(WithWorkspace):
     def test_a_standalone_node_becomes_the_first_of_three(self):
         terminal = self.terminal
         terminal.check("export ASHLAR_ENDPOINTS=127.0.0.1:7311 ASHLAR_ADMIN=127.0.0.1:7312")
-        alone = self.start(1, {"node": "  name: shop-1\n"})  # as on a host of that name
+        alone = self.start(1, {"node": "  name: shop-1\n"})  # The default name on a host called shop-1.
         self.assertEqual(terminal.follow(manual.page("docs/install.md", "Install a node")), 2)
         alone.terminate()
         self.assertEqual(alone.wait(), 0)
@@ -127,7 +128,7 @@ class Procedures(WithWorkspace):
 
 @release_only
 class Transcripts(WithWorkspace):
-    def test_those_that_need_only_a_running_cluster(self):
+    def test_the_transcripts_that_need_only_a_running_cluster(self):
         with manual.Playground(self.workspace, "--waiting", "1") as terminal:
             for name, count in ("operations", 1), ("import_export", 6), ("tls", 3):
                 self.assertEqual(terminal.follow(manual.page("docs/%s.md" % name)), count, name)
@@ -136,7 +137,7 @@ class Transcripts(WithWorkspace):
             terminal.check("ashlar cluster status", "...\nn4 is waiting to join...\n")
             self.assertEqual(terminal.follow(scaling, actions=actions), 3)
 
-    def test_the_changes_to_a_table(self):
+    def test_the_commands_that_change_a_table(self):
         with manual.Playground(self.workspace, "--nodes", "5") as terminal:
             terminal.check("ashlar table create orders")
             lines = typed(manual.page("docs/operations.md", "Change a table"))
@@ -144,14 +145,14 @@ class Transcripts(WithWorkspace):
             for line in lines:
                 terminal.check(line)
 
-    def test_those_of_troubleshooting(self):
+    def test_the_transcripts_of_the_troubleshooting_page(self):
         with manual.Playground(self.workspace) as terminal:
             whole = manual.page("docs/troubleshooting.md")
             self.assertEqual(terminal.follow(manual.section(whole, "Repair corrupt blocks")), 1)
             os.kill(terminal.nodes["n3"]["process"], signal.SIGKILL)
             self.assertEqual(terminal.follow(whole.split("\n## ")[0]), 1)
 
-    def test_those_of_access_control(self):
+    def test_the_transcripts_of_the_access_control_page(self):
         with manual.Playground(self.workspace, "--secure") as terminal:
             os.symlink(os.path.dirname(terminal.environment["ASHLAR_TLS_DIR"]), terminal.directory + "/ashlar-keys")
             sharing = manual.page("docs/access_control.md", "Share a cluster")

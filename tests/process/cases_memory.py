@@ -1,4 +1,5 @@
-"""The address memory:// of the client libraries gives what a real node gives: the same calls on both, by programs of tests/clients/README.md."""
+"""The in-memory stores of the client libraries (memory://) answer like a real node. The programs of tests/clients/README.md send
+the same calls to both."""
 
 import os
 import random
@@ -17,7 +18,7 @@ def crdt(kind, *steps, key="a"):
 
 
 GET, OLD = do("get"), do("get", "old")
-# What a program does one after the other. Each case has keys of its own: `a` and others get its name.
+# Sequences of calls. The keys of each case are prefixed with its name.
 CASES = {
     "one value": [GET, do("put", value="tea"), GET, do("update", add="pot"), GET, do("get", default="none"), do("get", "b", default="none"),
                   do("remove"), do("remove"), GET, do("update", add="new"), GET, do("put", value=""), GET],
@@ -102,7 +103,7 @@ SEED, RUNS = int(os.environ.get("ASHLAR_SEED", 1)), int(os.environ.get("ASHLAR_R
 
 
 def random_case(chance, table):
-    """Calls on two keys. Saves and removes use the entry of the last get, which is often out of date by then."""
+    """Returns random calls on two keys. Saves and removes use the entry of the last get, which is often stale by then."""
     def call(at):
         key, value = chance.choice("aaab"), chance.choice(["v%d" % at] * 15 + ["x" * 10_240])
         ttl = chance.choice(({}, {}, {"ttl_s": 0}, {"ttl_s": 3000}, {"ttl_s": 9000}))
@@ -126,7 +127,7 @@ RANDOM = {"seed %d %s %d" % (SEED, table, run): random_case(random.Random("%d %s
 
 
 def named(command, case):
-    """With keys of the case's own."""
+    """Returns the command with its keys prefixed by the name of the case."""
     def of(key):
         return key or "" if not key else "%s/%s" % (case, key)
     out = dict(command)
@@ -140,7 +141,7 @@ def named(command, case):
 
 
 def timeless(answer):
-    """Times to live in place of times."""
+    """Replaces timestamps with rounded TTLs, so that answers can be compared."""
     if isinstance(answer, list):
         return [timeless(one) for one in answer]
     if not isinstance(answer, dict):

@@ -1,4 +1,4 @@
-"""Nodes of released states and of today's in one cluster: rings, orders, contexts, hints, and an upgrade under load.
+"""Clusters that mix released and current nodes: rings, forwarded writes, contexts, hints, and an upgrade under load.
 
 The released programs are made by tools/released. These cases run the last release, unless ASHLAR_RELEASED names the build directory of
 another. The other files named cases_mixed_*.py run earlier releases, and test the features that those lack.
@@ -26,19 +26,19 @@ V0_6 = os.path.join(ROOT, "build-released-0.6.0")
 NEW = BUILD
 QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
 
-# 1,024 partitions take long to move in a build that is not optimised.
+# An unoptimised build takes too long to rebalance 1,024 partitions.
 SMALL = {"partitioner__equal_partitions__partitions": "256", **QUICK}
 
 NOT_UNDERSTOOD = ("refused_malformed", "refused_protocol", "refused_parts", "accord_broken_truths")
 
 
 def load_tests(_loader, cases, _pattern):
-    """None in a run that comes before tools/released has built what they need: meson has a suite for them alone."""
+    """Skips all cases in a run that precedes tools/released. Meson has a separate suite for them."""
     return unittest.TestSuite() if os.environ.get("ASHLAR_RELEASED") == "later" else cases
 
 
 class Mixed(unittest.TestCase):
-    old = OLD  # what OLD stands for in this case
+    old = OLD  # The build that OLD stands for in this class.
 
     def setUp(self):
         self.need(self.old)
@@ -51,7 +51,8 @@ class Mixed(unittest.TestCase):
         return self.old if build == OLD else build
 
     def cluster(self, *builds, **settings):
-        """Nodes run by these builds, laid out by the released command, as whoever upgrades has them."""
+        """Starts a cluster whose nodes run these builds. The released CLI writes the configurations, as it would have before an
+        upgrade."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         out = Cluster(workspace, len(builds) // settings.get("dcs", 1), build=self.old, **{**SMALL, **settings})
@@ -66,17 +67,17 @@ class Mixed(unittest.TestCase):
                 item.error_code for item in store.multi_put(MultiPutRequest(table="default", items=items, options=ALL)).items))
 
     def equal(self, cluster):
-        """Every node finds all replicas equal, once what was under way has come to rest, and tells old and new commands."""
+        """Waits until `verify` finds the replicas equal on every node, asking with both the current and the released CLI."""
         for daemon, build in zip(cluster.daemons, (NEW, NEW, OLD, OLD)):
             wait_until("equal replicas, asked of " + daemon.name, lambda: Cli(daemon, build=self.build(build))("verify").returncode == 0)
-        # What one says and the other cannot read is counted, and may heal by another way.
+        # Repair could hide a message that one version sends and the other rejects, so check the counters too.
         for number in range(len(cluster)):
             refused = {fact.name: fact.text for fact in cluster.status(number, True).counters
                        if fact.name.endswith(NOT_UNDERSTOOD) and fact.text != "0"}
             self.assertEqual(refused, {}, "at n%d" % (number + 1))
 
     def serves(self, cluster, options=QUORUM):
-        """Each node makes a table and writes an entry, which then goes through all of them, read and written."""
+        """Each node creates a table and writes an entry, which every node then reads and updates."""
         for writer in range(len(cluster)):
             table, value = "by-%d" % writer, b"first"
             with cluster.operator(writer) as operator:
@@ -119,7 +120,7 @@ class Serving(Mixed):
 
 
 class Tokens(Mixed):
-    """Contexts, pages and request ids that one node gave out or heard of: a client takes them to whichever it likes."""
+    """A client may pass a context, page token or request ID from one node to any other."""
 
     def test_counters_add_up_through_old_nodes_and_new_ones(self):
         cluster = self.cluster(NEW, OLD, NEW)
@@ -135,10 +136,10 @@ class Tokens(Mixed):
                 self.assertEqual([version.value for version in read.values], [b"66"])
         self.equal(cluster)
 
-    def test_what_old_nodes_gave_new_ones_take_and_the_other_way_round(self):
+    def test_tokens_from_old_nodes_work_on_new_nodes_and_vice_versa(self):
         cluster = self.cluster(OLD, NEW, OLD)
         tables = {name: (name, 3) for name in ("dotted_version_vector", "vector_clock", "last_write_wins")}
-        tables["passed_on"] = "dotted_version_vector", 1  # orders go to the one owner
+        tables["passed_on"] = "dotted_version_vector", 1  # With one replica, the other nodes must forward the writes.
         with cluster.operator(0) as operator:
             for name, (resolver, replicas) in tables.items():
                 operator.create_table(admin.CreateTableRequest(name=name, resolver=resolver, replicas=replicas))
@@ -170,7 +171,7 @@ class Tokens(Mixed):
         self.assertEqual(there(), [[b"both"]] * 2)
         put(taken, b"next", context=put(given, b"c", overwrite=True))
         self.assertEqual(there(), [[b"next"]] * 2)
-        if siblings:  # who compares contexts
+        if siblings:  # Only these resolvers compare contexts.
             taken.put_if(PutIfRequest(table=table, key=key, value=b"if", expected=read(given).context, options=ALL))
             self.assertEqual(there(), [[b"if"]] * 2)
         self.assertTrue(taken.remove(RemoveRequest(table=table, key=key, context=read(given).context, options=ALL)).found)
@@ -190,7 +191,7 @@ class Tokens(Mixed):
         self.assertEqual((len(found), set(found)), (len(keys), keys))
 
     def request_ids(self, given, taken, key):
-        """A put that is sent again to another node is one put."""
+        """A put that is retried on another node is applied once."""
         request = PutRequest(table="default", key=key, value=b"once", options=RequestOptions(
             request_id=os.urandom(16), consistency=Consistency(level=constants.LEVEL_ALL)))
         for store in (given, taken, given):
@@ -199,9 +200,9 @@ class Tokens(Mixed):
 
 
 class Hints(Mixed):
-    def test_are_paid_by_old_nodes_to_new_ones_and_the_other_way_round(self):
+    def test_hints_are_delivered_from_old_nodes_to_new_ones_and_vice_versa(self):
         cluster = self.cluster(OLD, NEW, OLD)
-        for absent in (1, 2):  # a new node, owed by old ones; an old one, owed by both
+        for absent in (1, 2):  # First old nodes keep hints for a new node, and then both kinds keep hints for an old node.
             cluster.kill(absent)
             wait_until("it to be down", lambda: cluster.standing(0, absent).state == "down")
             keys = [b"hint-%d-%03d" % (absent, number) for number in range(60)]
@@ -217,7 +218,7 @@ class Hints(Mixed):
 
 
 class Healing(Mixed):
-    def test_an_empty_node_takes_its_place_again_and_is_filled_by_old_and_new_ones(self):
+    def test_an_emptied_node_is_rebuilt_from_old_and_new_nodes(self):
         cluster = self.cluster(OLD, NEW, OLD, cluster__replace_dead_node_after="2 s")
         keys = [b"before-%04d" % number for number in range(500)]
         self.fill(cluster, keys)
@@ -232,7 +233,7 @@ class Healing(Mixed):
 
 
 class Moving(Mixed):
-    def test_a_new_node_takes_the_place_of_an_old_one_among_both(self):
+    def test_a_new_node_replaces_an_old_one_in_a_cluster_of_both_versions(self):
         cluster = self.cluster(OLD, OLD, OLD)
         keys = [b"moved-%04d" % number for number in range(500)]
         self.fill(cluster, keys)
@@ -261,10 +262,10 @@ class Moving(Mixed):
 
 
 class Upgrade(Mixed):
-    long = True  # begins before others (run.py)
-    can_go_back = OLD == LATEST  # also after the last node was upgraded
+    long = True  # run.py starts long classes first.
+    can_go_back = OLD == LATEST  # Whether a downgrade works even after all nodes were upgraded.
 
-    def test_node_by_node_under_load_and_back(self):
+    def test_a_rolling_upgrade_and_downgrade_under_load(self):
         cluster = self.cluster(OLD, OLD, OLD)
         with cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"held", value=b"read before", options=ALL))
@@ -285,7 +286,7 @@ class Upgrade(Mixed):
 
         try:
             turn(0, NEW)
-            turn(0, OLD)  # back, while the others are old
+            turn(0, OLD)  # A downgrade while the other nodes are still old.
             for build in (NEW, OLD, NEW) if self.can_go_back else (NEW,):
                 for number in range(3):
                     turn(number, build)
@@ -304,14 +305,14 @@ class Upgrade(Mixed):
         self.whole(cluster, traffic.acknowledged)
 
     def whole(self, cluster, keys):
-        """All of them are there, at all three nodes. The link to one that has just started may not be up yet."""
+        """Waits until all three nodes can read all keys. The link to a node that has just started may not be up yet."""
         for number in range(3):
             with cluster.store(number) as store:
                 wait_until("all keys at n%d" % (number + 1), lambda store=store: not missing(store, keys, ALL))
         self.equal(cluster)
 
     def tries_the_old_programs(self, cluster, number):
-        """On data of new ones they serve, or refuse it with a sentence; either way it is whole afterwards."""
+        """The old release must either serve data that the new one wrote or refuse it with an error, and must not damage it."""
         daemon = cluster.daemons[number]
         self.assertEqual(cluster.terminate(number), 0)
         daemon.run_by(self.old)
@@ -330,7 +331,7 @@ class Upgrade(Mixed):
 class Latest(Mixed):
     old = LATEST
 
-    def test_nodes_get_their_keys_while_one_knows_none(self):
+    def test_tls_is_enabled_on_new_nodes_while_an_old_node_stays_plaintext(self):
         cluster = self.cluster(OLD, NEW, NEW)
         keys(cluster.workspace, "init", "--cluster", cluster.name)
         for number, daemon in list(enumerate(cluster.daemons))[1:]:

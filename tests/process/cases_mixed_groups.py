@@ -1,4 +1,4 @@
-"""Groups, lists and touches beside a node of 0.6.0, which has none of them (cases_mixed.py)."""
+"""Key groups, lists and touches beside a node of 0.6.0, which has none of them (see cases_mixed.py)."""
 
 import os
 import unittest
@@ -12,7 +12,7 @@ from harness import BUILD, Cli, Workspace, daemon_of, wait_until
 @unittest.skipUnless(os.path.exists(daemon_of(V0_6)), "there are no programs of 0.6.0: run tools/released")
 class BesideAnOlderNode(unittest.TestCase):
     def cluster(self, **settings):
-        """n3 is the older one."""
+        """Starts three nodes, of which n3 runs the older release."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         out = Cluster(workspace, 3, build=V0_6, **SMALL, **settings)
@@ -38,7 +38,7 @@ class BesideAnOlderNode(unittest.TestCase):
             fill(store, "carts", DAYS)
         self.assertEqual(listed(Cli(cluster.daemons[0], build=V0_6), "carts", "--prefix", "ann/"), DAYS, "by the older command")
 
-    def test_ranges_of_keys_in_order_are_right_at_every_node(self):
+    def test_ordered_range_scans_are_correct_on_every_node(self):
         cluster = self.cluster(partitioner__use="ordered")
         keys = ["one-long-beginning-%03d" % number for number in range(200)]
         with cluster.store(0) as store:

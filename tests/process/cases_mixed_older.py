@@ -37,7 +37,7 @@ class UpgradeFrom06(cases_mixed.Upgrade):
 class TooOld(Mixed):
     old = TOO_OLD
 
-    def test_is_refused_with_the_way_out_which_works(self):
+    def test_a_node_that_is_too_old_is_refused_with_an_upgrade_path_that_works(self):
         self.need(V0_6)
         cluster = self.cluster(OLD, OLD, OLD)
         keys = [b"kept-%03d" % number for number in range(100)]
@@ -64,7 +64,7 @@ class TooOld(Mixed):
 class Repeats(Mixed):
     old = V0_6
 
-    def test_records_are_written_once_the_last_node_is_upgraded_and_then_none_goes_back(self):
+    def test_request_ids_are_recorded_once_all_nodes_are_upgraded_which_prevents_a_downgrade(self):
         cluster = self.cluster(OLD, NEW, NEW)
 
         def put(number):
@@ -97,7 +97,7 @@ class Repeats(Mixed):
 class Serial(Mixed):
     old = V0_6
 
-    def test_such_a_table_is_refused_until_the_last_node_is_upgraded(self):
+    def test_a_serial_table_is_refused_until_the_last_node_is_upgraded(self):
         cluster = self.cluster(NEW, NEW, OLD)
         for daemon in cluster.daemons:
             done = Cli(daemon)("table", "create", "seats", "--resolver", "serial")
@@ -117,7 +117,7 @@ class Serial(Mixed):
 class Keys(UnderLoad, Mixed):
     old = V0_6
 
-    def test_are_renewed_and_of_another_authority_beside_a_node_that_needs_a_reload(self):
+    def test_certificates_and_the_ca_are_renewed_beside_an_old_node_that_needs_a_reload(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)
@@ -132,7 +132,7 @@ class Keys(UnderLoad, Mixed):
         self.assertRegex(said, r"from the latest step:\s+clients of n1 \(its version does not report clients; upgrade it\)")
         cluster.wait_settled()
 
-    def test_rights_wait_for_the_last_node_and_released_clients_go_on_while_the_cluster_closes(self):
+    def test_permissions_wait_for_the_last_upgrade_and_old_clients_work_while_the_cluster_is_restricted(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)

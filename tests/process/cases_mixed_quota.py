@@ -9,7 +9,7 @@ from harness import Cli, wait_until
 class Quotas(Beside08):
     old = OLD
 
-    def test_wait_for_the_upgrade_and_bind_the_released_command(self):
+    def test_quotas_wait_for_the_upgrade_and_also_apply_to_the_released_cli(self):
         cluster = self.cluster(NEW, NEW, OLD)
         cli = Cli(cluster.daemons[0])
         for words in ("alter", "default", "--quota-bytes", "1"), ("create", "more", "--deletion-protection"):

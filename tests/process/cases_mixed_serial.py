@@ -41,7 +41,7 @@ class NodeDiscovery(Beside08):
 
 
 class Doubling(Beside08):
-    def test_waits_for_the_upgrade_and_survives_a_downgrade(self):
+    def test_doubling_waits_for_the_upgrade_and_survives_a_downgrade(self):
         cluster = self.cluster(NEW, NEW, OLD)
         keys = [b"doubled-%03d" % number for number in range(200)]
         self.fill(cluster, keys)
@@ -60,7 +60,7 @@ class Doubling(Beside08):
 
 
 class SlowRequests(Beside08):
-    def test_an_older_replica_is_named_without_a_cause(self):
+    def test_a_slow_older_replica_is_reported_without_a_cause(self):
         cluster = self.cluster(NEW, NEW, OLD)
         cli = Cli(cluster.daemons[1])
         with cluster.store(0) as store:
@@ -73,9 +73,9 @@ class SlowRequests(Beside08):
 
 
 class SerialTables(Beside08):
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
 
-    def test_stay_linearizable_during_a_rolling_upgrade_and_a_rolling_downgrade(self):
+    def test_serial_tables_stay_linearizable_during_a_rolling_upgrade_and_downgrade(self):
         cluster = self.cluster(OLD, OLD, OLD)
         table = seats.create(cluster, "seats")
         resting = {key: table.put_if(key, key) for key in (b"resting-%d" % number for number in range(12))}
@@ -128,7 +128,7 @@ class SerialTables(Beside08):
 
 
 class KeyGroups(Beside08):
-    def test_are_listed_touched_and_removed_by_both_commands_at_both_nodes(self):
+    def test_groups_are_listed_touched_and_removed_with_either_cli_on_either_node(self):
         cluster = self.cluster(OLD, NEW, OLD)
         create(cluster, "carts", "--group-by", "/")
         for number, build in (0, NEW), (1, V0_8), (1, NEW):
@@ -193,7 +193,7 @@ class Commands(Beside08):
 class Permissions(UnderLoad, Beside08):
     long = True
 
-    def test_hold_at_old_and_new_nodes_whichever_granted_them_and_after_going_back(self):
+    def test_permissions_hold_on_old_and_new_nodes_whichever_granted_them_and_after_a_downgrade(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_8, **SMALL)
@@ -261,7 +261,7 @@ class LostMajorityOfOlderNodes(Recovering, Beside08):
         self.nothing_lost(cluster, KEYS, "wide")
         self.assertFalse(cluster.knows(0, "theirs"))
 
-    def test_half_of_the_nodes_go_on_beside_an_older_survivor(self):
+    def test_half_of_the_nodes_recover_although_one_survivor_is_older(self):
         cluster = self.cluster(NEW, OLD, OLD, OLD)
         self.fill_table(cluster, "default")
         self.apply(cluster, *self.lose(cluster, 2), "--allow", "no-majority", "--allow", "few-nodes")

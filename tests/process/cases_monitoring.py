@@ -1,4 +1,4 @@
-"""The port for monitoring: /metrics, /health and /ready, and the nodes whose port is taken."""
+"""The HTTP port: /metrics, /health and /ready, and what a node does if the port is in use."""
 
 import contextlib
 import os
@@ -22,7 +22,7 @@ QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
 
 
 def count(found, name, **labels):
-    """The sum of all series of a metric with these labels."""
+    """Returns the sum of all series of a metric that have these labels."""
     wanted = ['%s="%s"' % label for label in labels.items()]
     return sum(value for (metric, given), value in found.items() if metric == name and all(one in given for one in wanted))
 
@@ -70,14 +70,14 @@ class Metrics(unittest.TestCase):
             return count(found, "ashlar_nodes", state="alive") + count(found, "ashlar_nodes", state="slow"), found["ashlar_ready", ""]
         wait_until("all nodes to be up", lambda: nodes() == (3, 1))
 
-    def test_prometheus_finds_nothing_to_mend(self):
+    def test_promtool_accepts_the_metrics_and_the_rules(self):
         need_prometheus()
         page = ask(self.cluster.daemons[1].http_port, "/metrics")[2]
         for words, given in ((["check", "metrics"], page), (["check", "rules", RULES], "")):
             done = subprocess.run(["promtool", *words], input=given, capture_output=True, text=True)
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
 
-    def test_every_counter_and_all_that_dashboard_and_rules_name_is_a_metric(self):
+    def test_every_counter_and_every_name_in_the_dashboard_and_rules_is_a_metric(self):
         cli = Cli(self.cluster.daemons[2])
         self.assertEqual(cli("table", "alter", "default", "--quota-bytes", "1GiB").returncode, 0)
         wait_until("the usage of the quota", lambda: any(name == "ashlar_table_quota_bytes" for name, _ in metrics(self.cluster.daemons[2])))
@@ -94,7 +94,7 @@ class Metrics(unittest.TestCase):
 
 
 def released_names(cluster):
-    """What scripts and alerts can ask of a cluster's first node, as the lines of tests/released/*/counters.txt."""
+    """Returns the counters and metrics of the first node, in the format of tests/released/*/counters.txt."""
     page = ask(cluster.daemons[0].http_port, "/metrics")[2]
     types = dict(line.split()[2:] for line in page.splitlines() if line.startswith("# TYPE "))
     return {"status %s %s" % (fact.name, fact.renamed_to or "-") for fact in cluster.status(0, True).counters} | {
@@ -103,20 +103,20 @@ def released_names(cluster):
 
 
 class ReleasedNames(unittest.TestCase):
-    def test_each_counter_and_metric_of_the_last_release_is_there(self):
+    def test_every_counter_and_metric_of_the_last_release_still_exists(self):
         with open(os.path.join(ROOT, "tests", "released", "6073c339", "counters.txt"), encoding="utf-8") as text:
             wanted = set(text.read().splitlines())
         self.assertGreater(len(wanted), 300)
         with Workspace() as workspace:
             cluster = Cluster(workspace, 2, **QUICK).start()
-            # Some appear with the first measurement.
+            # Some metrics appear only after their first measurement.
             with contextlib.suppress(AssertionError):
                 wait_until("all names", lambda: wanted <= released_names(cluster))
             self.assertEqual(wanted - released_names(cluster), set())
 
 
 class FromTheStart(unittest.TestCase):
-    """What monitoring can compare only if it is there before anything happens, and stays as it was."""
+    """Metrics that are useful only if they exist from the start and stay stable."""
 
     @classmethod
     def setUpClass(cls):
@@ -134,11 +134,11 @@ class FromTheStart(unittest.TestCase):
             values = {value for (metric, given), value in found.items() if metric == name and all(one in given for one in labels)}
             self.assertEqual(values, {0}, "%s{%s}" % (name, selector))
 
-    def test_the_start_does_not_move(self):
+    def test_the_start_time_is_constant(self):
         seen = set()
         for _ in range(5):
             seen.add(metrics(self.daemon)["process_start_time_seconds", ""])
-            time.sleep(0.11)  # a page is made ten times a second
+            time.sleep(0.11)  # The node caches the page for 100 ms.
         self.assertEqual(len(seen), 1, seen)
         self.assertLess(abs(seen.pop() - time.time()), 3600)
 
@@ -153,17 +153,17 @@ class FromTheStart(unittest.TestCase):
         wait_until("10 syncs, one for each put", lambda: syncs() >= before + 10)
         self.assertGreater(metrics(self.daemon)["ashlar_log_sync_duration_seconds_sum", ""], 0)
 
-    def test_open_files_and_their_limit(self):
+    def test_open_files_and_their_limit_are_reported(self):
         files = "/proc/%d/fd" % self.daemon.process.pid
         wait_until("the number of open files", lambda: metrics(self.daemon)["process_open_fds", ""] == len(os.listdir(files)))
         self.assertEqual(metrics(self.daemon)["process_max_fds", ""],
                          resource.prlimit(self.daemon.process.pid, resource.RLIMIT_NOFILE)[0])
 
-    def test_a_problem_is_one_wherever_it_is_told(self):
+    def test_a_problem_shows_in_both_the_status_and_the_metric(self):
         cluster = Cluster(self.workspace, 3, **QUICK).start()
 
         def told():
-            """By status and by the metric, which is a moment older at most."""
+            """Returns the health according to the status and to the metric, which may lag by a moment."""
             found = Cli(cluster.daemons[0]).json("status")[1]
             return found["health"], metrics(cluster.daemons[0])["ashlar_problem", ""]
 
@@ -180,7 +180,7 @@ class Pages(unittest.TestCase):
     def node(self, name="node1", **settings):
         return self.workspace.daemon(name, **{"listen__http": "127.0.0.1:0", **settings})
 
-    def test_pages_and_what_is_none(self):
+    def test_the_pages_respond_and_unknown_requests_are_refused(self):
         port = self.node().start().http_port
         self.assertEqual(ask(port, "/health")[::2], (200, "ok: the process is running\n"))
         wait_until("the node to be ready", lambda: ask(port, "/ready")[0] == 200)
@@ -191,8 +191,8 @@ class Pages(unittest.TestCase):
         self.assertEqual(ask(port, "/nothing")[0], 404)
         self.assertEqual(ask(port, "/metrics", "POST")[0], 405)
 
-    def test_a_node_that_starts_works_but_is_not_ready(self):
-        """Its start waits for a file that is a pipe without a writer, as it would for a long log."""
+    def test_a_starting_node_is_alive_but_not_ready(self):
+        """A named pipe without a writer blocks the start, as replaying a long commit log would."""
         daemon = self.node().start()
         self.assertEqual(daemon.terminate(), 0)
         daemon.settings["listen.http"] = "127.0.0.1:%d" % daemon.http_port
@@ -218,7 +218,7 @@ class Pages(unittest.TestCase):
             answers.add(page("/health"))
         self.assertLessEqual(answers, {(200, "ok: the process is running\n")}, "the port has passed to the event loop unnoticed")
 
-    def test_a_node_without_a_ring_works_but_is_not_ready(self):
+    def test_a_node_without_a_ring_is_alive_but_not_ready(self):
         port = self.node(cluster__initial_size=3, listen__peers="127.0.0.1:0", listen__background="127.0.0.1:0").start().http_port
         self.assertEqual(ask(port, "/health")[0], 200)
         status, _, text = ask(port, "/ready")
@@ -267,7 +267,7 @@ class Pages(unittest.TestCase):
         daemon.start()
         wait_until("the node to be ready", lambda: ask(daemon.http_port, "/ready")[0] == 200)
 
-    def test_a_load_balancer_hears_of_a_stop_before_clients_do(self):
+    def test_a_load_balancer_learns_of_a_shutdown_before_clients_do(self):
         daemon = self.node(node__stop_delay="1 h").start()
         wait_until("the node to be ready", lambda: ask(daemon.http_port, "/ready")[0] == 200)
         daemon.process.send_signal(signal.SIGTERM)
@@ -280,7 +280,8 @@ class Pages(unittest.TestCase):
         asked_at = 0.0
 
         def asked_again():
-            """One too soon after the first is ignored; one more than needed ends the process at once."""
+            """Signals every five seconds, because a signal soon after the first is ignored and one too many ends the process at
+            once."""
             nonlocal asked_at
             if time.monotonic() - asked_at > 5:
                 daemon.process.send_signal(signal.SIGTERM)
@@ -290,12 +291,12 @@ class Pages(unittest.TestCase):
         wait_until("a second signal to end the wait", asked_again)
         self.assertEqual(daemon.process.wait(60), 0)
 
-    def test_strangers_on_the_port_hinder_nobody(self):
+    def test_idle_and_malformed_connections_do_not_hinder_other_clients(self):
         daemon = self.node().start()
         crowd = [socket.create_connection(("127.0.0.1", daemon.http_port)) for _ in range(60)]
         self.addCleanup(lambda: [one.close() for one in crowd])
         for one in crowd[-10:]:
-            one.sendall(b"GET /metrics HTTP/1.1\r\nHost: a")  # and no more
+            one.sendall(b"GET /metrics HTTP/1.1\r\nHost: a")  # The request is never completed.
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea"))
         self.assertEqual(ask(daemon.http_port, "/health")[0], 200)
@@ -334,7 +335,7 @@ class Ports(unittest.TestCase):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
 
-    def test_nodes_whose_configuration_knows_no_such_port_run_side_by_side(self):
+    def test_nodes_with_the_default_http_port_run_side_by_side(self):
         nodes = [self.workspace.daemon("n%d" % number).start() for number in range(3)]
         without = [node for node in nodes if node.http_port is None]
         self.assertGreaterEqual(len(without), 2)
@@ -344,7 +345,7 @@ class Ports(unittest.TestCase):
             with Store(node.client_port) as store:
                 store.put(PutRequest(table="default", key=b"cup", value=b"tea"))
 
-    def test_a_port_that_was_set_and_is_taken_stops_the_start_before_anything_is_changed(self):
+    def test_a_configured_port_in_use_stops_the_start_before_anything_is_changed(self):
         first = self.workspace.daemon("first", listen__http="127.0.0.1:0").start()
         second = self.workspace.daemon("second", listen__http="127.0.0.1:%d" % first.http_port)
         second.settings["listen.http"] = "127.0.0.1:0"
@@ -363,16 +364,16 @@ class Ports(unittest.TestCase):
         for folder, _, names in os.walk(daemon.data):
             for name in names:
                 with open(os.path.join(folder, name), "rb") as file:
-                    if name != "lock":  # it has the number of the last process
+                    if name != "lock":  # The lock file holds the PID of the last process.
                         out[os.path.join(folder, name)] = file.read()
         return out
 
-    def test_no_port(self):
+    def test_the_http_port_can_be_disabled(self):
         daemon = self.workspace.daemon(listen__http="").start()
         self.assertIsNone(daemon.http_port)
         self.assertNotIn("health checks", daemon.log())
 
-    def test_beyond_this_machine_only_with_plain_words(self):
+    def test_listening_beyond_loopback_without_tls_needs_explicit_consent(self):
         daemon = self.workspace.daemon(listen__http="0.0.0.0:0")
         code, said = daemon.refuses()
         self.assertEqual(code, 2)
@@ -380,7 +381,7 @@ class Ports(unittest.TestCase):
         self.assertIn("insecure_without_tls", said)
 
 
-# What Debian's package has in front, whose mode does not suit Thrift.
+# The defaults of Debian's package, whose HTTP mode does not suit Thrift.
 HAPROXY_DEFAULTS = """defaults
     mode http
     timeout connect 5000
@@ -391,7 +392,7 @@ HAPROXY_DEFAULTS = """defaults
 
 @unittest.skipUnless(shutil.which("haproxy"), "haproxy is not installed: tools/setup monitoring installs it")
 class LoadBalancer(unittest.TestCase):
-    def test_the_lines_of_the_manual_lead_clients_to_nodes_that_are_ready(self):
+    def test_the_haproxy_configuration_of_the_manual_routes_to_ready_nodes(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         keys = workspace.file("keys")

@@ -85,9 +85,9 @@ class OnThreeNodes(EachLibrary):
 
 
 class OneNameForSeveralNodes(unittest.TestCase):
-    long = True  # It waits for the node that hangs.
+    long = True  # The case waits for the node that hangs.
 
-    def test_a_node_that_hangs_or_has_not_joined_is_passed_over(self):
+    def test_a_node_that_hangs_or_has_not_joined_is_skipped(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         node = workspace.daemon().start()
@@ -124,7 +124,7 @@ class Bundle(unittest.TestCase):
         return [pathlib.Path(folder, name).read_text() for name in ("authority.crt", "client.crt", "client.key")]
 
     def outcome(self, command, bundle, folder, **options):
-        """The error of `connect`, or else the result of a get."""
+        """Returns the error of `connect`, or else the result of a get."""
         program = Program(["env", "ASHLAR_TLS_BUNDLE=" + bundle, "ASHLAR_TLS_DIR=" + folder, *command])
         try:
             said = program.told({"do": "connect", "nodes": [self.daemon.endpoint], "timeout_ms": 30_000, **options})
@@ -132,7 +132,7 @@ class Bundle(unittest.TestCase):
         finally:
             program.stop()
 
-    def test_each_form_wins_over_the_directory(self):
+    def test_each_form_of_the_bundle_takes_precedence_over_the_directory(self):
         ca, certificate, key = self.parts(self.right)
         text = key + self.parts(self.others)[0] + certificate + ca
         forms = (ca + certificate + key, " \n" + text.replace("\n", "\r\n") + " ", text.replace("\n", "\\n"), text.replace("\n", "\\r\\n"),
@@ -145,12 +145,12 @@ class Bundle(unittest.TestCase):
             for at, form in enumerate(forms):
                 self.assertIn("ok", self.outcome(command, form, self.others), (name, at))
 
-    def test_an_option_wins_over_it_and_an_empty_one_is_unset(self):
+    def test_an_option_takes_precedence_over_the_bundle_and_an_empty_bundle_is_ignored(self):
         for name, command in both():
             self.assertIn("ok", self.outcome(command, "no bundle!", self.others, tls=self.right), name)
             self.assertIn("ok", self.outcome(command, " \n", self.right), name)
 
-    def test_a_bad_one_is_refused_and_not_quoted(self):
+    def test_a_bad_bundle_is_refused_and_not_quoted_in_the_error(self):
         ca, certificate, key = self.parts(self.right)
         bad = {"/secret/bundle.pem": "neither PEM", ca + certificate: "no private key", certificate + key: "no CA", ca + key: "no certificate that belongs",
                ca + certificate + self.parts(self.others)[2]: "no certificate that belongs", ca + certificate + key[:-40]: "incomplete",

@@ -1,6 +1,8 @@
-"""The packages on bare roots: installation, service, removal, purge, and an upgrade and the way back under load.
+"""The packages in minimal root file systems: installation, the service, removal, purging, and an upgrade and downgrade under
+load.
 
-tools/package makes what they install, and runs them with ASHLAR_PACKAGES=all; "short" runs what tools/check has time for.
+tools/package builds the packages and runs these cases with ASHLAR_PACKAGES=all. The value "short" selects those that tools/check
+has time for.
 """
 
 import contextlib
@@ -24,7 +26,7 @@ CONFIGURATION = "/etc/ashlar/ashlar.yaml"
 
 
 def load_tests(_loader, cases, _pattern):
-    """None in an ordinary run of the process tests."""
+    """An ordinary run of the process tests skips all of these cases."""
     return unittest.TestSuite() if WANTED == "no" else cases
 
 
@@ -39,7 +41,7 @@ class Packages(unittest.TestCase):
         self.addCleanup(self.workspace.close)
 
     def offer(self):
-        """The packages on a web server, signed with a new key."""
+        """Publishes the packages on a local web server, signed with a new key."""
         keyring = clean_environment(GNUPGHOME=self.workspace.file("gnupg"))
         os.mkdir(keyring["GNUPGHOME"], 0o700)
         self.addCleanup(run, "gpgconf", "--kill", "all", env=keyring)
@@ -54,7 +56,7 @@ class Packages(unittest.TestCase):
 
 
 class Installed(Packages):
-    def test_serves_on_loopback_and_keeps_its_data_until_it_is_purged(self):
+    def test_the_node_serves_on_loopback_and_keeps_its_data_until_a_purge(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
         root.start()
@@ -80,7 +82,7 @@ class Installed(Packages):
         for place in ("/var/lib/ashlar", "/etc/ashlar"):
             self.assertFalse(os.path.exists(root.file(place)), place)
 
-    def test_a_purge_deletes_behind_mounts_and_goes_on(self):
+    def test_a_purge_empties_mount_points_and_finishes(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar-server"))
         engine = root.file("/var/lib/ashlar/engine")
@@ -96,7 +98,7 @@ class Installed(Packages):
         self.assertEqual((os.listdir(engine), os.listdir(root.file("/etc/ashlar"))), ([], []))
         self.assertNotIn("ashlar-server", root.run("dpkg-query", "--show"))
 
-    def test_they_have_the_manual_and_the_changes(self):
+    def test_they_contain_the_manual_and_the_changelog(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
         for package in ("ashlar", "ashlar-server"):
@@ -108,8 +110,8 @@ class Installed(Packages):
             for page in [*named, "README.md", "internals/protocols.md"]:
                 self.assertTrue(os.path.exists(root.file(pages + page)), page)
 
-    def test_they_need_few_others(self):
-        """Debian's library of Thrift would bring Qt, which is larger than all the rest."""
+    def test_they_have_few_dependencies(self):
+        """Debian's Thrift library would pull in Qt, which is larger than everything else together."""
         words = ["--no-" + kind for kind in ("recommends", "suggests", "conflicts", "breaks", "replaces", "enhances")]
         found = run("apt-cache", "depends", "--recurse", *words, *needed(debs(PACKAGES, "ashlar", "ashlar-server")))
         self.assertIn("\nlibzmq5\n", "\n" + found)
@@ -160,7 +162,7 @@ class Service(Packages):
         for deb in debs(PACKAGES, "ashlar", "ashlar-server"):
             shutil.copy(deb, root.file("/root"))
         with contextlib.suppress(FileNotFoundError):
-            os.remove(root.file("/usr/sbin/policy-rc.d"))  # images of containers forbid services with it
+            os.remove(root.file("/usr/sbin/policy-rc.d"))  # Container images use this file to forbid starting services.
         booted = machine.Machine(root.path)
         self.addCleanup(booted.close)
         return booted
@@ -182,7 +184,7 @@ class Service(Packages):
         booted("systemctl", "start", "ashlard")
         self.assertEqual(self.install(booted), "active", "the note of the last upgrade counts no more")
 
-        # The old program goes on until the new one is there, also where somebody started it by hand.
+        # A node that is running is restarted by an upgrade even if its unit is disabled.
         booted("systemctl", "disable", "ashlard")
         self.assertEqual(self.install(booted), "active")
 
@@ -192,7 +194,7 @@ class Service(Packages):
         self.assertEqual(starts(), 5, "one start for each time")
         booted("systemctl", "enable", "ashlard")
 
-        # One that could not start is tried again, since the new version may be able to.
+        # A node that failed to start is started again, because the new version may succeed.
         booted.write("/etc/ashlar/conf.d/x.yaml", "no_such: {thing: 1}\n")
         self.assertEqual(self.install(booted), "failed")
         booted("rm", "/etc/ashlar/conf.d/x.yaml")
@@ -211,8 +213,8 @@ class Service(Packages):
 
 
 class Tool(unittest.TestCase):
-    def test_one_kind_of_package_leaves_the_other(self):
-        """tools/package itself, beside programs that only make the files."""
+    def test_building_one_kind_of_package_keeps_the_other_kind(self):
+        """Runs tools/package itself, with stubs of the build tools that only create the files."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         for directory in ("tools", "packaging/rpm", "bin", "build"):
@@ -242,9 +244,9 @@ class Tool(unittest.TestCase):
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Offered(Packages):
-    def test_apt_installs_them_from_a_web_server_by_the_lines_of_the_manual(self):
+    def test_apt_installs_them_from_a_web_server_with_the_commands_of_the_manual(self):
         root = Root(self.workspace, over="curl")
-        os.remove(root.file("/etc/apt/sources.list"))  # no mirror can be reached
+        os.remove(root.file("/etc/apt/sources.list"))  # No mirror is reachable.
         root.write("/etc/apt/apt.conf.d/no-terminal", 'Dpkg::Use-Pty "false";\n')
         said = root.run("bash", "-ec", self.offer().lines("apt install"))
         self.assertNotRegex(said, "(?m)^[WE]: ")
@@ -254,11 +256,12 @@ class Offered(Packages):
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Author(Packages):
     def test_the_template_becomes_a_package_that_loads(self):
-        """With nothing but ashlar-dev and the tools it recommends."""
+        """The root has only ashlar-dev and the tools that it recommends."""
         root = Root(self.workspace, over="author")
         root.install(debs(PACKAGES, "ashlar-dev"))
         root.run("cp", "-r", "/usr/share/ashlar/template", "/root/plugin")
-        root.run("sh", "-c", "cd /root/plugin && dpkg-buildpackage --build=binary --no-sign 2>&1")  # runs the contract suite
+        # The build also runs the contract suite.
+        root.run("sh", "-c", "cd /root/plugin && dpkg-buildpackage --build=binary --no-sign 2>&1")
         plugin, = glob.glob(root.file("/root/ashlar-failure-detector-fixed-timeout_1.0.0_*.deb"))
         mine = self.workspace.file("mine.deb")
         shutil.copy(plugin, mine)
@@ -333,7 +336,8 @@ class Upgrade(Packages):
     long = True
 
     def node(self, number):
-        """A node of three, at an address of its own on loopback, with the released packages and their names of settings."""
+        """Installs one of three nodes on its own loopback address, with the released packages and the setting names of that
+        release."""
         root = Root(self.workspace, "n%d" % (number + 1), over="released")
         address = "127.0.0.%d" % (number + 1)
         root.write("/etc/ashlar/conf.d/cluster.yaml", """
@@ -345,7 +349,7 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
         return root
 
     def settled(self, nodes):
-        """All alive, no hints pending: as the manual says before the next node."""
+        """Waits until all nodes are up and no hints are pending, as the manual advises before the next restart."""
         for number in range(len(nodes)):
             with Operator(7312, "127.0.0.%d" % (number + 1)) as operator:
                 wait_until("a settled cluster", lambda: self.is_settled(operator.status(admin.StatusRequest())))
@@ -355,7 +359,7 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
         return status.epoch > 0 and len(status.nodes) == 3 and all(
             node.state == "alive" and node.hints_owed == 0 for node in status.nodes)
 
-    def test_node_by_node_under_load_and_back(self):
+    def test_a_rolling_upgrade_and_downgrade_under_load(self):
         self.released = debs(RELEASED)
         today = debs(PACKAGES, "ashlar", "ashlar-server")
         nodes = [self.node(number) for number in range(3)]
@@ -368,7 +372,8 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
         traffic = Traffic([lambda at=at: contextlib.closing(Client(endpoints[at:] + endpoints[:at])) for at in range(3)], "upgrade")
 
         def turn(node, packages):
-            """The running program goes on while the packages are unpacked, and is restarted once, as the package does it."""
+            """The node keeps running while the packages are unpacked and is then restarted once, as the package scripts would
+            do."""
             node.install(packages)
             self.assertEqual(node.stop(), 0)
             node.start()

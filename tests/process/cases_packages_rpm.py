@@ -1,4 +1,4 @@
-"""The .rpm packages on a bare root, by rpm and by dnf. tools/package --test runs these cases."""
+"""Installs the .rpm packages in a minimal root file system, with rpm and with dnf. tools/package --test runs these cases."""
 
 import glob
 import os
@@ -27,13 +27,13 @@ Its files, for rpm to find what packages need.
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Rpm(Packages):
-    """Into a root whose database of packages is rpm's, and which has none of the libraries that differ between distributions."""
+    """The root has an RPM database, and none of the libraries that differ between distributions."""
 
     def rpm(self, root, *words):
         return run("rpm", "--root", root.path, "--force-debian", *words)
 
     def register(self, root):
-        """A package of what is there, so that rpm itself says whether anything is missing."""
+        """Registers the root's existing files as a package, so that rpm itself checks the dependencies."""
         tree, spec = self.workspace.file("bare"), self.workspace.file("bare.spec")
         libraries = "/usr/lib/x86_64-linux-gnu"
         os.makedirs(tree + libraries)
@@ -51,7 +51,7 @@ class Rpm(Packages):
             "--define", "_binary_payload w0.gzdio", "--buildroot", tree, "--noclean", spec)
         self.rpm(root, "--install", "--justdb", self.workspace.file("bare.rpm"))
 
-    def test_serves_and_leaves_its_data(self):
+    def test_the_node_serves_and_removal_keeps_its_data(self):
         root = Root(self.workspace)
         self.register(root)
         version = os.path.basename(debs(PACKAGES, "ashlar")[0]).split("_")[1]
@@ -68,7 +68,7 @@ class Rpm(Packages):
         self.assertFalse(os.path.exists(root.file("/usr/sbin/ashlard")))
         self.assertTrue(os.path.exists(root.file("/var/lib/ashlar/ledger")))
 
-    def test_dnf_installs_them_from_a_web_server_by_the_lines_of_the_manual(self):
+    def test_dnf_installs_them_from_a_web_server_with_the_commands_of_the_manual(self):
         root = Root(self.workspace)
         self.register(root)
         os.makedirs(root.file("/etc/yum.repos.d"))

@@ -1,4 +1,5 @@
-"""A plugin is added, upgraded and removed node by node while clients write, and a node whose plugin cannot work beside the others is named."""
+"""A plugin is added, upgraded and removed node by node while clients write, and a node with an incompatible plugin is
+reported."""
 
 import glob
 import os
@@ -16,13 +17,15 @@ SOURCE = os.path.join(ROOT, "interfaces", "template", "kinds", "conflict_resolve
 
 @unittest.skipIf(SANITIZER != "none", "the plugin is built without one")
 class NodeByNode(WholeCluster):
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
 
     def folder(self, name, **changes):
-        """The plugins of the build and, with `changes` of its source, one more: the resolver `greatest`."""
+        """Returns a directory with the plugins of the build and the resolver `greatest`, compiled with `changes` to its
+        source."""
         path = self.cluster.workspace.file(name)
         os.mkdir(path)
-        for module in glob.glob(plugin_directory() + "/*.so"):  # what else is there a compiler may be changing
+        # Copy only the modules, because a compiler may be writing other files there.
+        for module in glob.glob(plugin_directory() + "/*.so"):
             shutil.copy(module, path)
         shutil.copy(self.compiled(**changes), path + "/conflict_resolver_greatest.so")
         return path
@@ -42,7 +45,7 @@ class NodeByNode(WholeCluster):
         subprocess.run(["g++", "-std=c++20", "-shared", "-fPIC", "-fvisibility=hidden", "-ffp-contract=off",
                         "-Wl,--version-script=" + names, "-I" + ROOT + "/interfaces", "-I" + BUILD + "/interfaces/generated",
                         self.cluster.workspace.file(name + ".cc", text), "-lxxhash", "-o", module],
-                       check=True, timeout=10 * PATIENCE_S)  # beside the build of all else
+                       check=True, timeout=10 * PATIENCE_S)  # A build of everything else may be running at the same time.
         os.chmod(module, 0o755)
         return module
 
@@ -52,7 +55,8 @@ class NodeByNode(WholeCluster):
         self.cluster.restart(number)
 
     def roll(self, folder):
-        """To each node in turn, once all are well; every node then takes writes, and none is called down."""
+        """Restarts each node in turn with this plugin directory. After each restart, every node must accept writes and report no
+        node as down."""
         for number in reversed(range(len(self.cluster))):
             self.restart(number, folder)
             self.cluster.wait_settled()
@@ -71,7 +75,7 @@ class NodeByNode(WholeCluster):
 
     def test_a_resolver_is_added_upgraded_and_removed_under_load(self):
         first, second = self.folder("first"), self.folder("second", version='"1.1.0"')
-        traffic = Traffic(self.cluster.stores(0), "plugins")  # of a node that is restarted last
+        traffic = Traffic(self.cluster.stores(0), "plugins")  # The traffic goes to the node that is restarted last.
         try:
             self.restart(2, first)
             self.cluster.wait_settled()
@@ -129,7 +133,7 @@ class NodeByNode(WholeCluster):
         self.cluster.restart(number)
         self.cluster.wait_settled()
 
-    def test_a_node_with_another_format_is_named_and_not_called_down(self):
+    def test_a_node_with_another_plugin_format_is_reported_as_rejected_not_as_down(self):
         first, other = self.folder("one-format"), self.folder("another-format", format="(name), 2}")
         self.roll(first)
         cli = Cli(self.cluster.daemons[0])

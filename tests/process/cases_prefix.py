@@ -1,4 +1,4 @@
-"""What `meson install` installs, moved to another place; and the contracts as a subproject of somebody's plugin."""
+"""The files of `meson install` work after being moved, and a plugin project can use the contracts as a Meson subproject."""
 
 import json
 import os
@@ -16,7 +16,7 @@ KINDS = ("partitioner", "replicator", "failure_detector", "conflict_resolver", "
 
 @unittest.skipIf(SANITIZER != "none", "the plain build is what is installed")
 class Prefix(unittest.TestCase):
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
 
     def setUp(self):
         self.workspace = Workspace()
@@ -31,7 +31,7 @@ class Prefix(unittest.TestCase):
 
     def test_an_installation_serves_and_builds_plugins_wherever_it_is_moved(self):
         staged, prefix = self.workspace.file("staged"), self.workspace.file("elsewhere/ashlar")
-        # tools/test begins when the programs are built, and builds the rest meanwhile.
+        # tools/test starts the tests once the programs are built, and builds the other targets meanwhile.
         listed = json.loads(self.run_all(["meson", "introspect", "--installed", BUILD]))
         targets = json.loads(self.run_all(["meson", "introspect", "--targets", BUILD]))
         linked = {one["filename"][0] for one in targets if one["type"] in ("executable", "shared module", "shared library")}
@@ -45,7 +45,8 @@ class Prefix(unittest.TestCase):
         libraries = next(path for path, folders, _ in os.walk(prefix) if "pkgconfig" in folders)
 
         installed = {"PATH": prefix + "/bin:" + os.environ["PATH"], "PKG_CONFIG_PATH": libraries + "/pkgconfig"}
-        few_seeds = "--seed 2 --seeds 4"  # those in which the ring keeps changing take minutes with the template's many claims
+        # Seeds with frequent ring changes take minutes, because the template's partitioner makes many claims.
+        few_seeds = "--seed 2 --seeds 4"
         for kind in KINDS:
             project = self.workspace.file(kind)
             test = ["meson", "test", "-C", project + "/build", "--print-errorlogs", "--timeout-multiplier", "10"]
@@ -57,7 +58,7 @@ class Prefix(unittest.TestCase):
             if shutil.which("dh_gencontrol"):
                 self.check_package(kind, project, installed)
 
-        # Without a setting that names the plugins.
+        # The server must find its plugins without plugins.directory.
         daemon = self.workspace.daemon(**{kind + "__use": "my_own" for kind in KINDS})
         del daemon.settings["plugins.directory"]
         daemon.command[0] = prefix + "/sbin/ashlard"
@@ -73,7 +74,7 @@ class Prefix(unittest.TestCase):
             self.assertEqual([bid.value for bid in store.get(GetRequest(table="default", key=b"lot-7:bid")).values], [b"1250"])
 
     def check_package(self, kind, project, installed):
-        """The package depends on the contract of the plugin's kind, and on no other."""
+        """Asserts that the package depends on the contract of the plugin's kind, and on no other."""
         name = "ashlar-%s-my-own" % kind.replace("_", "-")
         staged = os.path.join(project, "debian", name, "usr/lib/here/ashlar/plugins")
         os.makedirs(staged)
@@ -83,7 +84,7 @@ class Prefix(unittest.TestCase):
         with open(os.path.join(project, "debian", name, "DEBIAN", "control"), encoding="utf-8") as control:
             self.assertIn("Depends: %s\n" % contract, control.read())
 
-    def test_what_cannot_be_a_plugin_is_refused(self):
+    def test_invalid_arguments_of_the_template_script_are_refused(self):
         for words, said in ((["detector", "mine"], "unknown kind detector: use partitioner, "),
                             (["replicator", "My-own"], "the name 'My-own' must begin with a letter"),
                             (["replicator"], "KIND and NAME are required"), (["replicator", "mine", self.workspace.path], "exists")):
@@ -94,11 +95,11 @@ class Prefix(unittest.TestCase):
 
     def test_a_project_takes_the_contracts_from_a_git_repository(self):
         project = self.workspace.file("plugin")
-        shutil.copytree(TEMPLATE, project)  # which is a project by itself
+        shutil.copytree(TEMPLATE, project)  # The template is a complete project.
         os.mkdir(project + "/subprojects")
         with open(project + "/subprojects/ashlar.wrap", "w") as wrap:
             wrap.write("[wrap-git]\nurl = file://%s\nrevision = HEAD\n[provide]\ndependency_names = ashlar-plugin\n" % ROOT)
-        # No library of the server is found.
+        # Hide the server's dependencies, which a plugin must not need.
         self.run_all(["meson", "setup", "--buildtype=plain", project + "/build", project], ["ninja", "-C", project + "/build"],
                      PKG_CONFIG_LIBDIR="/nowhere", CMAKE_PREFIX_PATH="/nowhere")
         self.assertTrue(os.path.exists(os.path.join(project, "build", "failure_detector_fixed_timeout.so")))

@@ -35,7 +35,7 @@ class Expiry(unittest.TestCase):
             store.create_table("limits", resolver="serial", admin=cls.node.admin_endpoint, timeout=60)
             store.create_table("short", resolver="serial", ttl=7200, admin=cls.node.admin_endpoint, timeout=60)
 
-    def test_an_increment_tells_when_the_counter_expires_and_gives_it_an_expiry(self):
+    def test_an_increment_reports_when_the_counter_expires_and_gives_it_an_expiry(self):
         def hours(result):
             return result.expires_in and round(result.expires_in / 3600)
         for store in self.stores:
@@ -65,7 +65,7 @@ class Expiry(unittest.TestCase):
             self.assertRaisesRegex(ashlar.Rejected, "whole number", store.create_table, "new", ttl=1.5, admin=self.node.admin_endpoint)
 
     def test_a_touch_is_exact(self):
-        """A touch gives a quarter more than it asks for."""
+        """A touch extends the TTL by a quarter more than was requested."""
         for store in self.stores:
             table = store.table("default")
             table.put("touched", b"1", ttl=1800)
@@ -78,7 +78,7 @@ class Expiry(unittest.TestCase):
             self.assertEqual(ttl_fields(ttl, 1, 2), i64(1, seconds) + (i64(2, milliseconds) if milliseconds else b""), ttl)
 
     def test_create_table_tries_each_address_of_a_name(self):
-        """The first address takes the connection and closes it without a response."""
+        """The first address accepts the connection and closes it without a response."""
         look_up = socket.getaddrinfo
         with socket.create_server(("127.0.0.1", 0)) as silent:
             def addresses(host, port, *more, **named):
@@ -121,12 +121,12 @@ class Bundle(unittest.TestCase):
                 self.assertTrue(store.ping())
         self.assertTrue(asyncio.run(self.connect(text, library=ashlar.aio).ping()))
 
-    def test_an_option_wins_and_an_empty_variable_is_unset(self):
+    def test_an_option_takes_precedence_and_an_empty_variable_is_ignored(self):
         for store in self.connect("damaged", tls=self.folder), self.connect(" \n", self.folder):
             with store:
                 self.assertTrue(store.ping())
 
-    def test_a_bad_bundle_is_named_and_not_quoted(self):
+    def test_a_bad_bundle_is_explained_and_not_quoted(self):
         text = self.ca + self.own + self.key
         for bundle, why in (("secret-tëa", "neither PEM"), (self.ca + self.own, "one private key, but has 0"), (text + read(self.workspace.file("other.key")), "has 2"),
                             (self.own + self.key, "no CA"), (self.ca + self.other_ca + self.key, "no certificate that matches"), (text[:-40], "incomplete"),
@@ -136,7 +136,7 @@ class Bundle(unittest.TestCase):
                 self.connect(bundle, self.folder)
             self.assertNotRegex(str(refused.exception), r"secret|[A-Za-z0-9+/]{20}")
 
-    def test_the_key_stays_in_no_file_on_systems_without_files_in_memory(self):
+    def test_the_key_is_left_in_no_file_on_systems_without_memfd(self):
         for descriptors in "/proc/self/fd", "/nowhere":
             with (tempfile.TemporaryDirectory() as folder, mock.patch("tempfile.tempdir", folder), mock.patch("ashlar._bundle.DESCRIPTORS", descriptors),
                   mock.patch("os.memfd_create", side_effect=PermissionError, create=True), self.connect(self.ca + self.own + self.key) as store):

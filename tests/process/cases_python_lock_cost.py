@@ -19,7 +19,7 @@ from ashlar._locks import Lease  # noqa: E402
 from ashlar._rules import Try  # noqa: E402
 from ashlar._waits import NEXT_WRITE  # noqa: E402
 
-LATENCY, TURN = 0.001, 0.01  # seconds
+LATENCY, TURN = 0.001, 0.01  # In seconds.
 
 
 class Cost(unittest.TestCase):
@@ -55,7 +55,7 @@ class Cost(unittest.TestCase):
 
     def respond(self, steps, request):
         good, bad = self.answer(request.frame(request.span))
-        self.requests += NEXT_WRITE not in good  # A node would hold that call, whereas the in-memory store is asked again.
+        self.requests += NEXT_WRITE not in good  # A real node would hold this call open, whereas the in-memory store is polled.
         self.advance(steps, (good, bad))
 
     def run_all(self, workers):
@@ -66,7 +66,7 @@ class Cost(unittest.TestCase):
             action()
 
     def work(self, table, turns, times=1, delay=0.0):
-        """Notes when each turn began and ended."""
+        """Takes the lock `times` times, and records when each turn began and ended."""
         yield delay
         for _ in range(times):
             lease = Lease(table._calls, "job", 3600, None)

@@ -68,7 +68,8 @@ class Locks(unittest.TestCase):
         return store.table("jobs")
 
     def check_turns(self, tokens):
-        """A waiter also asks twice a second whether its node still responds. On a busy machine, those calls measure only the time."""
+        """A waiter also checks twice a second that its node still responds. Those slow calls are not counted, because their
+        number depends on the elapsed time."""
         self.assertEqual((len(set(tokens)), tokens), (100, sorted(tokens)))
         self.assertLessEqual(sum(event.seconds < 0.4 for event in self.events), 15 * 100)
 
@@ -151,7 +152,8 @@ class Locks(unittest.TestCase):
                 self.assertIsInstance(one.exception(PATIENCE_S), ashlar.Rejected)
 
     def test_a_waiter_leaves_a_node_that_hangs(self):
-        """It must give the node up long before its timeout. The test observes the time that it allows, and not the time that passes."""
+        """The waiter must give up on the node long before its timeout. The test checks the timeout that it sets, not the elapsed
+        time."""
         for library in ashlar, ashlar.aio:
             with self.subTest(library.__name__):
                 self.setUp()

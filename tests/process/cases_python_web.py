@@ -63,7 +63,7 @@ class Sessions:
         self.assertEqual([self.ask(app, "/", cookie)[0] for app in apps], ["ann", "nobody", "ann", "nobody", "ann"])
 
     def test_a_write_by_an_older_library_does_not_unbind_a_session(self):
-        """It keeps only the fields of a record that it knows."""
+        """An older library keeps only the fields of a session record that it knows."""
         created, adopted = (self.ask(self.app(key), "/login")[1] for key in ("shop", None))
         self.ask(self.app("shop", adopt_unbound=True), "/", adopted)
         with ashlar.connect(node.endpoint, timeout=30) as store:
@@ -218,7 +218,7 @@ class Django(unittest.TestCase):
 
 class Examples(unittest.TestCase):
     def run_example(self, name, word):
-        """The test may outlast the page's window on a busy machine, so it gets a longer one."""
+        """Runs an example from a page, with a longer rate-limit window because the test may be slow on a busy machine."""
         code, = [block.text for block in manual.blocks(manual.page(name)) if block.language == "py" and word in block.text]
         names = {}
         exec(re.sub(r"connect\(", "connect(%r, timeout=30, " % node.endpoint, code).replace("ttl=60", "ttl=3600"), names)

@@ -14,7 +14,7 @@ FULL = "has reached its quota"
 
 
 def put(store, table, number, **more):
-    """Each of these keys counts for 1,024 bytes."""
+    """Each of these keys counts as 1,024 bytes."""
     store.put(PutRequest(table=table, key=b"k%04d" % number, value=bytes(955), overwrite=True, **more))
 
 
@@ -138,7 +138,7 @@ class OnOneNode(Commands):
 
 
 class WithLibraries(libraries.EachLibrary):
-    nodes = 4  # so that some writes are forwarded
+    nodes = 4  # With four nodes, some writes are forwarded.
     tables = {"t": "", "locks": "--resolver serial"}
 
     def set_quota(self, table, size):

@@ -25,7 +25,7 @@ def code_of(heading):
 
 
 def at_once(work, count):
-    """The results of work(0) to work(count - 1), which start together."""
+    """Runs work(0) to work(count - 1) concurrently and returns the results."""
     start = threading.Barrier(count)
 
     def run(number):
@@ -52,7 +52,7 @@ class Recipes(unittest.TestCase):
         self.cluster.heal()
 
     def run_code(self, code):
-        """With a store of its own. On a busy machine, calls need a longer timeout and a test may outlast the page's TTLs."""
+        """Runs the code with a store of its own. Timeouts and TTLs are lengthened, because the machine may be busy."""
         store = ashlar.connect([daemon.endpoint for daemon in self.cluster.daemons], timeout=30)
         self.addCleanup(store.close)
         names = {"store": store}
@@ -60,7 +60,7 @@ class Recipes(unittest.TestCase):
         return names
 
     def clients(self, heading, function, count):
-        """The recipe's function for each of `count` clients, without the lines that demonstrate it."""
+        """Returns the recipe's function for each of `count` clients, without running the lines that demonstrate it."""
         definitions = code_of(heading).rstrip().rpartition("\n\n")[0]
         return [self.run_code(definitions)[function] for _ in range(count)]
 

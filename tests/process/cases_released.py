@@ -1,4 +1,4 @@
-"""What a released state has written serves on with today's programs: tests/released holds its data directories."""
+"""The current programs still serve the data that earlier releases wrote. tests/released holds their data directories."""
 
 import glob
 import io
@@ -30,7 +30,7 @@ def unpack(name, workspace, released=RELEASED):
 
 
 def lines_of(text):
-    """The entries of an export by their keys."""
+    """Returns the entries of an export by key."""
     entries = [json.loads(line) for line in text.splitlines()]
     out = {(entry.get("key"), entry.get("key_base64")): entry for entry in entries}
     assert len(out) == len(entries), "a key comes twice"
@@ -38,7 +38,7 @@ def lines_of(text):
 
 
 def expected_tables(pattern):
-    """Table -> entries, from files named like PREFIX.TABLE.jsonl, without what has expired since."""
+    """Reads the files named like PREFIX.TABLE.jsonl, and returns the entries of each table that have not expired since."""
     now_us = time.time() * 1e6
     out = {}
     for path in glob.glob(pattern):
@@ -49,7 +49,7 @@ def expected_tables(pattern):
 
 
 def holds(now, then):
-    """Whether nothing of `then` is gone or another: fields may have come, siblings may have changed places."""
+    """Returns whether `now` contains everything in `then`. Fields may have been added, and siblings may be in another order."""
     if isinstance(then, dict):
         return isinstance(now, dict) and all(name in now and holds(now[name], part) for name, part in then.items())
     if isinstance(then, list):
@@ -58,7 +58,7 @@ def holds(now, then):
 
 
 def shape(value):
-    """The names and types of an answer, as commands.jsonl has them."""
+    """Returns the field names and types of a JSON response, in the format of commands.jsonl."""
     if isinstance(value, dict):
         return {name: shape(part) for name, part in value.items()}
     if isinstance(value, list):
@@ -88,7 +88,7 @@ class Released(unittest.TestCase):
         tables = expected_tables(folder + "/expected.*.jsonl")
         self.assertEqual(len(tables), table_count)
         for value in tables["carts"][("pair", None)]["siblings"]:
-            del value["dot"]  # each write gets a new one
+            del value["dot"]  # A restored value gets a new dot.
         daemon = self.workspace.daemon(commit).start()
         cli, environment = Cli(daemon), {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
         for words in (["verify"], ["restore"]):
@@ -100,7 +100,7 @@ class Released(unittest.TestCase):
 
 
 class FirstReleasedData(Released):
-    """Of 0.1.0."""
+    """The data of release 0.1.0."""
 
     commit = "a5d4dc3"
     node_tables = 6
@@ -126,7 +126,7 @@ class FirstReleasedData(Released):
         self.assertEqual(daemon.terminate(), 0)
         daemon.start()
         self.whole(daemon, tables)
-        # What was read then and what is written now have one history.
+        # A new write supersedes the siblings that the release wrote.
         with Store(daemon.client_port) as store:
             for table in ("t_dotted_version_vector", "t_vector_clock"):
                 read = store.get(GetRequest(table=table, key=b"siblings"))
@@ -136,14 +136,14 @@ class FirstReleasedData(Released):
                                  [b"one of three"])
         self.check_node(daemon, os.path.join(folder, name), tables)
 
-    def test_of_a_node_that_was_stopped(self):
+    def test_the_data_of_a_stopped_node_is_served(self):
         self.one_node("clean")
 
-    def test_of_a_node_that_was_killed(self):
+    def test_the_data_of_a_killed_node_is_served(self):
         self.one_node("killed")
 
     def playground(self, archive, name):
-        """Unpacks the directory of a playground to where a Cluster of that name looks for it."""
+        """Unpacks the directory of a playground to where a Cluster named "playground" looks for it."""
         self.unpack(archive)
         folder = self.workspace.file("playground")
         os.rename(self.workspace.file(name), folder)
@@ -155,7 +155,7 @@ class FirstReleasedData(Released):
                 layout.truncate()
         return folder
 
-    def test_of_a_playground_whose_killed_node_is_owed_hints(self):
+    def test_a_playground_delivers_its_stored_hints_to_the_node_that_was_killed(self):
         folder = self.playground("three-nodes", "ashlar-kept")
         tables = expected_tables(folder + "/expected.*.jsonl")
         self.assertEqual(len(tables), self.playground_tables)
@@ -168,12 +168,12 @@ class FirstReleasedData(Released):
         cluster.wait_settled()
         for daemon in cluster.daemons:
             self.whole(daemon, tables)
-        # Node 3 has all of it by itself, after a second start, too.
+        # After another restart, node 3 has all the data on its own.
         for number in (0, 1, 2):
             self.assertEqual(cluster.terminate(number), 0)
         cluster.daemons[2].start()
         wait_until("an answer of node 3 alone", lambda: Cli(cluster.daemons[2])("scan", "-t", "sums", "--level", "one").returncode == 0)
-        # A serial table needs a majority at every level.
+        # A serial table needs a majority at every consistency level.
         self.whole(cluster.daemons[2], {name: entries for name, entries in tables.items() if name != "seats"}, "--level", "one")
         cluster.heal()
         for daemon in cluster.daemons:
@@ -182,12 +182,12 @@ class FirstReleasedData(Released):
 
 
 class SecondReleasedData(FirstReleasedData):
-    """Of 0.2.0, which could move partitions."""
+    """The data of release 0.2.0, which introduced rebalancing."""
 
     commit = "db5f110"
     playground_tables = 4
 
-    def test_of_a_cluster_that_was_killed_while_a_node_joined(self):
+    def test_a_cluster_that_was_killed_during_a_join_finishes_it(self):
         folder = self.playground("moving", "ashlar-moving")
         tables = expected_tables(folder + "/expected.*.jsonl")
         self.assertEqual(len(tables["carts"]), 3000)
@@ -224,13 +224,13 @@ class SecondReleasedData(FirstReleasedData):
 
 
 class ThirdReleasedData(FirstReleasedData):
-    """Of 0.6.0. It has written no data directory of a node alone here."""
+    """The data of release 0.6.0, for which there is no directory of a single node."""
 
     commit = "6073c339"
     playground_tables = 4
-    test_of_a_node_that_was_stopped = test_of_a_node_that_was_killed = None
+    test_the_data_of_a_stopped_node_is_served = test_the_data_of_a_killed_node_is_served = None
 
-    def test_a_backup_without_an_id_is_of_the_cluster_that_has_its_name_and_nodes(self):
+    def test_a_backup_without_a_cluster_id_is_matched_by_cluster_name_and_nodes(self):
         self.playground("three-nodes", "ashlar-kept")
         self.unpack("backup")
         place = self.workspace.file("backup")
@@ -264,15 +264,15 @@ class ThirdReleasedData(FirstReleasedData):
 
 
 class ReleasedBackups(Released):
-    def test_of_a_cluster_with_a_node_down_restores_into_another_one(self):
+    def test_a_backup_taken_with_a_node_down_restores_into_another_cluster(self):
         for commit in ("db5f110", "6073c339"):
             with self.subTest(commit):
                 self.restores(commit, 4)
 
 
 class NewerData(unittest.TestCase):
-    def test_each_file_names_the_version_that_reads_it(self):
-        """Format 900 is that of 0.9.0, whatever the file."""
+    def test_a_file_with_a_newer_format_is_refused_with_the_version_that_reads_it(self):
+        """Format 900 means release 0.9.0, for every kind of file."""
         with Workspace() as workspace:
             unpack("one-node", workspace)
             for name, place in (("ledger", 8), ("engine/current", 8), ("engine/manifest-*", 8), ("engine/log-*", 8), ("engine/table-*", -12)):
@@ -283,7 +283,7 @@ class NewerData(unittest.TestCase):
                     with open(path, "r+b") as file:
                         content = bytearray(file.read())
                         content[place:place + 4] = (900).to_bytes(4, "little")
-                        content[place - 1] ^= 1 if place < 0 else 0  # a newer table file has another checksum
+                        content[place - 1] ^= 1 if place < 0 else 0  # A newer SSTable also has a different checksum.
                         file.seek(0)
                         file.write(content)
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)
@@ -295,10 +295,10 @@ class NewerData(unittest.TestCase):
 
 
 @unittest.skipIf(SANITIZER != "none", "what is written for Ashlar is judged by the release build")
-class ReleasedWords(unittest.TestCase):
-    """Configurations, clients and plugins that were written for a released state."""
+class ReleasedInterfaces(unittest.TestCase):
+    """Configurations, scripts, clients and plugins that were written for earlier releases."""
 
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
 
     def setUp(self):
         self.workspace = Workspace()
@@ -307,7 +307,7 @@ class ReleasedWords(unittest.TestCase):
     def test_a_configuration_with_every_setting_starts_a_node(self):
         daemon = self.workspace.daemon()
         apart = {name: daemon.settings[name] for name in ("node.data_directory", "listen.clients", "listen.admin", "plugins.directory")}
-        apart["listen.http"] = "127.0.0.1:0"  # another node may have the usual one
+        apart["listen.http"] = "127.0.0.1:0"  # Another node may be using the default port.
         daemon.command = [ASHLARD, "--config", os.path.join(RELEASED, "ashlar.yaml")]
         daemon.start(*("--set=%s=%s" % setting for setting in apart.items()))
         warnings = [line for line in daemon.log().split("ready: ")[0].splitlines() if re.search("(?i)warn|unknown|does not match any setting", line)]
@@ -315,14 +315,14 @@ class ReleasedWords(unittest.TestCase):
         self.assertEqual(len(warnings), 10, "one for each setting that was renamed")
 
     def released_lines(self, name):
-        """The lines of each release, with the command `ashlar` for a new node of their own."""
+        """Yields the lines of each release's file, each with a CLI for a new node of its own."""
         for path in sorted(glob.glob(os.path.join(DATA, "*", name))):
             release = os.path.basename(os.path.dirname(path))
             cli = Cli(self.workspace.daemon(release).start())
             with open(path, encoding="utf-8") as lines:
                 yield from ((release, cli, json.loads(line)) for line in lines)
 
-    def test_command_lines_end_as_they_did_and_their_answers_have_the_same_fields(self):
+    def test_released_command_lines_keep_their_exit_codes_and_json_fields(self):
         for release, cli, line in self.released_lines("commands.jsonl"):
             with self.subTest(line["run"], release=release):
                 done = cli(*line["run"].split(), "--json", stdin=b"v")
@@ -332,7 +332,7 @@ class ReleasedWords(unittest.TestCase):
                     self.assertTrue(holds(now, line["answer"]), "%s\nis not all of\n%s" % (now, line["answer"]))
                 self.assertEqual(set(line.get("names", ())) - set(re.findall(r"--[a-z-]+", done.stdout.decode())), set())
 
-    def test_command_lines_in_scripts_print_what_they_did(self):
+    def test_released_command_lines_print_the_same_output(self):
         for release, cli, line in self.released_lines("answers.jsonl"):
             with self.subTest(line["run"], release=release):
                 done = cli(*line["run"].split(), stdin=b"v")
@@ -340,8 +340,8 @@ class ReleasedWords(unittest.TestCase):
                 if "says" in line:
                     self.assertEqual(done.stdout.decode(), line["says"])
 
-    def test_the_api_has_lost_and_changed_nothing(self):
-        """Whatever `thrift --audit` finds breaks a client that was made from the API of then."""
+    def test_the_thrift_api_is_backward_compatible(self):
+        """Anything that `thrift --audit` reports would break a client generated from the released API."""
         for name in ("ashlar.thrift", "ashlar_admin.thrift"):
             done = subprocess.run(["thrift", "--audit", os.path.join(RELEASED, name), os.path.join(IDL, name)],
                                   capture_output=True, text=True, timeout=PATIENCE_S)
@@ -365,7 +365,7 @@ class ReleasedWords(unittest.TestCase):
         daemon = self.workspace.daemon(plugins__directory=plugins, partitioner__use="first_byte", partitioner__first_byte__pieces=8,
                                        storage_engine__use="notebook", listen__http="127.0.0.1:0").start()
         self.assertIn("cuts keys by their first byte", daemon.log())
-        self.assertIn("77 log records replayed (7700 bytes)", daemon.log())  # as the engine says among its facts
+        self.assertIn("77 log records replayed (7700 bytes)", daemon.log())  # The engine reports these figures in its statistics.
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea"))
             self.assertEqual(store.get(GetRequest(table="default", key=b"cup")).values[0].value, b"tea")
@@ -373,7 +373,7 @@ class ReleasedWords(unittest.TestCase):
             self.assertEqual((ring.partitioner, len(ring.claims)), ("first_byte", 8))
         self.assertIn(("ashlar_storage_damaged_files", ""), metrics(daemon))
 
-    def test_plugins_compile_against_the_headers_of_today_and_serve(self):
+    def test_released_plugins_compile_against_the_current_headers_and_work(self):
         self.serve_with(self.build_released_plugins(INTERFACES))
 
     def test_modules_that_were_built_for_0_2_0_are_loaded(self):

@@ -14,7 +14,7 @@ from seats import Seats
 
 
 class DataOf08(cases_released.SecondReleasedData):
-    """Of bcba4cb4."""
+    """The data of release 0.8.0."""
 
     commit = "bcba4cb4"
     node_tables = 8
@@ -52,7 +52,7 @@ class DataOf08(cases_released.SecondReleasedData):
         self.check_serial(Seats(cluster, "seats"), b"12A", at=2)
 
     def same_rights(self, now, then):
-        """Members may have been added to the answer, but no list of users may differ."""
+        """Asserts that the permissions are the same. The response may have gained fields, but no list of users may differ."""
         for name, part in then.items():
             if isinstance(part, dict):
                 self.same_rights(now[name], part)
@@ -66,7 +66,7 @@ class DataOf08(cases_released.SecondReleasedData):
         self.assertEqual(listed(cli, table, "--prefix", prefix, "--reverse"), wanted[::-1])
 
     def check_serial(self, table, key, at=0):
-        """The seat is still taken, and changes once for the clients that have read it."""
+        """Asserts that the key still has its value, and that only one compare-and-set based on the same read succeeds."""
         self.assertFalse(table.put_if(key, b"bob", at=at).stored)
         read = table.get(key, at)
         self.assertEqual([version.value for version in read.values], [b"ann"])
@@ -75,7 +75,7 @@ class DataOf08(cases_released.SecondReleasedData):
 
 
 class DataOf011(DataOf08):
-    """Of eb5c532a."""
+    """The data of release 0.11.0."""
 
     commit = "eb5c532a"
     node_tables = 9
@@ -90,14 +90,14 @@ class DataOf011(DataOf08):
         with Store(daemon.client_port) as store:
             self.assertEqual(store.increment(IncrementRequest(table="t_serial", key=b"hits", amount=1)).value, 43)
 
-    def test_of_a_node_with_rocksdb_that_was_killed(self):
+    def test_the_rocksdb_data_of_a_killed_node_is_served(self):
         self.one_node("rocksdb", storage_engine__use="rocksdb", plugins__directory=plugins_with(self.workspace, ROCKSDB))
 
 
 class BackupOf08(cases_released.Released):
     commit = "bcba4cb4"
 
-    def test_restores_serial_tables_and_key_groups_as_such(self):
+    def test_a_restore_keeps_serial_tables_and_key_groups(self):
         daemon = self.restores(self.commit, 6)
         described = {table["name"]: (table["resolver"], table["group_by"]) for table in Cli(daemon).json("table", "list")[1]["tables"]}
         self.assertEqual((described["seats"], described["orders"]), (("serial", ""), ("dotted_version_vector", "/")))
@@ -110,7 +110,7 @@ class BackupOf011(BackupOf08):
 
 
 class Alone:
-    """A single node in the place of a cluster, for Seats."""
+    """Lets Seats use a single node as if it were a cluster."""
 
     def __init__(self, daemon):
         self.daemon = daemon

@@ -87,7 +87,7 @@ class Renames(WholeCluster):
 
 
 class DefaultTable(WithWorkspace):
-    def test_it_can_be_replaced_by_one_with_the_configured_resolver(self):
+    def test_the_default_table_can_be_replaced_by_one_with_the_configured_resolver(self):
         daemon = self.workspace.daemon().start()
         cli = Cli(daemon)
         self.assertIn(b"commands that name no table will fail", cli("table", "rename", "default", "old").stderr)
@@ -99,7 +99,7 @@ class DefaultTable(WithWorkspace):
 
 
 class Siblings(WithWorkspace):
-    def test_a_table_that_keeps_one_value_gets_the_last_of_them(self):
+    def test_importing_siblings_into_a_table_without_siblings_keeps_the_last(self):
         cli = Cli(self.workspace.daemon().start())
         exported = self.workspace.file("siblings.jsonl", '{"key":"k","siblings":[{"value":"a"},{"value":"b"},{"value":"c"}]}\n')
         for resolver in "serial", "last_write_wins":
@@ -112,6 +112,6 @@ class Siblings(WithWorkspace):
 
 @release_only
 class Manual(WithWorkspace):
-    def test_the_change_of_a_resolver(self):
+    def test_the_steps_for_changing_a_resolver_work(self):
         with manual.Playground(self.workspace) as terminal:
             self.assertEqual(terminal.follow(manual.page("docs/migration.md")), 9)

@@ -1,4 +1,4 @@
-"""A node is cut off from the others, and a program reaches all: what its library repeats at another node is one write."""
+"""A node is cut off from its peers but not from the client. A write that the library retries on another node is applied once."""
 
 import concurrent.futures
 import os
@@ -24,7 +24,7 @@ class RepeatedByTheLibrary(WholeCluster):
         return store
 
     def stays(self, afterwards, expected):
-        """Each key has a program of its own, which has not learned yet that the node fails."""
+        """Each key has its own client, which does not know yet that the node is cut off."""
         keys = ["%s-%d" % (self._testMethodName, number) for number in range(KEYS)]
         repeated = set()
 
@@ -60,7 +60,7 @@ class RepeatedByTheLibrary(WholeCluster):
     def test_a_removed_value_does_not_come_back(self):
         self.stays(lambda table, key: table.remove(key), None)
 
-    def test_a_replaced_value_does_not_stand_beside_the_hundredth_after_it(self):
+    def test_a_replaced_value_does_not_return_as_a_sibling_after_a_hundred_later_writes(self):
         def replace(table, key):
             for number in range(1, 101):
                 table.put(key, str(number))

@@ -1,4 +1,5 @@
-"""Another replicator takes over under load: clients notice nothing, and nodes start whatever their configuration says."""
+"""The replicator is changed under load. Clients notice nothing, and nodes start whichever replicator their configuration
+names."""
 
 import json
 import os
@@ -15,12 +16,12 @@ LOCAL_QUORUM = level(constants.LEVEL_LOCAL_QUORUM)
 
 
 class OtherReplicator(ChangingCluster):
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
 
     settings = {"partitioner__equal_partitions__partitions": "64", "replicator__use": "simple", **QUICK}
 
     def setUp(self):
-        """Two nodes in each of two data centres, which `simple` does not look at."""
+        """Starts two nodes in each of two data centres, which the replicator `simple` ignores."""
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
         self.cluster = Cluster(self.workspace, 2, name="centres", dcs=2, **self.settings)
@@ -31,7 +32,8 @@ class OtherReplicator(ChangingCluster):
             return {share.name: share.held_ppm for share in operator.ownership(admin.OwnershipRequest()).shares}
 
     def wait_local(self, node, serves):
-        """Until a node serves requests of a data centre alone, or calls them invalid: it may hear of a change last."""
+        """Waits until a node serves LOCAL_QUORUM requests, or rejects them as invalid. The node may be the last to learn of a
+        change."""
         def is_so():
             with self.cluster.store(node) as store:
                 try:
@@ -42,7 +44,7 @@ class OtherReplicator(ChangingCluster):
         wait_until("n%d %s local requests" % (node + 1, "to serve" if serves else "to refuse"), is_so)
 
     def planned(self, *words):
-        """Once all nodes have said whether they have the replicator, for which they are given two seconds."""
+        """Returns the plan. Retries until all nodes have reported, within two seconds, whether they have the replicator."""
         def answer():
             told = self.told("--json", "cluster", "plan", *words)
             return None if b"did not report whether" in told.stderr else told
@@ -59,8 +61,8 @@ class OtherReplicator(ChangingCluster):
         with open(config, "w", encoding="utf-8") as file:
             file.write(text)
 
-    def test_one_takes_over_from_the_other_and_back_while_nodes_restart(self):
-        self.wait_local(0, False)  # three replicas, wherever they are
+    def test_the_replicator_is_changed_and_changed_back_while_nodes_restart(self):
+        self.wait_local(0, False)  # `simple` keeps three replicas, regardless of data centres.
         self.assertLess(min(self.holds().values()), 1_000_000)
         traffic = PatientTraffic(self.cluster.stores(0, 0, 2), "centres")
         self.addCleanup(traffic.join)
@@ -99,7 +101,7 @@ class OtherReplicator(ChangingCluster):
         self.cluster.restart(node)
         self.cluster.wait_settled()
 
-    def test_nodes_that_wait_refuse_no_member_whichever_replicator_they_name(self):
+    def test_waiting_nodes_accept_the_members_whichever_replicator_they_are_configured_with(self):
         def waiting(name, replicator):
             daemon = self.cluster.newcomer(name, **{**self.settings, "replicator__use": replicator}, cluster__join="manual",
                                            node__datacentre="dc1").start()
@@ -118,10 +120,11 @@ class OtherReplicator(ChangingCluster):
         for daemon in daemons + self.cluster.daemons:
             self.assertNotRegex(daemon.log(), r"node n[1-4] .* is incompatible with cluster")
 
-    def test_a_node_that_lacks_the_plugin_is_named(self):
+    def test_a_node_that_lacks_the_plugin_is_reported(self):
         self.assertIn("does not have the plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
         self.assertIn("cannot be combined with other changes", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))
-        poorer = shutil.copytree(plugin_directory(), self.cluster.workspace.file("poorer"))  # other cases need all of them
+        # Use a copy, because other cases need all the plugins.
+        poorer = shutil.copytree(plugin_directory(), self.cluster.workspace.file("poorer"))
         os.remove(os.path.join(poorer, "replicator_datacentre_aware.so"))
         self.cluster.terminate(3)
         self.rewrite(3, r'"directory":"[^"]*"', '"directory":"%s"' % poorer)

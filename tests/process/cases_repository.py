@@ -1,4 +1,4 @@
-"""The folder that tools/package --repository makes, as the manual puts it on a server and on clients: apt and dnf install from it."""
+"""Publishes the output of tools/package --repository as the manual describes, and installs from it with apt and dnf."""
 
 import glob
 import os
@@ -38,7 +38,7 @@ class Repository(unittest.TestCase):
             os.mkdir(self.workspace.file(folder), 0o700)
         self.keyring = self.workspace.file("gnupg")
         self.addCleanup(subprocess.run, ["gpgconf", "--kill", "all"], env=self.environment())
-        # This machine's programs, and nothing that dpkg, rpm or apt know of.
+        # The root has this machine's programs, but empty databases for dpkg, rpm and apt.
         with mock.patch.object(roots, "LOWEST", "/"):
             self.root = Root(self.workspace)
         for place in "/var/lib/dpkg", "/var/lib/rpm", "/etc/yum.repos.d", "/etc/apt/sources.list.d", "/etc/apt/keyrings":
@@ -51,7 +51,7 @@ class Repository(unittest.TestCase):
         return clean_environment(GNUPGHOME=self.keyring)
 
     def pack(self, version, description="a store"):
-        """Packages with the names of ours and nothing in them."""
+        """Builds empty packages with the names of the real ones."""
         place = self.workspace.file("build-packages")
         for name in "ashlar", "ashlar-server":
             tree = self.workspace.file("%s-%s" % (name, version))
@@ -69,7 +69,7 @@ class Repository(unittest.TestCase):
     def follow(self, word):
         return self.root.run("bash", "-ec", self.offer.lines(word))
 
-    def test_apt_and_dnf_install_and_upgrade_by_the_lines_of_the_manual(self):
+    def test_apt_and_dnf_install_and_upgrade_with_the_commands_of_the_manual(self):
         self.assertTrue(any("tools/package --repository " in one for one in self.offer.blocks))
         self.pack("1.2")
         first = self.publish()
@@ -113,7 +113,7 @@ class Repository(unittest.TestCase):
         self.assertIn("ashlar-server-1.2+2", self.root.run("rpm", "--query", "ashlar-server"))
         self.root.run("apt-get", "install", "--yes", "--allow-downgrades", "ashlar-server=1.2")
 
-    def test_what_somebody_else_has_signed_is_refused(self):
+    def test_packages_signed_with_another_key_are_refused(self):
         self.pack("1.2")
         self.assertEqual(self.publish().returncode, 0)
         self.follow("apt install")

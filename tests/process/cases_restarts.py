@@ -25,7 +25,8 @@ def cli_of(cluster, *numbers):
 
 
 def rolling_restart(cluster, cli, restart, *options, stable_for="0s"):
-    """Runs the command. The test owns the daemons, so the shell command only asks it to call restart(number, ...), and waits for that."""
+    """Runs a rolling restart. The test owns the daemons, so the shell command only asks the test to call `restart` and waits for
+    it."""
     asked = pathlib.Path(cluster.workspace.file("restart"))
     command = 'echo "$ASHLAR_NODE $ASHLAR_HOST" >{0}.new; mv {0}.new {0}; while [ -e {0} ]; do sleep 0.05; done'.format(asked)
     with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", "--wait", str(PATIENCE_S),

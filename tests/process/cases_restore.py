@@ -1,4 +1,4 @@
-"""A restore fills gaps: what applications write before, while and after it runs is later than the backup, and stays."""
+"""A restore only fills gaps. Whatever applications write before, during or after it is newer than the backup, and is kept."""
 
 import json
 import os
@@ -68,7 +68,7 @@ class Restores(unittest.TestCase):
 
 
 class WhileApplicationsWrite(Restores):
-    def test_of_each_table_every_later_write_and_removal_stays(self):
+    def test_later_writes_and_removals_are_kept_in_every_kind_of_table(self):
         place = self.workspace.file("backups")
         first = Cluster(self.workspace, 3, "shop", **UNHURRIED).start()
         cli = command_for(first)
@@ -82,7 +82,7 @@ class WhileApplicationsWrite(Restores):
             self.ok(cli, "table", "create", table, "--resolver", resolver)
         first.wait_table("sums")
 
-        # Each key belongs to one writer, which writes or removes it once, in an order that the restore does not know.
+        # Each key has one writer, which writes or removes it once, concurrently with the restore.
         later = {table: {} for table in TABLES}
 
         def write(table, port, stop):
@@ -118,7 +118,7 @@ class WhileApplicationsWrite(Restores):
             self.assertEqual(self.values(store, "carts", [b"siblings"]), {b"siblings": [b"left", b"right"]})
             self.assertEqual(self.values(store, "sums", [b"hits"]), {b"hits": [b"42"]})
 
-    def test_the_drill_of_the_manual(self):
+    def test_the_restore_drill_of_the_manual_works_under_load(self):
         place = self.workspace.file("backups")
         cluster = Cluster(self.workspace, 3, "shop", storage_engine__lsm__memtable_bytes="64 KiB", **UNHURRIED).start()
         cli = command_for(cluster)
@@ -161,11 +161,11 @@ class OnOneNode(Restores):
     def restore(self, *words, code=0, **environment):
         return self.ok(self.cli, "backup", "restore", "--from", self.place, *words, code=code, **environment)
 
-    def test_what_stays_is_counted_and_named(self):
+    def test_keys_that_are_not_restored_are_counted_and_listed(self):
         for table, resolver in TABLES.items():
             self.ok(self.cli, "table", "create", table, "--resolver", resolver)
             self.ok(self.cli, "put", "-t", table, "key-1", "new")
-            self.ok(self.cli, "delete", "-t", table, "key-2", code=5)  # it was never there
+            self.ok(self.cli, "delete", "-t", table, "key-2", code=5)  # The key does not exist in the new cluster.
         changes = self.workspace.file("changes")
         dry = json.loads(self.restore("-t", "carts", "--dry-run", "--changes", changes, "--json").stdout)["tables"][0]
         self.assertEqual((dry["kept"], dry["removed"], dry["stored"]), (1, 1, 0))
@@ -197,7 +197,7 @@ class OnOneNode(Restores):
         self.assertRegex(kept.stdout, rb"1 had been removed in this cluster and were not restored")
 
     def in_the_middle(self, act, *words):
-        """The reader of the backup stops in the middle until act(process) is done. Gives the exit code and what was said."""
+        """Runs a restore that stalls midway until act(process) returns. Returns the exit code and the output."""
         go_on, reader = self.workspace.file("go-on"), self.workspace.file("reader")
         with open(reader, "w") as script:
             script.write('#!/bin/sh\n%s "$@" | { head -c 60000; until [ -e %s ]; do sleep 0.05; done; cat; }\n' % (ASHLARD, go_on))
@@ -217,7 +217,7 @@ class OnOneNode(Restores):
     def interrupted(self, *words, then=signal.SIGTERM):
         self.assertIn(self.in_the_middle(lambda process: process.send_signal(then), *words)[0], (143, -9))
 
-    def test_a_node_whose_disk_fills_up_meanwhile_gets_the_rest_later(self):
+    def test_a_restore_that_fills_the_disk_resumes_once_there_is_space(self):
         disk = small_disk(self, self.workspace.file("disk"), 64 << 10)
         node = self.workspace.daemon("small", storage_engine__lsm__disk_reserve_bytes="8 MiB")
         self.addCleanup(node.kill)
@@ -246,7 +246,7 @@ class OnOneNode(Restores):
             found = self.values(store, "carts", [key_of(i) for i in range(3000)])
         self.assertEqual([i for i in range(3000) if found[key_of(i)] != [b"old %d" % i]], [])
 
-    def test_between_two_runs_applications_write_and_another_table_is_restored(self):
+    def test_a_resumed_restore_keeps_the_writes_made_between_the_two_runs(self):
         for then in (signal.SIGTERM, signal.SIGKILL):
             table = "carts" if then == signal.SIGTERM else "clocks"
             self.interrupted("-t", table, then=then)
@@ -265,7 +265,7 @@ class OnOneNode(Restores):
                 self.assertEqual(found[key_of(i)], expected.get(i % 7, lambda i: [b"old %d" % i])(i), (table, i))
         self.assertEqual([name for name in os.listdir(self.place) if name.endswith(".restore")], [])
 
-    def test_a_backup_that_cannot_be_written_beside(self):
+    def test_a_restore_from_a_read_only_directory_can_be_resumed(self):
         home = self.workspace.file("home")
         os.mkdir(home)
         if os.geteuid() == 0:

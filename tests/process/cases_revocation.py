@@ -1,4 +1,5 @@
-"""Whom a certificate stands for, and until when: several common names, CA chains, expiry, revocation lists and renewals."""
+"""Which user a certificate identifies, and for how long: multiple common names, CA chains, expiry, revocation lists and
+renewals."""
 
 import contextlib
 import http.client
@@ -40,7 +41,7 @@ def before_expiry(prepare, *margins_s):
 
 
 def console_status(daemon, tls, ticket):
-    """Of a route that needs a ticket."""
+    """Returns the HTTP status of a route that needs a ticket."""
     with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", daemon.http_port, timeout=PATIENCE_S, context=tls)) as web:
         web.request("POST", "/api/v1/list", '{"table": "default"}',
                     {"Content-Type": "application/json", "Authorization": "Bearer " + ticket})
@@ -72,7 +73,7 @@ class WithCompanyCa(WithUsers):
 
     @contextlib.contextmanager
     def on_all_ports(self, files):
-        """Gives a function that asks on the same three connections each time, and says for each why it was refused."""
+        """Yields a function that sends a request on each of three open connections, and returns the reasons for any refusals."""
         tls = self.root.context(files)
         web = http.client.HTTPSConnection("127.0.0.1", self.daemon.http_port, timeout=PATIENCE_S, context=tls)
         with Store(self.daemon.client_port, tls=tls) as store, Operator(self.daemon.admin_port, tls=tls) as operator, contextlib.closing(web):
@@ -89,14 +90,14 @@ class WithCompanyCa(WithUsers):
 
 
 class SeveralCommonNames(WithCompanyCa):
-    def test_the_most_specific_one_is_the_user(self):
+    def test_the_most_specific_common_name_is_the_user(self):
         self.start()
         for subject, user in [("/DC=example/CN=Users/CN=dba", "dba"), ("/DC=example/CN=Users/CN=Staff/CN=ann/emailAddress=a@example", "ann"),
                               ("/CN=dba/CN=Users/DC=example", "dba"), ("/O=shop/CN=ann+CN=bob", "")]:
             with Store(self.daemon.client_port, tls=self.root.context(self.root.issue("person", subject=subject))) as store:
                 self.assertEqual(store.hello(HelloRequest()).user, user, subject)
 
-    def test_a_revocation_of_the_person_stops_one_and_of_the_container_all(self):
+    def test_revoking_a_user_name_stops_one_user_and_revoking_the_container_stops_all(self):
         self.start()
         dba, intern = (self.root.issue(name, subject="/DC=example/CN=Users/CN=" + name) for name in ("dba", "intern"))
         self.revoke("--name intern")
@@ -165,7 +166,7 @@ class Chains(WithCompanyCa):
 
 
 class Expiry(WithCompanyCa):
-    def test_of_a_certificate_or_its_ca_ends_open_connections_and_console_links(self):
+    def test_the_expiry_of_a_certificate_or_its_ca_ends_open_connections_and_console_links(self):
         self.start()
         other = self.root.issue("ann")
 
@@ -186,7 +187,7 @@ class Expiry(WithCompanyCa):
                 self.assertIn("the certificate '%s' expired on" % name, why)
         self.assertEqual([console_status(self.daemon, self.root.context(other), ticket) for ticket in tickets], [403, 403])
 
-    def test_in_mode_both_leaves_a_connection_without_its_name(self):
+    def test_in_mode_both_an_expired_certificate_makes_the_connection_anonymous(self):
         self.start(mode="both")
 
         def connect(moment):
@@ -196,7 +197,7 @@ class Expiry(WithCompanyCa):
         _, store = before_expiry(connect, 5, 20, 55)
         wait_until("no name", lambda: store.hello(HelloRequest()).user == "")
 
-    def test_is_preceded_by_closing_an_idle_connection_so_that_renewed_files_are_read(self):
+    def test_an_idle_connection_is_closed_before_expiry_so_that_renewed_files_are_read(self):
         self.start()
 
         def connect(last_minute):
@@ -210,7 +211,7 @@ class Expiry(WithCompanyCa):
         self.assertEqual(store.socket.handle.recv(1), b"")
         self.assertIsNone(self.refusal(files))
 
-    def test_of_a_node_ends_its_open_connections_after_fourteen_days(self):
+    def test_the_connections_of_a_node_end_fourteen_days_after_its_certificate_expires(self):
         shutil.rmtree(self.root.folder)
         cluster = SecureCluster(self.workspace, "required", **SETTINGS)
         root = Authority(self.workspace.file("root"), cluster.name)
@@ -228,7 +229,7 @@ class Expiry(WithCompanyCa):
         before_expiry(restart, 12, 40, 100)
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
 
-    def test_of_trust_in_a_ca_ends_console_links(self):
+    def test_no_longer_trusting_a_ca_ends_console_links(self):
         old = Authority(self.workspace.file("old"), "old")
         bundle = self.root.bundle()
         without_old = read(bundle)
@@ -252,7 +253,7 @@ class RevocationLists(WithCompanyCa):
     def serials(self):
         return sorted(entry.split(":")[1] for entry in self.entries())
 
-    def test_replace_the_previous_one_and_leave_other_revocations(self):
+    def test_a_list_replaces_the_previous_one_and_keeps_other_revocations(self):
         self.start()
         thief, filed = self.root.issue("thief"), self.root.issue("filed")
         self.revoke("--serial AB --certificate " + filed[1])
@@ -268,7 +269,7 @@ class RevocationLists(WithCompanyCa):
         many = self.root.revocation_list(["1%07X" % number for number in range(4095)], date_in(0))
         self.cannot("node-node1.pem", "cert revoke --crl " + many, "would have 4097 revocations, and the limit is 4096")
 
-    def test_lift_nothing_if_they_are_older_forged_or_of_another_source(self):
+    def test_an_older_forged_or_unrelated_list_lifts_no_revocation(self):
         self.start()
         self.apply(["A1", "A2"], 5)
         self.assertIn("the cluster has a newer one, issued at 2020-01-05", self.apply(["A3"], 4))
@@ -290,7 +291,7 @@ class RevocationLists(WithCompanyCa):
         self.assertEqual(self.serials(), ["A2", "A3"])
         self.assertEqual([self.refusal(held), self.refusal(never)], [None, None])
 
-    def test_of_a_ca_with_several_common_names_stop_its_certificates(self):
+    def test_a_list_of_a_ca_with_several_common_names_revokes_its_certificates(self):
         self.start()
         issuing = self.intermediate("issuing", subject="/DC=example/CN=Services/CN=Issuing CA")
         thief = issuing.with_chain(issuing.issue("thief"))
@@ -305,7 +306,7 @@ class Renewals(WithUsers):
         self.assertEqual(code, 0, said)
         return sorted(os.path.basename(one["path"]) for one in json.loads(said.splitlines()[0])["renewed"]), said
 
-    def test_pass_over_a_revoked_client_until_it_is_named(self):
+    def test_a_renewal_skips_a_revoked_client_unless_it_is_named(self):
         self.one_node("web", "thief", "named")
         self.does("admin", "cert revoke thief")
         self.does("admin", "cert revoke --name named")
@@ -319,7 +320,7 @@ class Renewals(WithUsers):
         self.does("thief", "put k v")
         self.assertIn("client-thief", self.renewed("--all")[0])
 
-    def test_ask_the_cluster_for_revocations_that_were_made_without_the_folder(self):
+    def test_a_renewal_asks_the_cluster_for_revocations_made_without_the_ca_directory(self):
         self.one_node("thief")
         self.does("admin", "cluster alter --revoked=+serial:" + serial_of(self.workspace.file("keys/client-thief/client.crt")))
         self.assertEqual(self.renewed("--all", online=True)[0], ["client-admin", "node-node1.pem"])

@@ -1,4 +1,5 @@
-"""Who may do what on real nodes: two teams and an auditor, closing under load, thieves, and the audit file."""
+"""Access control on real nodes: two teams and an auditor, restricting a cluster under load, stolen certificates and the audit
+file."""
 
 import contextlib
 import json
@@ -20,7 +21,7 @@ NOT_AUTHORIZED = constants.ERROR_NOT_AUTHORIZED
 
 
 def refusal_of(call, request):
-    """Why it is not authorized; None if it is, whatever else is wrong with it."""
+    """Returns why the call is not authorised, or None if it is, even if it fails for another reason."""
     try:
         call(request)
     except StoreError as error:
@@ -56,7 +57,7 @@ class WithUsers(UnderLoad):
         return client_context(self.workspace.file("keys/client-" + user))
 
     def run_as(self, user, line, daemon=None, **more):
-        """`user`: a client, or the file of a node."""
+        """Runs the CLI with the certificate of `user`, which is the name of a client or the bundle file of a node."""
         folder = self.workspace.file("keys/" + (user if user.endswith(".pem") else "client-" + user))
         words = shlex.split(line) + (["--dir", self.workspace.file("keys")] if line.startswith(("cert ", "keys ")) else [])
         done = Cli(daemon or self.daemon)("--tls-dir", folder, *words, **more)
@@ -75,7 +76,7 @@ class WithUsers(UnderLoad):
 
 
 class EachCall(WithUsers):
-    def test_needs_its_right_and_the_connection_stays(self):
+    def test_every_call_needs_its_permission_and_a_refusal_keeps_the_connection(self):
         users = ["nobody", "read", "write", "status", "operate", "backup"]
         daemon = self.one_node(*users)
         for user in users[1:] + ["admin"]:
@@ -126,7 +127,7 @@ class EachCall(WithUsers):
         self.assertIn("'read' may not read /metrics. An administrator can grant access with: ashlar cluster grant read status",
                       ask(daemon.http_port, "/metrics", tls=self.tls("read"))[2])
 
-    def test_a_user_is_the_whole_name_or_the_first_uri(self):
+    def test_the_user_is_the_whole_common_name_or_the_first_uri(self):
         own = Authority(self.workspace.file("own"))
         daemon = self.workspace.daemon(security__mode="required", security__bundle=own.bundle()).start()
         for name, names, user in [("Ann O'Neil", "", "Ann O'Neil"), ("a,b", "", ""), ("+web", "", ""), ("web\x01", "", ""),
@@ -136,7 +137,7 @@ class EachCall(WithUsers):
 
 
 class Teams(WithUsers):
-    def test_two_teams_and_an_auditor_share_a_cluster_by_the_manual(self):
+    def test_two_teams_and_an_auditor_share_a_cluster_as_the_manual_describes(self):
         cluster = self.three_nodes("shop", "stats", "auditor")
         for line in re.findall(r"^    ashlar (.*?)(?: +#.*)?$", manual_section("access_control", "Share a cluster"), re.M):
             if not line.startswith("cert"):
@@ -167,7 +168,7 @@ class Teams(WithUsers):
         wait_until("the auditor to know", lambda: re.search(r"n1 +'admin' from 127.0.0.1 +drop table 'hits'$", last()))
         cluster.daemons[2].wait_told("changed by 'admin' from 127.0.0.1 at n1: drop table 'hits'")
 
-    def test_who_may_only_write_hears_no_sum(self):
+    def test_a_user_who_may_only_write_does_not_learn_the_value_of_a_counter(self):
         self.one_node("meter")
         for line in "table create hits --resolver crdt --writers meter --readers admin --restricted", "update -t hits home --increment 1":
             self.does("admin" if line.startswith("table") else "meter", line)
@@ -177,8 +178,8 @@ class Teams(WithUsers):
             self.assertEqual(store.put(PutRequest(table="hits", key=b"home", value=increment(1))).sum, 3)
 
 
-class Closing(WithUsers):
-    def test_under_load_refuses_nobody_by_surprise_and_can_be_taken_back(self):
+class Restricting(WithUsers):
+    def test_restricting_under_load_warns_of_affected_users_and_can_be_undone(self):
         cluster = self.three_nodes("report", "ann")
         cluster.tls = self.tls("admin")
 
@@ -203,7 +204,7 @@ class Closing(WithUsers):
         self.assertEqual(self.does("admin", "acl --json"), saved)
         self.cannot("ann", "get k", "'ann' may not read")
 
-    def test_mistakes_are_said_with_what_helps(self):
+    def test_mistakes_are_reported_with_a_remedy(self):
         daemon = self.one_node("web")
         self.does("web", "put k v")
         self.cannot("admin", "table alter default --restricted", "this might deny access to web")
@@ -218,7 +219,7 @@ class Closing(WithUsers):
         daemon.start()
         self.cannot("admin", "cluster alter --tables-restricted --force", "security.mode is off or both on node1")
 
-    def test_an_imported_table_is_closed_and_names_nobody(self):
+    def test_an_imported_table_is_restricted_and_has_no_grants(self):
         self.one_node("web")
         self.does("admin", "table create carts --readers web,admin --writers web --restricted")
         self.does("web", "put -t carts k v")
@@ -230,7 +231,7 @@ class Closing(WithUsers):
 
 
 class Tools(WithUsers):
-    """Each needs no more than the right for its job."""
+    """Each tool needs only the permission for its own job."""
 
     PLUGINS = {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
 
@@ -244,7 +245,7 @@ class Tools(WithUsers):
         self.daemon = self.workspace.daemon(name, node__name="node1", security__mode="required",
                                             security__bundle=self.workspace.file("keys/node-node1.pem")).start()
 
-    def test_a_backup_comes_back_closed_and_with_its_rights_when_asked(self):
+    def test_a_restored_table_is_restricted_and_gets_its_grants_on_request(self):
         self.closed_node()
         self.does("loader", "put -t carts ann cup")
         self.does("admin", "cert revoke loader")
@@ -265,7 +266,7 @@ class Tools(WithUsers):
         self.assertEqual(self.does("web", "get -t carts ann"), "cup")
         self.cannot("loader", "put -t carts ann tea", "has been revoked")
 
-    def test_a_limit_slows_import_and_export_and_fails_neither(self):
+    def test_a_rate_limit_slows_import_and_export_but_fails_neither(self):
         self.closed_node()
         self.does("admin", "table alter carts --rate-limit 500")
         lines = "".join('{"key": "k%04d", "value": "v"}\n' % number for number in range(1500))
@@ -282,7 +283,7 @@ class Tools(WithUsers):
 class Thieves(WithUsers):
     GET = GetRequest(table="default", key=b"k")
 
-    def test_are_out_on_open_connections_of_all_nodes_and_stay_out(self):
+    def test_a_revocation_applies_to_open_connections_on_all_nodes_and_survives_a_restart(self):
         cluster = self.three_nodes("web")
         stolen = self.tls("web")
         with contextlib.ExitStack() as stack:
@@ -305,7 +306,7 @@ class Thieves(WithUsers):
         with Store(cluster.daemons[2].client_port, tls=stolen) as pardoned:
             pardoned.get(self.GET)
 
-    def test_a_node_that_is_cut_off_is_named_and_can_be_told_by_hand(self):
+    def test_an_unreachable_node_is_reported_and_can_get_the_revocation_in_its_configuration(self):
         cluster = self.three_nodes("web", "ann")
         cluster.pause(2)
         said = self.does("admin", "cert revoke web")
@@ -321,7 +322,7 @@ class Thieves(WithUsers):
             alone.process.send_signal(signal.SIGHUP)
             wait_until("the thief to be out", lambda: refusal_of(thief.get, self.GET))
 
-    def test_a_node_whose_file_was_stolen_stays_if_it_is_renewed_first_and_else_is_cut_off(self):
+    def test_a_node_with_a_stolen_key_is_cut_off_unless_it_is_renewed_first(self):
         cluster = self.three_nodes()
         self.cannot("admin", "cert revoke n2",
                     "n2 would be cut off from the cluster. If only the node's private key was stolen, first run `ashlar cert renew n2`")
@@ -335,7 +336,7 @@ class Thieves(WithUsers):
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
         self.assertTrue(cluster.daemons[2].alive())
 
-    def test_of_a_company_by_its_list_by_number_and_by_name(self):
+    def test_certificates_of_a_company_ca_are_revoked_by_list_serial_number_and_name(self):
         own = Authority(self.workspace.file("keys"))
         daemon = self.daemon = self.workspace.daemon(security__mode="required", security__bundle=own.bundle()).start()
         files = {name: own.issue(name, ends="20900101000000Z") for name in ("numbered", "named", "honest", "listed")}
@@ -350,8 +351,8 @@ class Thieves(WithUsers):
             with Store(daemon.client_port, tls=own.context(pair)) as store:
                 self.assertEqual(refusal_of(store.get, self.GET) is None, name == "honest", name)
 
-    def test_one_among_many_connections(self):
-        """ASHLAR_DEEP=1 opens 10,000."""
+    def test_revoking_one_client_leaves_many_other_connections_open(self):
+        """ASHLAR_DEEP=1 opens 10,000 connections."""
         count = 10000 if os.environ.get("ASHLAR_DEEP") else 100
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         daemon = self.one_node("web", "thief", limits__connections="12000", limits__connections_per_address="12000")
@@ -369,7 +370,7 @@ class Thieves(WithUsers):
 
 
 class Audit(WithUsers):
-    def test_the_file_says_who_did_what_and_has_no_key_or_value(self):
+    def test_the_audit_file_records_who_did_what_but_no_keys_or_values(self):
         path = self.workspace.file("audit/audit.jsonl")
         self.one_node("web", security__audit_file=path, log__level="error")
         wait_until("a warning", lambda: "audit.jsonl cannot be written (No such file" in self.run_as("admin", "status")[1])

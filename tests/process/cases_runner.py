@@ -10,7 +10,7 @@ import unittest
 
 from harness import PATIENCE_S, ROOT, wait_until
 
-SOURCES = ("tests/runner",)  # for tests/passed.py
+SOURCES = ("tests/runner",)  # Listed so that tests/passed.py runs these cases again when the runner changes.
 
 
 class Interruptions(unittest.TestCase):

@@ -17,7 +17,7 @@ LEFT_OUT = dict.fromkeys((r"\. ", "kill", "ashlard", "ashlar status", "ashlar se
 
 
 def tables_in_prose(name):
-    """The commands with which a page's sentences tell the reader to create a table."""
+    """Returns the commands for creating tables that a page gives in its prose."""
     return re.findall(r"`(ashlar table create [a-z][^`]*)`", manual.page(name))
 
 
@@ -46,8 +46,8 @@ class Samples(unittest.TestCase):
 
     # The two orders have each page both before and after every other.
 
-    def test_from_first_to_last(self):
+    def test_the_samples_work_from_the_first_page_to_the_last(self):
         self.follow(PAGES)
 
-    def test_from_last_to_first(self):
+    def test_the_samples_work_from_the_last_page_to_the_first(self):
         self.follow(reversed(PAGES))

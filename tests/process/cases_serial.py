@@ -1,4 +1,4 @@
-"""Serial tables while all is well: what each call does there, what is refused, repeats, and copies of such a table."""
+"""Serial tables in a healthy cluster: the behaviour of each call, refusals, retries, exports and backups."""
 
 import concurrent.futures
 import time
@@ -40,7 +40,7 @@ class WithSeats(WholeCluster):
 
 
 class Calls(WithSeats):
-    def test_a_put_replaces_what_is_there_through_whichever_node(self):
+    def test_a_put_through_any_node_replaces_the_value(self):
         self.assertEqual(self.seats.values(b"cup"), [])
         tokens = []
         for turn in range(6):
@@ -55,10 +55,10 @@ class Calls(WithSeats):
         self.assertFalse(self.seats.ask(1, "exists", ExistsRequest(key=b"cup")).found)
         self.assertGreater(self.seats.put_if(b"cup", b"again").written_us, tokens[-1])
 
-    def test_of_twelve_that_want_one_seat_one_gets_it(self):
+    def test_only_one_of_twelve_concurrent_compare_and_sets_succeeds(self):
         expected = b""
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
-            for turn in range(3):  # a free seat, then one that all have read
+            for turn in range(3):  # First the key is absent, and later it has a value that all clients have read.
                 wishes = [pool.submit(self.seats.put_if, b"12A", b"%d-%d" % (turn, who), expected, who % 3) for who in range(12)]
                 answers = [wish.result() for wish in wishes]
                 winners = [who for who, answer in enumerate(answers) if answer.stored]
@@ -91,28 +91,28 @@ class Calls(WithSeats):
         self.assertEqual(self.refusal(self.seats.put, b"free", b"bob", context=nothing).error_code, constants.ERROR_CONFLICT)
         self.assertEqual(self.seats.values(b"free"), [b"ann"])
 
-    def test_each_item_of_a_batch_stands_for_itself(self):
+    def test_each_item_of_a_batch_succeeds_or_fails_independently(self):
         keys = [b"item-%02d" % number for number in range(20)]
         contexts = [self.seats.put(key, b"first").context for key in keys]
         for key in keys[::3]:
             self.seats.put(key, b"other")
         items = [PutItem(key=key, value=b"batch", context=context) for key, context in zip(keys, contexts)]
         request = MultiPutRequest(items=items, options=named(new_id()))
-        for at in 1, 2:  # and once more, as after a lost answer
+        for at in 1, 2:  # The second request is a retry, as after a lost response.
             self.assertEqual([item.error_code for item in self.whole(at, "multi_put", request)],
                              [constants.ERROR_CONFLICT if key in keys[::3] else None for key in keys])
         self.assertEqual([[version.value for version in item.values] for item in self.whole(0, "multi_get", MultiGetRequest(keys=[*keys, b"item"]))],
                          [[b"other" if key in keys[::3] else b"batch"] for key in keys] + [[]])
 
     def whole(self, at, call, request):
-        """The items, once none of them has met what passes by itself."""
+        """Retries a batch until no item has a transient error, and returns the items."""
         def items():
             found = self.seats.ask(at, call, request).items
             request.options.repeated = call == "multi_put"
             return not any(item.error_code in seats.PASSING for item in found) and found
         return wait_until("answers for all items", items)
 
-    def test_a_scan_shows_values_with_contexts_that_can_be_built_on(self):
+    def test_a_scan_returns_contexts_that_a_compare_and_set_accepts(self):
         keys = [b"row-%02d" % number for number in range(20)]
         for key in keys:
             self.seats.put(key, key)
@@ -124,7 +124,7 @@ class Calls(WithSeats):
         self.assertEqual(sorted((entry.key, [version.value for version in entry.values]) for entry in entries), [(key, [key]) for key in keys])
         self.assertEqual([self.seats.put_if(entries[0].key, b"next", entries[0].context).stored for _ in range(2)], [True, False])
 
-    def test_a_value_ends_when_its_time_is_over_and_the_next_has_a_higher_token(self):
+    def test_a_value_expires_and_the_next_value_has_a_higher_fencing_token(self):
         lasting = self.seats.put_if(b"lasting", b"ann", ttl_s=3600)
         self.assertAlmostEqual(self.seats.get(b"lasting").values[0].expires_us, lasting.written_us + 3600 * 10**6, delta=600 * 10**6)
         begun = time.time()
@@ -135,7 +135,7 @@ class Calls(WithSeats):
         self.assertGreater(self.seats.put_if(b"lease", b"bob", at=2).written_us, first.written_us)
         self.assertFalse(self.seats.put_if(b"lasting", b"bob").stored)
 
-    def test_what_would_weaken_it_is_refused_in_words(self):
+    def test_weaker_consistency_and_unsupported_options_are_refused_with_a_reason(self):
         self.seats.put(b"firm", b"first", ttl_s=3600, options=level(constants.LEVEL_QUORUM, sync=constants.SYNC_ALWAYS))
         before = self.seats.get(b"firm", options=level(constants.LEVEL_QUORUM)).values
         refusals = [("quorum|majority", self.refusal(call, *words, options=level(number)))
@@ -152,13 +152,13 @@ class Calls(WithSeats):
             self.assertIn("serial", failure.detail)
         self.assertEqual(self.seats.get(b"firm").values, before)
 
-    def test_a_table_that_could_not_keep_its_word_is_not_made(self):
+    def test_a_table_with_weaker_consistency_levels_is_refused(self):
         for words, said in (("--read", "one"), "quorum|majority"), (("--write", "any"), "quorum|majority"):
             self.assertRegex(self.ok("table", "create", "weak", "--resolver", "serial", *words, code=1), said)
         self.assertRegex(self.ok("table", "alter", "seats", "--read", "one", code=1), "quorum|majority")
         self.assertFalse(self.cluster.knows(0, "weak"))
 
-    def test_clients_can_tell_it_from_a_plain_table(self):
+    def test_clients_can_tell_a_serial_table_from_an_ordinary_one(self):
         self.assertTrue(self.seats.put_if(b"sure", b"ann", only_serial=True).stored)
         plain = seats.Seats(self.cluster, "default")
         for failure in self.refusal(plain.put_if, b"sure", b"ann", only_serial=True), self.refusal(plain.settle, b"sure", new_id()):
@@ -172,7 +172,7 @@ class Calls(WithSeats):
     def test_key_explain_names_the_leader(self):
         self.seats.put(b"explained", b"value")
         first, second, third = self.seats.owners(b"explained")
-        # On a busy machine a node is taken for down now and then.
+        # On a busy machine, a node is occasionally considered down.
         wait_until("all to name the first owner", lambda: {self.seats.explain(b"explained", at)["leader"] for at in range(3)} == {"n%d" % (first + 1)})
         wait_until("it in words", lambda: "the key's leader is n%d" % (first + 1) in self.ok("key", "explain", "--table", "seats", "explained"))
         self.assertNotIn("leader", seats.Seats(self.cluster, "default").explain(b"explained"))
@@ -186,7 +186,7 @@ class Calls(WithSeats):
 
 
 class Repeats(WithSeats):
-    def test_a_write_is_known_by_its_id_at_each_node_after_changes_and_after_restarts(self):
+    def test_a_write_is_recognised_by_its_id_on_every_node_after_later_writes_and_restarts(self):
         won, lost, replaced, removed = (new_id() for _ in range(4))
         first = self.seats.put_if(b"again", b"ann", options=named(won))
         self.assertFalse(self.seats.put_if(b"again", b"bob", options=named(lost, True)).stored)
@@ -211,7 +211,7 @@ class Repeats(WithSeats):
         self.cluster.heal()
         answers_as_before([b"dan"])
 
-    def test_settle_says_what_became_of_a_write_and_a_late_first_try_changes_nothing(self):
+    def test_settle_reports_the_outcome_of_a_write_and_a_late_first_attempt_changes_nothing(self):
         made, unsent = new_id(), new_id()
         first = self.seats.put_if(b"settled", b"ann", options=named(made))
         self.seats.remove(b"settled")
@@ -224,9 +224,9 @@ class Repeats(WithSeats):
                 self.assertFalse(self.seats.put_if(b"settled", b"bob", at=at, options=named(unsent)).stored, "though the seat is free")
                 self.assertFalse(self.seats.settle(b"settled", unsent, at).stored)
                 self.assertEqual(self.seats.values(b"settled", at), [])
-            self.cluster.kill(leader)  # the next one knows it, too
+            self.cluster.kill(leader)  # The next leader must know the outcomes too.
 
-    def test_a_write_that_the_key_has_forgotten_is_not_made_again(self):
+    def test_a_write_older_than_the_request_history_is_not_applied_again(self):
         old = new_id()
         self.seats.put(b"busy", b"old", options=named(old))
         for turn in range(80):

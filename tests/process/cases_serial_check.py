@@ -1,4 +1,4 @@
-"""The check that judges serial tables (linearizable.py) takes right histories and refuses wrong ones."""
+"""The linearizability checker (linearizable.py) accepts correct histories and rejects incorrect ones."""
 
 import dataclasses
 import itertools
@@ -37,7 +37,7 @@ WRONG = {
 
 
 def history(chance, count, overlap, unknown_share):
-    """Of a store that is right: call `n` takes effect at the time n."""
+    """Returns a random history of a correct store, in which call `n` takes effect at time n."""
     out, values = [], [None]
     for now in range(1, count + 1):
         begin, end = now - chance.uniform(0, overlap), now + chance.uniform(0, overlap)
@@ -77,15 +77,15 @@ def has_order_by_trying_all(calls):
 
 
 class Check(unittest.TestCase):
-    def test_right_histories_are_taken(self):
+    def test_correct_histories_are_accepted(self):
         for name, calls in RIGHT.items():
             self.assertIsNone(why_wrong(calls), name)
 
-    def test_wrong_histories_are_refused(self):
+    def test_incorrect_histories_are_rejected(self):
         for name, calls in WRONG.items():
             self.assertIsNotNone(why_wrong(calls), name)
 
-    def test_it_judges_short_histories_as_trying_every_order_does(self):
+    def test_the_checker_agrees_with_brute_force_on_short_histories(self):
         chance, verdicts = random.Random(1), []
         for _ in range(300):
             calls = history(chance, 6, 1.5, 0.3)
@@ -95,7 +95,7 @@ class Check(unittest.TestCase):
             self.assertEqual(why_wrong(calls) is None, verdicts[-1], calls)
         self.assertGreater(min(verdicts.count(True), verdicts.count(False)), 30)
 
-    def test_it_finds_one_old_value_at_the_end_of_a_long_history(self):
+    def test_the_checker_finds_one_stale_read_at_the_end_of_a_long_history(self):
         calls = history(random.Random(2), 1000, 4, 0.02)
         self.assertIsNone(why_wrong(calls))
         old = next(call for call in calls[900:] if call.kind == READ and call.value)

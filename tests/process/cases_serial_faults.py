@@ -1,4 +1,4 @@
-"""Serial tables while nodes hang, die, fill up, come and go: clients compete all the time, and one order explains what they were told."""
+"""Serial tables stay linearizable for competing clients while nodes hang, crash, run out of disk space, join and leave."""
 
 import os
 import shutil
@@ -18,14 +18,14 @@ from rivals import Rivals
 
 
 class Leader(WithSeats):
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
 
     def rivals(self, name):
         out = Rivals(self, self.cluster.daemons, "seats", name)
         out.wait_served("at first")
         return out
 
-    def test_one_that_hangs_is_replaced_and_does_no_harm_when_it_wakes(self):
+    def test_the_leader_is_replaced_when_it_hangs_and_does_no_harm_when_it_wakes(self):
         rivals = self.rivals(b"hung")
         leader, second, _ = self.seats.owners(rivals.keys[0])
         for hung, other in (leader, second), (second, leader):
@@ -51,7 +51,7 @@ class Leader(WithSeats):
         rivals.wait_served("after all were killed")
         rivals.judge()
 
-    def test_alone_it_answers_neither_reads_nor_writes(self):
+    def test_a_leader_without_a_majority_serves_neither_reads_nor_writes(self):
         context = self.seats.put(b"alone", b"first").context
         leader, *others = self.seats.owners(b"alone")
         self.assertEqual(self.seats.values(b"alone", leader), [b"first"])
@@ -64,7 +64,7 @@ class Leader(WithSeats):
                                                               options=RequestOptions(timeout_ms=500, request_id=request_id)))):
                 failure = self.refusal(call, request)
                 self.assertIn(failure.error_code, (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT), failure.detail)
-        # What the leader alone may have stored stays as the others settle it.
+        # Only the old leader may have stored the write. Once the others have decided that it was not applied, it never is.
         self.cluster.kill(leader)
         for number in others:
             self.cluster.restart(number)
@@ -117,7 +117,7 @@ class Changing(ChangingCluster):
         self.seats = seats.create(self.cluster.start(), "seats")
 
     def rivals(self):
-        """Beside the keys that they change all the time there are some that must only stay."""
+        """Starts the competing clients, and also writes some keys that must stay unchanged."""
         self.resting = {key: self.seats.put_if(key, key) for key in (b"resting-%d" % number for number in range(40))}
         out = Rivals(self, self.cluster.daemons, "seats", keys=8)
         out.wait_served("at first")
@@ -145,7 +145,7 @@ class Moves(Changing):
             self.wait_moved("the end of " + words[0])
             rivals.wait_served("after " + words[0])
         self.assertEqual(self.members(), {"n1", "n3", "n4"})
-        # Now no majority is without the newcomer.
+        # Now every majority includes the new node.
         self.cluster.kill(1)
         self.cluster.kill(2)
         self.judge(rivals, 0)
@@ -175,7 +175,7 @@ class Disks(Changing):
         self.cluster.restart(leader)
         wait_until("its old place", lambda: all(status.epoch > epoch for status in self.cluster.statuses()))
         self.is_whole_again(leader)
-        # Now no majority is without the new disk.
+        # Now every majority includes the rebuilt node.
         self.cluster.kill(second)
         self.judge(rivals, third)
 
@@ -183,7 +183,7 @@ class Disks(Changing):
 class GivenUp(Changing):
     nodes = 5
 
-    def test_one_node_is_given_up_freely_and_a_majority_of_owners_only_with_leave(self):
+    def test_one_dead_node_can_be_removed_but_a_majority_of_replicas_needs_consent(self):
         rivals = self.rivals()
         lost = [number for number in self.seats.owners(rivals.keys[0]) if number != 0][:2]
         dead = [word for number in lost for word in ("--dead", "n%d" % (number + 1))]
@@ -205,7 +205,7 @@ class GivenUp(Changing):
 class MajorityGivenUp(Changing):
     nodes = 5
 
-    def test_the_table_serves_again_with_what_the_last_owner_has(self):
+    def test_the_table_serves_again_with_the_data_of_the_last_replica(self):
         first = self.seats.put_if(b"last", b"ann")
         wait_until("all owners to have it", lambda: len({str(one.get("entry")) for one in self.seats.explain(b"last")["replicas"][:3]}) == 1)
         lost = [number for number in self.seats.owners(b"last") if number != 0][:2]

@@ -1,4 +1,4 @@
-"""The service as systemd runs it: a machine with a systemd of its own, and the unit as it is installed."""
+"""The installed unit under a real systemd, which runs on a test machine of its own (machine.py)."""
 
 import os
 import re
@@ -47,20 +47,20 @@ class Service(unittest.TestCase):
 
     def start(self):
         done = self.machine("systemctl", "start", "ashlard")
-        self.assertEqual(done.returncode, 0, self.told())
+        self.assertEqual(done.returncode, 0, self.service_status())
 
     def ashlar(self, *words):
-        """The command, on a machine that may be busy."""
+        """Runs the CLI with a long timeout, because the machine may be busy."""
         return command_again(lambda: self.machine("env", "ASHLAR_TIMEOUT=" + SLOWEST_ANSWER, "ashlar", *words))
 
-    def told(self):
+    def service_status(self):
         return self.machine("systemctl", "status", "--lines=50", "--full", "ashlard").stdout
 
     def fact(self, name):
         return self.machine("systemctl", "show", "--value", "--property", name, "ashlard").stdout.strip()
 
     def journal(self, *matches):
-        """What has got there: a line comes a moment after what it tells of."""
+        """Returns the journal so far. A line arrives there a moment after the event that it reports."""
         return self.machine("journalctl", "--unit", "ashlard", "--output", "cat", *matches).stdout
 
     def wait_journal(self, word, *matches):
@@ -70,7 +70,7 @@ class Service(unittest.TestCase):
         self.assertEqual(self.ashlar("put", "k", "v").returncode, 0)
         self.assertEqual(self.ashlar("get", "k").stdout, "v")
 
-    def test_meson_install_brings_what_the_service_needs(self):
+    def test_meson_install_provides_what_the_service_needs(self):
         self.assertEqual((self.installed.returncode, self.installed.stderr), (0, "Creating group 'ashlar' with GID %s.\n"
                          "Creating user 'ashlar' (Ashlar) with UID %s and GID %s.\n" % tuple(
                              self.machine("id", word, "ashlar").stdout.strip() for word in ("-g", "-u", "-g"))))
@@ -81,7 +81,7 @@ class Service(unittest.TestCase):
         shown = self.ashlar("config", "show", "node.data_directory").stdout
         self.assertRegex(shown, r"/var/lib/ashlar +" + CONFIG, "it reads what was written")
 
-    def test_it_serves_as_its_own_user_and_says_so(self):
+    def test_it_serves_as_an_unprivileged_user_and_reports_its_health(self):
         self.start()
         self.serves()
         process = "/proc/%s/" % self.fact("MainPID")
@@ -99,7 +99,7 @@ class Service(unittest.TestCase):
         self.wait_journal("serving after", "PRIORITY=6", "ASHLAR_CLUSTER=ashlar")
         self.assertEqual(self.ashlar("table", "drop", "orders", "--yes").returncode, 0)
 
-    def test_a_node_that_is_stuck_is_started_again(self):
+    def test_a_node_that_hangs_is_restarted_by_the_watchdog(self):
         self.drop_in("WatchdogSec=10s\nTimeoutAbortSec=1s\nRestartSec=100ms\n")
         self.start()
         before = self.fact("MainPID")
@@ -109,15 +109,15 @@ class Service(unittest.TestCase):
         self.wait_journal("Watchdog timeout")
         self.serves()
 
-    def test_a_reload_applies_or_fails_in_a_sentence(self):
+    def test_a_reload_applies_the_configuration_or_reports_the_error(self):
         self.start()
         self.configure("limits:\n  idle_timeout: 9 min\n")
-        self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.told())
+        self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
         self.assertRegex(self.ashlar("config", "show", "limits.idle_timeout").stdout, r"9 min +" + CONFIG)
         self.configure("limits:\n  idle_timeuot: 8 min\n")
         self.assertNotEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0)
         mistake = CONFIG + ":2: unknown setting limits.idle_timeuot (did you mean limits.idle_timeout?)"
-        wait_until("its line in the status", lambda: mistake in self.told())
+        wait_until("its line in the status", lambda: mistake in self.service_status())
         self.machine("kill", "-HUP", self.fact("MainPID"))
         wait_until("its word", lambda: "a restart would fail: " + mistake in self.fact("StatusText"))
         self.serves()
@@ -126,37 +126,37 @@ class Service(unittest.TestCase):
         self.configure("node: {name: machine}\nsecurity: {mode: required, bundle: %s}\n" % bundle)
 
     def client_with_keys(self):
-        """Makes an authority and the keys of this node in /root/keys."""
+        """Creates a CA and this node's certificate in /root/keys, and returns the CLI options of the admin client."""
         self.machine("rm", "-rf", "/root/keys")
         for words in ("init",), ("node", "machine", "--address", "127.0.0.1"):
             made = self.ashlar("cert", *words, "--dir", "/root/keys")
             self.assertEqual(made.returncode, 0, made.stderr)
         return "--tls-dir", "/root/keys/client-admin"
 
-    def test_its_keys_are_a_file_that_others_cannot_read(self):
+    def test_its_keys_are_refused_if_other_users_can_read_them(self):
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.machine("install", "-o", "ashlar", "-m", "600", "/root/keys/node-machine.pem", own)
         self.secured(own)
         self.start()
-        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.told())
+        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.service_status())
         checked = self.machine("ashlard", "--check-config")
         self.assertEqual((checked.returncode, checked.stdout), (0, "ok\n"), "root checks it: " + checked.stderr)
         self.machine("chmod", "644", own)
         self.assertNotEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, "others can read it now")
-        wait_until("what to do in the status", lambda: "`chmod 0600 %s`" % own in self.told())
+        wait_until("what to do in the status", lambda: "`chmod 0600 %s`" % own in self.service_status())
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_keys_that_root_has_put_there_are_given_to_the_node(self):
-        """At the start, and at a reload; what others may share stays theirs."""
+    def test_keys_installed_by_root_are_given_to_the_service_user(self):
+        """The owner is changed at a start and at a reload, but not for a file outside /etc/ashlar, which others may share."""
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.addCleanup(self.machine, "rm", "-f", own)
         self.machine("install", "-m", "600", "/root/keys/node-machine.pem", own)
         self.secured(own)
         self.start()
-        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.told())
+        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.service_status())
         self.machine("install", "-m", "600", "/root/keys/node-machine.pem", own)
         self.assertEqual(self.machine("stat", "-c", "%U", own).stdout, "root\n")
-        self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.told())
+        self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
         self.assertEqual(self.machine("stat", "-c", "%U", own).stdout, "ashlar\n")
         self.machine("systemctl", "stop", "ashlard")
         self.secured("/root/keys/node-machine.pem")
@@ -164,14 +164,14 @@ class Service(unittest.TestCase):
         self.assertEqual(self.machine("stat", "-c", "%U", "/root/keys/node-machine.pem").stdout, "root\n")
 
     def test_it_may_run_as_another_user(self):
-        """As `systemctl edit ashlard` says it, with the data that it had before, and back."""
+        """The user is changed as with `systemctl edit ashlard`, and changed back. The node keeps its data."""
         self.assertEqual(self.machine("useradd", "--system", "--user-group", "dba").returncode, 0)
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.addCleanup(self.machine, "rm", "-f", own)
         self.machine("install", "-o", "ashlar", "-m", "600", "/root/keys/node-machine.pem", own)
         self.secured(own)
         self.start()
-        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.told())
+        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.service_status())
         for lines, user in ("User=dba\n", "dba"), ("User=dba\nGroup=dba\n", "dba"), ("", "ashlar"):
             with self.subTest(lines):
                 self.machine("systemctl", "stop", "ashlard")
@@ -181,7 +181,7 @@ class Service(unittest.TestCase):
                                  (user + "\n") * 3)
                 self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_its_keys_may_be_a_credential_of_root(self):
+    def test_its_keys_may_be_a_systemd_credential(self):
         client = self.client_with_keys()
         credential = "LoadCredential=node.pem:/root/keys/node-machine.pem"
         tried = self.machine("systemd-run", "--wait", "--pipe", "--property=User=ashlar", "--property=" + credential,
@@ -191,12 +191,12 @@ class Service(unittest.TestCase):
         self.drop_in(credential)
         self.secured("node.pem")
         self.start()
-        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.told())
-        self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.told())
+        self.assertEqual(self.ashlar(*client, "put", "k", "v").returncode, 0, self.service_status())
+        self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_its_own_command_and_the_health_check_take_the_files_of_another_authority(self):
-        """Also when its certificate is for servers alone, and has ended: to start the node again would not mend that."""
+    def test_its_own_cli_and_health_check_work_with_certificates_of_another_ca(self):
+        """They work even if the certificate is only for servers and has expired, because a restart would not fix that."""
         with tempfile.TemporaryDirectory() as folder:
             own = Authority(folder + "/own")
             key, certificate = own.issue("machine", "node", "serverAuth", begins="20200101000000Z", ends="20210101000000Z")
@@ -210,7 +210,7 @@ class Service(unittest.TestCase):
         self.serves()
         for name in "healthy", "reachable":
             shutil.copy(os.path.join(ROOT, "packaging", "container", name), self.machine.path("/root"))
-        self.assertEqual(self.machine("env", "LOOPBACK_ONLY=yes", "/root/healthy").returncode, 0, self.told())
+        self.assertEqual(self.machine("env", "LOOPBACK_ONLY=yes", "/root/healthy").returncode, 0, self.service_status())
         self.assertIn("no client outside this container", self.machine("/root/healthy").stdout)
 
     def test_the_unit_is_valid(self):
@@ -222,7 +222,7 @@ class Service(unittest.TestCase):
         self.addCleanup(self.machine, "systemctl", "disable", "--now", "ashlar.target", "ashlard@2")
         self.machine("rm", "-rf", "/var/lib/ashlar")
         self.assertEqual(self.machine("ashlar", "machine", "setup", "--nodes", "2").returncode, 0)
-        self.assertEqual(self.machine("systemctl", "start", "ashlard", "ashlard@2").returncode, 0, self.told())
+        self.assertEqual(self.machine("systemctl", "start", "ashlard", "ashlard@2").returncode, 0, self.service_status())
         groups = self.machine("systemctl", "show", "--value", "--property=ControlGroup", "ashlard", "ashlard@2").stdout.split()
         self.assertEqual(len(groups), 2)
         shared, = {os.path.basename(os.path.dirname(group)) for group in groups}
@@ -231,25 +231,26 @@ class Service(unittest.TestCase):
 
         reload = re.search(r" {4}sudo (systemctl reload .*)", manual_section("operations", "Change settings"))[1]
         log = re.search(r"(journalctl -u \S+) -p warning", manual_section("operations", "Manage the service"))[1]
-        self.assertEqual(self.machine("sh", "-c", reload).returncode, 0, self.told())
+        self.assertEqual(self.machine("sh", "-c", reload).returncode, 0, self.service_status())
         for node in "machine", "machine-n2":
             wait_until("the reload of " + node, lambda: "was reloaded" in self.machine("sh", "-c", "%s ASHLAR_NODE=%s" % (log, node)).stdout)
 
     def test_it_waits_for_the_clock(self):
         self.assertLess({"time-set.target", "time-sync.target"}, set(self.fact("After").split()))
 
-    def test_a_reload_needs_no_package_for_it(self):
+    def test_a_reload_needs_no_kill_program(self):
         self.start()
         self.configure("limits:\n  idle_timeout: 8 min\n")
-        self.assertEqual(self.machine("mount", "--bind", "/dev/null", "/usr/bin/kill").returncode, 0)  # of procps
+        # This program belongs to the package procps.
+        self.assertEqual(self.machine("mount", "--bind", "/dev/null", "/usr/bin/kill").returncode, 0)
         try:
-            self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.told())
+            self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
         finally:
             self.machine("umount", "/usr/bin/kill")
         self.assertIn("8 min", self.ashlar("config", "show", "limits.idle_timeout").stdout)
 
     def lay(self, script):
-        """Another order of directories, for this test alone."""
+        """Runs a script that sets up another directory layout for this test only."""
         self.addCleanup(self.machine, "sh", "-c", "rm -rf /var/lib/ashlar /data /home/*")
         done = self.machine("sh", "-ec", "rm -rf /var/lib/ashlar; mkdir -p -m 755 /data; mkdir -p -m 700 /home/me; " + script)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -263,11 +264,11 @@ class Service(unittest.TestCase):
         self.lay("mkdir /data/ashlar; ln -s /data/ashlar /var/lib/ashlar")
         self.keeps_its_data_in("/data/ashlar")
 
-    def test_a_link_that_leads_nowhere_is_named(self):
+    def test_a_link_to_a_missing_data_directory_is_reported(self):
         self.lay("ln -s /data/ashlar /var/lib/ashlar")
         self.refused("the data directory /var/lib/ashlar is a dangling symbolic link")
 
-    def test_what_somebody_else_has_put_there_is_given_to_the_node(self):
+    def test_wrongly_owned_data_files_are_given_to_the_service_user(self):
         self.start()
         self.serves()
         self.machine("systemctl", "stop", "ashlard")
@@ -276,14 +277,14 @@ class Service(unittest.TestCase):
         self.assertEqual(self.ashlar("get", "k").stdout, "v")
 
     def steps(self, directory):
-        """Those of the manual for this directory: the command, and the lines for the unit."""
+        """Follows the manual's steps for this directory: the command, and the lines for the unit."""
         section = manual_section("operations", "Use another data directory")
         command = re.search(r"^ +sudo (install .*) /data/ashlar$", section, re.M).group(1)
         lines = next(line for line in section.splitlines() if directory + "`" in line)
         self.lay("%s %s" % (command, directory))
         self.drop_in("\n".join(re.findall(r"`(\w+=\S+)`", lines)) + "\n")
 
-    def test_the_data_may_be_elsewhere_by_two_steps(self):
+    def test_the_data_may_be_moved_with_the_two_steps_of_the_manual(self):
         for directory in ("/data/ashlar", "/home/me/ashlar"):
             with self.subTest(directory):
                 self.steps(directory)
@@ -291,7 +292,7 @@ class Service(unittest.TestCase):
                 self.keeps_its_data_in(directory)
                 self.machine("systemctl", "stop", "ashlard")
 
-    def test_the_engine_may_be_a_link_by_the_same_steps(self):
+    def test_the_engine_directory_may_be_a_link_after_the_same_steps(self):
         self.steps("/data/ashlar")
         self.machine("install", "-d", "-o", "ashlar", "-g", "ashlar", "-m", "700", "/var/lib/ashlar")
         self.machine("ln", "-s", "/data/ashlar", "/var/lib/ashlar/engine")
@@ -308,25 +309,25 @@ class Service(unittest.TestCase):
         self.wait_journal("the last shutdown was clean", "--lines=20")
 
     def refused(self, *words):
-        """Stays down after one try, and its status says why."""
+        """Asserts that the service stays down after one attempt, and that its status says why."""
         self.assertNotEqual(self.machine("systemctl", "start", "ashlard").returncode, 0)
         self.assertEqual((self.fact("ActiveState"), self.fact("NRestarts")), ("failed", "0"))
-        status = next(line for line in self.told().splitlines() if "Status: " in line)
+        status = next(line for line in self.service_status().splitlines() if "Status: " in line)
         for word in words:
             self.assertIn(word, status)
             wait_until("its line in the journal", lambda word=word: word in self.journal("PRIORITY=3", "--lines=5"))
 
-    def test_an_old_setting_is_named_and_nothing_is_changed(self):
+    def test_an_unknown_setting_is_reported_and_stops_the_start(self):
         self.configure("limits:\n  no_such_thing: 3\n")
         self.refused(CONFIG + ":2: unknown setting limits.no_such_thing")
 
-    def test_a_taken_port_is_named(self):
+    def test_a_taken_port_is_reported(self):
         self.machine("systemd-run", "--unit=taker", "python3", "-m", "http.server", "--bind", "127.0.0.1", "7311")
         self.addCleanup(self.machine, "systemctl", "stop", "taker")
         wait_until("the other server", lambda: ":7311" in self.machine("ss", "--listening", "--tcp", "--numeric").stdout)
         self.refused("127.0.0.1:7311")
 
-    def test_what_passes_is_tried_again(self):
+    def test_when_a_start_fails_for_a_transient_reason_it_is_retried(self):
         self.drop_in("RestartSec=100ms\n")
         self.configure("listen:\n  clients: 10.9.9.9:7311\n  insecure_without_tls: yes-i-know\n")
         self.machine("systemctl", "start", "--no-block", "ashlard")
@@ -335,11 +336,11 @@ class Service(unittest.TestCase):
         self.assertEqual(self.fact("ActiveState"), "activating")
         self.machine("ip", "address", "add", "10.9.9.9/32", "dev", "lo")
         self.addCleanup(self.machine, "ip", "address", "delete", "10.9.9.9/32", "dev", "lo")
-        self.machine("kill", "-ALRM", self.fact("MainPID"))  # ends its pause before the next try
+        self.machine("kill", "-ALRM", self.fact("MainPID"))  # Ends the pause before the next attempt.
         wait_until("the next try", lambda: self.fact("ActiveState") == "active")
 
     def test_two_nodes_find_each_other_by_name(self):
-        """What they need of the system for ZeroMQ and DNS the unit allows."""
+        """The unit's sandbox must allow what ZeroMQ and DNS need."""
         second = self.machine("systemctl", "cat", "ashlard").stdout.replace("/var/lib/ashlar", "/var/lib/second")
         self.machine.write("/etc/systemd/system/second.service", second)
         self.machine.write("/etc/systemd/system/second.service.d/test.conf", "[Service]\nEnvironment=ASHLAR_NODE_NAME=second "
@@ -358,9 +359,9 @@ class Service(unittest.TestCase):
 
 class Unit(unittest.TestCase):
     @unittest.skipIf(shutil.which("systemd-analyze") is None, "needs systemd")
-    def test_it_is_hardened(self):
+    def test_the_unit_is_hardened(self):
         unit = os.path.join(BUILD, "packaging", "systemd", "ashlard.service")
-        most = 14  # tenths
+        most = 14  # The exposure score, in tenths.
         done = subprocess.run(["systemd-analyze", "security", "--offline=yes", "--no-pager", "--threshold=%d" % most, unit],
                               text=True, capture_output=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -1,4 +1,5 @@
-"""Sessions of Django, Flask, Starlette and Express in a table: a node is killed, requests come at once, and a user logs out during another request."""
+"""Sessions of Django, Flask, Starlette and Express: a node is killed, requests run concurrently, and a user logs out during
+another request."""
 
 import asyncio
 import importlib.util
@@ -74,8 +75,8 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
 
 class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
     word = "ashlar.starlette"
-    test_the_released_library_shares_the_table = None  # It has no such adapter.
-    test_a_node_is_killed = None  # Its calls are those of Flask.
+    test_the_released_library_shares_the_table = None  # The released library has no adapter for Starlette.
+    test_a_node_is_killed = None  # The adapter makes the same calls as that of Flask.
 
     @unittest.skipUnless(all(map(importlib.util.find_spec, ("fastapi", "httpx"))), "there is no FastAPI here: tools/frameworks runs this")
     def test_the_example_of_the_readme(self):
@@ -141,7 +142,7 @@ session.save()
             return [*found, await SessionStore(second).aload()]
         self.assertEqual(asyncio.run(use()), [False, "ann", {}])
 
-    def test_as_other_engines(self):
+    def test_as_with_other_engines_sessions_are_saved_loaded_and_expired(self):
         import datetime
         from ashlar.django import SessionStore
         from django.contrib.sessions.backends.base import UpdateError
@@ -164,9 +165,9 @@ session.save()
         self.assertEqual(SessionStore(over.session_key).get("name"), None)
         over = SessionStore()
         over["when"] = datetime.date(2026, 1, 1)
-        self.assertRaises(TypeError, over.save)  # as JSON has it
+        self.assertRaises(TypeError, over.save)  # JSON cannot serialise a date.
 
-    def test_a_date_of_expiry_stays(self):
+    def test_a_date_of_expiry_is_preserved(self):
         import datetime
         from ashlar.django import SessionStore
         from django.utils import timezone
@@ -175,13 +176,13 @@ session.save()
             session["name"] = "ann"
             if isinstance(given, int):
                 session.set_expiry(given)
-            else:  # as newer versions of Django store it
+            else:  # Newer versions of Django store the date in this form.
                 session["_session_expiry"] = given.isoformat()
             session.save()
             entry = self.table.get(session.session_key)
             self.assertAlmostEqual((entry.expires - entry.written).total_seconds(), seconds, delta=5)
             self.assertEqual(SessionStore(session.session_key)["name"], "ann")
-            session.clear()  # without a look at what is there
+            session.clear()  # This clears the session without loading it.
             session.save()
             self.assertEqual(SessionStore(session.session_key).get("name"), None)
 
@@ -204,7 +205,7 @@ store.load(process.argv[1], (why, session) => {
         ann = self.visitor(add="name", expires="false")
         self.assertEqual((self.request(ann), self.life_of(ann)), ({"name": "x"}, 1.25 * 86400))
 
-    def test_an_expiry_date_in_the_past_ends_it(self):
+    def test_an_expiry_date_in_the_past_ends_the_session(self):
         ann = self.visitor(add="name")
         other = self.client(ann)
         self.request(ann, expires=1000)
@@ -243,7 +244,7 @@ store.load(process.argv[1], (why, session) => {
 
 
 class ExpressResaves(Express):
-    """By default express-session saves at each request, also what has not changed."""
+    """By default, express-session saves a session at every request, even if it has not changed."""
 
     resave = "true"
     test_a_node_is_killed = test_the_example_of_the_readme = test_the_released_library_shares_the_table = test_all_length_and_clear = None

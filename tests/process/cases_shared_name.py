@@ -14,7 +14,7 @@ from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
-SOURCES = ("clients/cpp",)  # for tests/passed.py
+SOURCES = ("clients/cpp",)  # Listed so that tests/passed.py runs these cases again when the sources change.
 WITH_HOSTS = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"']
 # The resolver sorts addresses by their common prefix with 127.0.0.1, so it returns these in this order.
 FIRST, MEMBER = "127.0.0.2", "127.0.0.4"
@@ -37,7 +37,8 @@ class SharedName(unittest.TestCase):
         return command_again(lambda: subprocess.run([*self.named, ASHLAR, *words], capture_output=True, env=environment, timeout=2 * PATIENCE_S))
 
     def printed(self, *words):
-        """On a busy machine the member, too, can miss the two seconds that a greeting may take."""
+        """Runs the CLI and returns its output. It retries, because on a busy machine even the member can miss the two seconds
+        that a greeting may take."""
         def run():
             done = self.ashlar(*words)
             return None if b"at %s (no answer)" % MEMBER.encode() in done.stderr else done
@@ -53,7 +54,7 @@ class SharedName(unittest.TestCase):
         found = wait_until("a get", lambda: program.told({"do": "get", "table": "default", "key": "cup"}).get("ok"))
         self.assertEqual(found["value"], "tea")
 
-    def test_the_first_node_hangs(self):
+    def test_a_node_that_hangs_is_skipped(self):
         self.assertEqual(self.ashlar("put", "cup", "tea", host=MEMBER).returncode, 0)
         with contextlib.ExitStack() as listeners:
             for port in self.ports:
@@ -62,7 +63,7 @@ class SharedName(unittest.TestCase):
             self.assertIn("default", self.printed("table", "list"))
             self.assert_the_library_reaches_the_member(timeout_ms=4000)
 
-    def test_the_first_node_has_not_joined(self):
+    def test_a_node_that_has_not_joined_is_skipped(self):
         self.workspace.daemon("waiting", listen__clients="%s:%d" % (FIRST, self.ports[0]), listen__admin="%s:%d" % (FIRST, self.ports[1]),
                               listen__peers=FIRST + ":0", listen__background=FIRST + ":0", cluster__initial_size=3).start()
         self.assertEqual(self.ashlar("get", "cup", host=FIRST).returncode, 4)
@@ -73,7 +74,7 @@ class SharedName(unittest.TestCase):
         wait_until("the check", lambda: b"not safe to stop" in self.ashlar("node", "safe-to-stop", "member").stderr)
         self.assert_the_library_reaches_the_member(timeout_ms=30000)
 
-    def test_a_job_goes_to_every_address_but_two_families_are_one_node(self):
+    def test_a_job_goes_to_every_address_but_ipv4_and_ipv6_count_as_one_node(self):
         self.assertIn(b"ashlar.test:%d at %s (Connection refused)" % (self.ports[1], FIRST.encode()), self.ashlar("scrub").stderr)
         done = self.ashlar("scrub", host="both.test")
         self.assertEqual(done.returncode, 0, done.stderr)

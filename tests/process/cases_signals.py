@@ -25,7 +25,7 @@ class Signals(unittest.TestCase):
         with Operator(daemon.admin_port) as operator:
             return next(entry.text for entry in operator.config(admin.ConfigRequest()).entries if entry.name == name)
 
-    def test_a_hangup_reads_the_configuration_again(self):
+    def test_sighup_reloads_the_configuration(self):
         daemon = self.workspace.daemon(limits__idle_timeout="10 min").start()
         daemon.settings.update({"log.level": "debug", "node.rack": "r9", "limits.idle_timeout": "8 s"})
         daemon.write_config()
@@ -38,7 +38,7 @@ class Signals(unittest.TestCase):
             self.assertEqual(read_all(idle), b"", "closed by the new limit")
         self.assertEqual(daemon.terminate(), 0)
 
-    def test_a_hangup_with_a_mistake_changes_nothing(self):
+    def test_sighup_with_an_invalid_configuration_changes_nothing(self):
         daemon = self.workspace.daemon().start()
         with open(daemon.config, "a") as out:
             out.write("log.levle: debug\n")
@@ -48,23 +48,23 @@ class Signals(unittest.TestCase):
         self.assertEqual(self.setting(daemon, "log.level"), "info")
         self.assertEqual(int(Cli(daemon).json("status", "--counters")[1]["counters"]["reloads_refused"]), 1)
 
-    def test_a_stop_that_is_said_twice_in_one_breath_is_a_clean_one(self):
+    def test_several_stop_signals_at_once_still_cause_a_clean_shutdown(self):
         daemon = self.workspace.daemon().start()
-        # While it is stopped they wait, and come all at once.
+        # The signals are queued while the process is stopped, and arrive together.
         for number in (signal.SIGSTOP, signal.SIGTERM, signal.SIGINT, signal.SIGTERM, signal.SIGCONT):
             daemon.process.send_signal(number)
         self.assertEqual(daemon.process.wait(PATIENCE_S), 0)
         self.assertNotIn("exiting immediately", daemon.log())
 
-    def test_signals_without_a_meaning_end_nothing(self):
+    def test_unused_signals_are_ignored(self):
         daemon = self.workspace.daemon().start()
         for number in (signal.SIGUSR1, signal.SIGUSR2, signal.SIGPIPE, signal.SIGXFSZ, signal.SIGTTOU):
             daemon.process.send_signal(number)
         self.serves(daemon)
         self.assertEqual(daemon.terminate(), 0)
 
-    def test_closed_standard_descriptors_are_nobody_elses(self):
-        """What the node opens first must not become its log."""
+    def test_closed_standard_descriptors_are_not_reused_for_files(self):
+        """The first file that the node opens must not receive its log."""
         ready = self.workspace.file("ready")
         for closed in ("2>&-", "<&- >&- 2>&-"):
             with self.subTest(closed):
@@ -81,7 +81,7 @@ class Signals(unittest.TestCase):
                 self.assertEqual(daemon.terminate(), 0)
                 self.assertFalse(os.path.exists(ready), "it names ports of a node that is gone")
 
-    def test_a_log_that_nobody_reads_stops_no_client(self):
+    def test_a_log_that_nobody_reads_blocks_no_client(self):
         fifo = self.workspace.file("log")
         os.mkfifo(fifo)
         reading = os.open(fifo, os.O_RDONLY | os.O_NONBLOCK)
@@ -92,7 +92,7 @@ class Signals(unittest.TestCase):
         daemon.start()
         made = 0
         with Operator(daemon.admin_port) as operator:
-            # Each is a line or more; a pipe of 4 KiB is soon full.
+            # Each change logs at least one line, so the 4 KiB pipe soon fills up.
             for made in range(60):
                 operator.create_table(admin.CreateTableRequest(name="t%d" % made))
                 operator.drop_table(admin.DropTableRequest(name="t%d" % made))
@@ -111,7 +111,7 @@ class Signals(unittest.TestCase):
         self.assertEqual(daemon.terminate(), 0)
 
     def test_a_second_start_on_a_port_is_refused_at_once(self):
-        """Also while the first has not begun to listen: of two that start together one serves."""
+        """This holds even before the first node listens: of two nodes that start together, one serves."""
         endpoint = "127.0.0.1:%d" % closed_port()
         first = self.workspace.daemon("first", listen__clients=endpoint).start()
         self.assertEqual(first.terminate(), 0)
@@ -127,7 +127,7 @@ class Signals(unittest.TestCase):
             for daemon in both:
                 daemon.kill()
 
-    def test_status_counts_lost_lines(self):
+    def test_status_counts_lost_log_lines(self):
         daemon = self.workspace.daemon().start()
         code, status = Cli(daemon).json("status", "--counters")
         counters = {counter["name"]: counter for counter in status["counters"]} if isinstance(status["counters"], list) else status["counters"]

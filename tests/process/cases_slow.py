@@ -81,7 +81,7 @@ class ThreeNodes(unittest.TestCase):
         finally:
             os.remove(self.workspace.file("slow"))
 
-    def test_a_slow_disk_is_named_by_the_command_the_console_the_metric_and_the_response(self):
+    def test_a_slow_disk_is_reported_by_the_command_the_console_the_metric_and_the_response(self):
         self.table("carts")
         with self.cluster.store(0) as store:
             store.hello(HelloRequest(client="shop 1.2\x1b"))
@@ -138,7 +138,7 @@ class ThreeNodes(unittest.TestCase):
                     self.assertEqual(found.achieved.server_us is not None, is_timed, traceparent)
         self.assertEqual(self.cli.json("slow", "-t", "traced")[1]["slow"], 0)
 
-    def test_bad_questions_are_refused(self):
+    def test_bad_options_and_queries_are_refused(self):
         for words, why in ((["--since", "2h"], "from 1s to 1h"), (["--since", "soon"], "from 1s to 1h"), (["--trace", "abc"], "32 hex digits"),
                            (["--trace", "0" * 32], "32 hex digits"), (["-t", "none"], "there is no table 'none'")):
             done = self.cli("slow", *words)
@@ -191,7 +191,7 @@ class Keys(WithTickets):
         self.assertEqual(answer.status, 200)
         return answer.read().decode()
 
-    def test_are_shown_only_to_those_who_may_read_them_at_the_time_of_asking(self):
+    def test_keys_are_shown_only_to_users_who_may_currently_read_them(self):
         self.cannot("shop", "slow", "may not view slow requests")
         self.assertRegex(self.does("ann", "slow"), r"carts +put +shop, 127.0.0.1, <b>shop</b> +stalled node node1 +<i>secret-")
         hidden = self.does("auditor", "slow --requests --json")

@@ -1,4 +1,4 @@
-"""What `ashlar status` says first, and how it ends, while nodes of a cluster are there and while they are not."""
+"""The first line and the exit code of `ashlar status`, while all nodes are up and while some are down."""
 
 import re
 
@@ -14,7 +14,7 @@ class Verdict(WholeCluster):
     def status(self):
         return self.cli.json("status")
 
-    def test_a_port_for_other_nodes_is_told_from_one_that_is_lost(self):
+    def test_a_peer_port_is_distinguished_from_an_unreachable_port(self):
         node = self.cluster.layout["nodes"][0]
         for road in ("peers", "background"):
             for words, setting in ((["get", "k", "-e", node[road]], "listen.clients"), (["table", "list", "--admin", node[road]], "listen.admin")):
@@ -24,24 +24,24 @@ class Verdict(WholeCluster):
                     self.assertIn(setting, said)
 
     def told(self, words, sentence):
-        """What it says on standard error if that is in it."""
+        """Returns the command's standard error if it contains the sentence."""
         done = self.cli(*words)
         self.assertEqual(done.returncode, 3)
         said = done.stderr.decode()
         return said if sentence in said else None
 
     def stands(self, code, health, sentence, *warning):
-        """Whether the command says all of this at once."""
+        """Returns whether a single run of `status` reports all of this."""
         found, status = self.status()
         return (found, status["health"]) == (code, health) and sentence in status["verdict"] and all(
             any(word in one for one in status["warnings"]) for word in warning)
 
-    def test_it_names_who_is_down_and_which_levels_are_refused(self):
+    def test_it_reports_which_nodes_are_down_and_which_levels_are_unavailable(self):
         wait_until("all are well", lambda: self.status()[1]["health"] == "good")
         wait_until("the first line to say so", lambda: self.cli("status").stdout.startswith(b"Healthy: "))
         self.cluster.kill(2)
         wait_until("it to be in doubt", lambda: self.status()[1]["health"] == "warning")
-        # The tables serve at their own levels.
+        # The tables are still available at their default consistency levels.
         wait_until("it to be missed", lambda: self.stands(0, "warning", "all are failing", "n3 is down"))
         wait_until("the first line to warn", lambda: self.cli("status").stdout.startswith(b"Warning: "))
         wait_until("a line about it", lambda: re.search(r"warning node .* is down", self.cluster.daemons[0].log()))

@@ -11,7 +11,7 @@ TABLES = 100
 class ManyTables(ChangingCluster):
     long = True
     nodes = 4
-    settings = UNHURRIED  # the default number of partitions
+    settings = UNHURRIED  # These settings keep the default number of partitions.
 
     def begin(self):
         super().begin()
@@ -19,8 +19,8 @@ class ManyTables(ChangingCluster):
             for number in range(1, TABLES):
                 operator.create_table(admin.CreateTableRequest(name="t%d" % number, replicas=2 if number % 10 == 0 else 3))
 
-    def test_nobody_notices_that_nodes_join_leave_and_die(self):
-        # The other tables are quiet.
+    def test_applications_see_no_errors_while_nodes_join_leave_and_die(self):
+        # The other tables get no traffic.
         traffics = {name: PatientTraffic(self.cluster.stores(0), "load", table=name) for name in ("default", "t1", "t99")}
         for traffic in traffics.values():
             self.addCleanup(traffic.join)

@@ -1,4 +1,4 @@
-"""TLS on the ports for clients, operators and monitoring: who gets in, and what those hear who do not."""
+"""TLS on the client, admin and HTTP ports: which clients are admitted, and what the rejected ones are told."""
 
 import concurrent.futures
 import contextlib
@@ -24,7 +24,7 @@ def read_key(store):
 
 
 def client_hello(authority):
-    """The first bytes of a client."""
+    """Returns the first bytes that a TLS client sends."""
     out = ssl.MemoryBIO()
     client = authority.context().wrap_bio(ssl.MemoryBIO(), out, server_hostname="localhost")
     try:
@@ -35,7 +35,7 @@ def client_hello(authority):
 
 
 class Required(unittest.TestCase):
-    """A node that serves only holders of a certificate."""
+    """A node that requires client certificates."""
 
     @classmethod
     def setUpClass(cls):
@@ -47,7 +47,7 @@ class Required(unittest.TestCase):
                                           listen__http="127.0.0.1:0", **SLOW_HANDSHAKES).start()
 
     def refusal(self, **connection):
-        """What the first call of a client that does not get in fails with."""
+        """Returns the error that the first call of a rejected client gets."""
         with self.assertRaises(StoreError) as refused, Store(self.daemon.client_port, **connection) as store:
             read_key(store)
         self.assertEqual(refused.exception.error_code, constants.ERROR_NOT_AUTHORIZED)
@@ -60,14 +60,14 @@ class Required(unittest.TestCase):
                     store.put(PutRequest(table="default", key=b"k", value=bytes(size), overwrite=True))
                     self.assertEqual(read_key(store).values[0].value, bytes(size))
 
-    def test_requests_and_replies_of_many_records_pass(self):
+    def test_requests_and_replies_larger_than_a_tls_record_work(self):
         items = [PutItem(key=b"many%d" % number, value=os.urandom(9000), overwrite=True) for number in range(500)]
         with Store(self.daemon.client_port, tls=self.authority.context(self.shop)) as store:
             store.multi_put(MultiPutRequest(table="default", items=items))
             found = store.multi_get(MultiGetRequest(table="default", keys=[item.key for item in items]))
             self.assertEqual([item.values[0].value for item in found.items], [item.value for item in items])
 
-    def test_requests_that_come_with_the_end_of_tls_are_all_answered(self):
+    def test_requests_that_arrive_together_with_close_notify_are_all_answered(self):
         connection = raw_connection(self.daemon.client_port)
         self.addCleanup(connection.close)
         received, out = ssl.MemoryBIO(), ssl.MemoryBIO()
@@ -89,7 +89,7 @@ class Required(unittest.TestCase):
                 replies += piece
         self.assertEqual(replies.count(b"\x80\x01\x00\x02\0\0\0\x05hello"), 200)
 
-    def test_only_tls_1_2_and_1_3_are_spoken(self):
+    def test_only_tls_1_2_and_1_3_are_accepted(self):
         for version, name in (ssl.TLSVersion.TLSv1_2, "TLSv1.2"), (ssl.TLSVersion.TLSv1_3, "TLSv1.3"):
             context = self.authority.context(self.shop)
             context.minimum_version = context.maximum_version = version
@@ -103,12 +103,12 @@ class Required(unittest.TestCase):
             context.wrap_socket(raw_connection(self.daemon.client_port), server_hostname="localhost")
 
     def speaks(self, port, *words):
-        """Whether a client of openssl gets through its handshake."""
+        """Returns whether `openssl s_client` completes a handshake."""
         done = subprocess.run(["openssl", "s_client", "-connect", "127.0.0.1:%d" % port, *words], stdin=subprocess.DEVNULL,
                               capture_output=True, timeout=PATIENCE_S, check=False)
         return done.returncode == 0
 
-    def test_no_weak_protocol_cipher_or_signature_is_spoken(self):
+    def test_no_weak_protocol_cipher_or_signature_is_accepted(self):
         weakest = "ALL:COMPLEMENTOFALL:@SECLEVEL=0"
         ciphers = openssl("ciphers", "-tls1_2", "-s", weakest).strip().split(":")
         self.assertGreater(len(ciphers), 20)
@@ -117,7 +117,7 @@ class Required(unittest.TestCase):
                 self.assertFalse(self.speaks(port, version, "-cipher", weakest), version)
             for algorithm, good in ("ECDSA+SHA1", False), ("ECDSA+SHA224", False), ("ECDSA+SHA256", True):
                 for version in "-tls1_2", "-tls1_3":
-                    if version == "-tls1_2" or good:  # TLS 1.3 has none of the others
+                    if version == "-tls1_2" or good:  # TLS 1.3 does not define the weak algorithms.
                         self.assertEqual(self.speaks(port, version, "-cipher", weakest, "-sigalgs", algorithm), good, algorithm)
         self.assertEqual({cipher for cipher in ciphers if self.speaks(self.daemon.client_port, "-tls1_2", "-cipher", cipher + ":@SECLEVEL=0")},
                          {"ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-AES256-GCM-SHA384", "ECDHE-ECDSA-CHACHA20-POLY1305"})
@@ -130,9 +130,9 @@ class Required(unittest.TestCase):
             self.assertRegex(found, r"TLSv1\.3 .*ecdsa_secp256r1_sha256")
             self.assertNotRegex(found, r"(?i)sha1\b|sha224|md5|\bany\b|\brc4|\bdes\b|cbc|null|export|(?<!not )vulnerable to|renegotiation supported")
 
-    def test_a_crash_leaves_no_memory_behind(self):
+    def test_a_crash_writes_no_core_dump(self):
         with open("/proc/%d/limits" % self.daemon.process.pid, encoding="ascii") as limits:
-            # Linux hands a dump to the program of a pipe whatever the limit, unless it is 1.
+            # Linux pipes a core dump to its handler regardless of the limit, unless the limit is 1.
             self.assertRegex(limits.read(), r"Max core file size +1 ")
 
     def test_an_operator_with_a_certificate_is_served(self):
@@ -141,11 +141,11 @@ class Required(unittest.TestCase):
         with self.assertRaises(StoreError), Operator(self.daemon.admin_port) as operator:
             operator.status(admin.StatusRequest())
 
-    def test_a_plain_client_hears_that_it_needs_tls(self):
+    def test_a_plaintext_client_is_told_that_it_needs_tls(self):
         self.assertIn("this port requires TLS", self.refusal())
         self.assertIn("this port requires TLS", self.refusal(protocol="compact"))
 
-    def test_a_refusal_is_heard_behind_a_long_request_and_ends_the_connection(self):
+    def test_a_refusal_arrives_despite_a_long_request_and_ends_the_connection(self):
         call = binary_call("put", bytes(1 << 20))
         connection = raw_connection(self.daemon.client_port)
         connection.sendall(frame(call) + frame(call))
@@ -154,7 +154,7 @@ class Required(unittest.TestCase):
         self.assertIn(b"this port requires TLS", answer)
         self.assertEqual(struct.unpack(">I", answer[:4])[0] + 4, len(answer), "one answer, then the end")
 
-    def test_each_certificate_that_proves_nothing_is_named_with_its_fault(self):
+    def test_each_invalid_certificate_is_rejected_with_its_reason(self):
         other = Authority(self.workspace.file("other"), "elsewhere")
         own_key, own = self.authority.at("self.key"), self.authority.at("self.crt")
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "9",
@@ -171,7 +171,7 @@ class Required(unittest.TestCase):
             self.assertIn("ashlar cert client", message)
 
     def test_the_log_names_an_address_once_a_minute(self):
-        # A node of its own, whose minute begins here, and whose log is whole when it has ended.
+        # A separate node is used, so that its minute begins here and its log is complete once it has stopped.
         daemon = self.workspace.daemon("quiet", security__mode="required", security__bundle=self.authority.bundle("quiet")).start()
         for _ in range(4):
             with self.assertRaises(StoreError), Store(daemon.client_port, host="127.0.0.1") as store:
@@ -179,7 +179,7 @@ class Required(unittest.TestCase):
         self.assertEqual(daemon.terminate(), 0)
         self.assertEqual(len(re.findall(r"warning connection from 127\.0\.0\.1 to", daemon.log())), 1, daemon.log())
 
-    def test_health_is_for_everybody_with_tls_and_metrics_for_holders_of_a_certificate(self):
+    def test_health_needs_only_tls_but_metrics_need_a_certificate(self):
         port = self.daemon.http_port
         nobody, shop = self.authority.context(), self.authority.context(self.shop)
         self.assertEqual(ask(port, "/health", tls=nobody)[0], 200)
@@ -193,7 +193,7 @@ class Required(unittest.TestCase):
 
         def connections():
             return samples_of(ask(port, "/metrics", tls=shop)[2])["ashlar_tls_connections", ""]
-        # Those of before may only now end.
+        # Earlier connections may still be closing.
         wait_until("this connection to be the only one", lambda: connections() == 1)
         for path in "/health", "/metrics":
             status, _, text = ask(port, path)
@@ -212,7 +212,7 @@ class Modes(unittest.TestCase):
         return self.workspace.daemon(**{**SLOW_HANDSHAKES, **settings})
 
     def reload(self, daemon, expected):
-        """Sends SIGHUP and waits for what the log says of it."""
+        """Sends SIGHUP and waits until the log has a line that matches `expected`."""
         daemon.write_config()
         before = len(daemon.log())
         daemon.process.send_signal(signal.SIGHUP)
@@ -237,7 +237,7 @@ class Modes(unittest.TestCase):
                 self.shop.wrap_socket(raw_connection(port), server_hostname="localhost")
         wait_until("a line that names the setting", lambda: "security.mode is off" in daemon.log())
 
-    def test_a_reload_takes_modes_and_keys(self):
+    def test_a_reload_applies_a_new_mode_and_new_certificates(self):
         daemon = self.node().start()
         daemon.settings.update({"security.mode": "both", "security.bundle": self.authority.bundle()})
         with Store(daemon.client_port) as plain, Operator(daemon.admin_port) as operator:
@@ -256,7 +256,8 @@ class Modes(unittest.TestCase):
                         ask_it()
                     self.assertIn(reason, refused.exception.detail)
                 read_key(proven)
-                # The node ends a refused connection after that time. The operator has connected before it becomes short.
+                # The node closes a refused connection after the handshake timeout. The operator connects before that timeout is
+                # shortened.
                 with Operator(daemon.admin_port, tls=self.shop) as watching:
                     watching.status(admin.StatusRequest())
                     self.allow_for_handshakes(daemon, "500 ms")
@@ -271,7 +272,7 @@ class Modes(unittest.TestCase):
                 self.assertNotEqual(later.socket.handle.getpeercert()["serialNumber"], serial)
             read_key(open_one)
 
-    def test_a_bad_file_changes_nothing(self):
+    def test_a_reload_with_a_bad_bundle_changes_nothing(self):
         bundle = self.authority.bundle()
         daemon = self.node(security__mode="required", security__bundle=bundle).start()
         shutil.copyfile(self.authority.bundle("node2"), bundle)
@@ -282,7 +283,7 @@ class Modes(unittest.TestCase):
         with Store(daemon.client_port, tls=self.shop) as store:
             read_key(store)
 
-    def test_status_warns_of_a_certificate_that_ends(self):
+    def test_status_warns_of_an_expiring_certificate(self):
         soon = time.time() + 20 * 24 * 3600
         bundle = self.authority.bundle(ends=time.strftime("%Y%m%d%H%M%SZ", time.gmtime(soon)))
         daemon = self.node(security__mode="both", security__bundle=bundle).start()
@@ -293,7 +294,7 @@ class Modes(unittest.TestCase):
             self.assertEqual(status.health, 2, "HEALTH_WARNING")
             self.assertEqual(status.security, admin.SecurityStatus("both", int(soon), 1, 1, []))
 
-    def test_a_start_refuses_keys_that_do_not_fit_and_names_what_helps(self):
+    def test_a_start_refuses_an_unsuitable_bundle_and_names_the_remedy(self):
         good = self.authority.bundle()
         for settings, reason in (
                 ({"security.bundle": ""}, "ashlar cert node"),
@@ -308,7 +309,7 @@ class Modes(unittest.TestCase):
         self.assertEqual(code, 2)
         self.assertRegex(log, "other users can read .*chmod 0600")
 
-    def test_a_credential_of_systemd_is_found_by_its_name(self):
+    def test_a_systemd_credential_is_found_by_its_name(self):
         os.rename(self.authority.bundle(), self.workspace.file("node.pem"))
         os.chmod(self.workspace.file("node.pem"), 0o440)
         daemon = self.node(security__mode="required", security__bundle="node.pem")
@@ -319,7 +320,7 @@ class Modes(unittest.TestCase):
         with Store(daemon.client_port, tls=self.shop) as store:
             read_key(store)
 
-    def test_a_request_under_way_is_answered_before_its_connection_is_refused(self):
+    def test_a_request_in_flight_is_answered_before_its_connection_is_refused(self):
         daemon = self.node(security__mode="both", security__bundle=self.authority.bundle()).start()
         with Store(daemon.client_port) as busy:
             daemon.settings["security.mode"] = "required"
@@ -339,25 +340,25 @@ class Modes(unittest.TestCase):
                 found = store.get(GetRequest(table="default", key=b"k%d" % number)).values
                 self.assertEqual(bool(found), number < stored, "what was refused did not run")
 
-    def test_keys_can_be_checked_where_only_the_service_sees_them(self):
+    def test_check_config_skips_a_credential_that_only_the_service_can_read(self):
         daemon = self.node(security__mode="required", security__bundle="node.pem")
         daemon.write_config()
         done = subprocess.run([*daemon.command, "--check-config"], capture_output=True, text=True, env=clean_environment(), check=False)
         self.assertEqual((done.returncode, done.stdout), (0, "ok\n"), done.stderr)
         self.assertIn("node.pem: not checked, because it is a systemd credential that only the service can read", done.stderr)
 
-    def test_the_log_names_a_client_whose_certificate_ends_soon_once(self):
+    def test_the_log_warns_once_of_an_expiring_client_certificate(self):
         daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         soon = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + 20 * 24 * 3600))
         ending = self.authority.context(self.authority.issue("cart", ends=soon))
         for tls in ending, ending, self.shop:
             with Store(daemon.client_port, tls=tls) as store:
                 read_key(store)
-        self.assertEqual(daemon.terminate(), 0)  # then all that it had to say is written
+        self.assertEqual(daemon.terminate(), 0)  # The log is complete only after the shutdown.
         self.assertEqual(re.findall(r"the certificate of client '(\w+)' expires on", daemon.log()), ["cart"])
 
     def let_in(self, daemon):
-        """An open connection of a client that proves who it is; another one if its handshake took longer than it may."""
+        """Returns an authenticated connection. Connects again if the handshake times out."""
         def served():
             with contextlib.suppress(OSError, TTransport.TTransportException):
                 store = Store(daemon.client_port, tls=self.shop)
@@ -365,17 +366,17 @@ class Modes(unittest.TestCase):
                 return store
         return wait_until("a handshake in time", served)
 
-    def test_who_has_proven_who_it_is_never_makes_room_for_who_has_not(self):
+    def test_authenticated_connections_are_never_evicted_for_unauthenticated_ones(self):
         daemon = self.node(security__mode="required", security__bundle=self.authority.bundle(),
                            limits__connections=32, limits__handshake_timeout="500 ms").start()
         proven = [self.let_in(daemon) for _ in range(30)]
         strangers = [raw_connection(daemon.client_port) for _ in range(40)]
-        # Idle for longer than any newcomer needs, they are all still there.
+        # The authenticated connections are now idle long enough to be evicted, but must all survive.
         time.sleep(0.7)
         strangers += [raw_connection(daemon.client_port) for _ in range(40)]
         for store in proven:
             read_key(store)
-        # One more makes room among its like, and strangers make room for its handshake.
+        # Another authenticated client evicts one of them, and its handshake evicts an unauthenticated connection.
         time.sleep(0.7)
         self.let_in(daemon)
         gone = 0
@@ -411,14 +412,14 @@ class Modes(unittest.TestCase):
         with Operator(daemon.admin_port, tls=self.shop) as operator:
             return operator.status(admin.StatusRequest(**wanted))
 
-    def test_half_a_handshake_ends_in_time_and_keeps_nobody_out(self):
+    def test_an_unfinished_handshake_times_out_and_keeps_nobody_out(self):
         daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         hello = client_hello(self.authority)
-        # More than may be under way at once from one address.
+        # This is more than the number of handshakes allowed from one address.
         halves = [raw_connection(daemon.client_port) for _ in range(200)]
         for number, connection in enumerate(halves):
             connection.sendall(hello if number % 2 else hello[:50])
-        # No half times out yet, so these clients get in only because the node makes room for them.
+        # No handshake times out yet, so these clients get in only because the node evicts unfinished ones.
         served = stalled = 0
         while served < 5:
             began = time.monotonic()
@@ -426,7 +427,7 @@ class Modes(unittest.TestCase):
                 self.reconnect(daemon, 1)
                 served += 1
             except (OSError, TTransport.TTransportException):
-                # A client that a busy machine holds up for a second loses its place, as the halves do.
+                # A client that a busy machine delays for a second is evicted like the unfinished handshakes.
                 stalled += 1
                 if time.monotonic() - began < 1 or stalled > 20:
                     raise

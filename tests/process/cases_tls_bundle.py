@@ -17,7 +17,7 @@ from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
-SOURCES = ("clients/cpp",)  # for tests/passed.py
+SOURCES = ("clients/cpp",)  # Listed so that tests/passed.py runs these cases again when the sources change.
 
 
 def blocks_of(text):
@@ -112,7 +112,7 @@ class Bundles(unittest.TestCase):
             self.assertEqual([part for part in ["web", "hunter2", *bad.splitlines()] if part in said], [])
         self.assertIn(b"ASHLAR_TLS_BUNDLE cannot be used", self.cli("bench", ASHLAR_TLS_BUNDLE="hunter2").stderr)
 
-    def test_the_cpp_library(self):
+    def test_the_cpp_library_uses_the_bundle(self):
         ask = self.library(ASHLAR_TLS_BUNDLE=base64.b64encode(self.bundle.encode()).decode(), ASHLAR_TLS_DIR="/nothing")
         ask("connect")
         ask("put", table="default", key="cpp", value="tea")

@@ -1,4 +1,4 @@
-"""Nodes that know each other by certificates: who is let in, and how an open cluster is closed without a stop."""
+"""TLS between nodes: which nodes are admitted, and how TLS is enabled in a running cluster without downtime."""
 
 import contextlib
 import os
@@ -28,15 +28,15 @@ def keys(workspace, *words):
 
 
 def unchecked(context):
-    """Goes on whatever certificate the node shows."""
+    """Makes the context accept any server certificate."""
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context
 
 
 class SecureCluster(Cluster):
-    """Each node has the keys that `ashlar cert` makes."""
+    """A cluster whose nodes have certificates from `ashlar cert`."""
 
-    reloaded = ()  # nodes that take renewed files only by a reload, as those of 0.6.0
+    reloaded = ()  # The nodes that load renewed files only on a reload, as those of 0.6.0 do.
 
     def __init__(self, workspace, mode, **settings):
         super().__init__(workspace, 3, **settings)
@@ -49,14 +49,14 @@ class SecureCluster(Cluster):
         self.is_plain = mode == "off"
 
     def keys_of(self, name):
-        """Settings of a newcomer that is to be let in."""
+        """Returns the settings with which a new node can join."""
         if self.is_plain:
             return {}
         keys(self.workspace, "node", name)
         return {"security__mode": "required", "security__bundle": self.workspace.file("keys/node-%s.pem" % name)}
 
     def choose(self, number, mode):
-        """From the next start or reload on."""
+        """Sets a node's security mode, which applies from its next start or reload."""
         daemon = self.daemons[number]
         with open(os.path.join(os.path.dirname(daemon.config), "conf.d", "security.yaml"), "w", encoding="ascii") as out:
             out.write("security: {mode: %s, bundle: '%s'}\n" % (mode, self.workspace.file("keys/node-%s.pem" % daemon.name)))
@@ -65,7 +65,7 @@ class SecureCluster(Cluster):
         return Cli(self.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in self.daemons))
 
     def renew(self, *words):
-        """As an operator does; applications come again with their new files."""
+        """Renews the certificates as an operator would. Later connections use the new client files."""
         before = [len(daemon.log()) for daemon in self.daemons]
         done = self.command()("cert", "renew", *words, "--dir", self.workspace.file("keys"))
         if done.returncode:
@@ -86,7 +86,7 @@ class SecureCluster(Cluster):
 
 class UnderLoad(unittest.TestCase):
     def under_load(self, cluster, change):
-        """While applications write and read, without an error at one of them and without a lost write."""
+        """Calls `change` while clients read and write, and asserts that they see no error and lose no write."""
         def secure(host, port):
             return TSSLSocket(host, port, ssl_context=cluster.tls, validate_callback=lambda *_: None)
         kind = TSocket if cluster.is_plain else secure
@@ -119,7 +119,7 @@ class Nodes(UnderLoad):
             except ConnectionResetError:
                 return b""
 
-    def test_serve_heal_and_come_back(self):
+    def test_a_tls_cluster_serves_while_a_node_crashes_and_returns(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS).start()
 
         def lose_one():
@@ -130,14 +130,14 @@ class Nodes(UnderLoad):
 
         self.under_load(cluster, lose_one)
 
-    def test_accept_each_other_for_days_after_a_certificate_has_ended(self):
+    def test_nodes_accept_each_other_for_days_after_a_certificate_has_expired(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS)
         authority = Authority(self.workspace.file("own"), cluster.name)
         ended = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() - 3600))
         for daemon in cluster.daemons:
             authority.bundle(daemon.name, self.workspace.file("keys/node-%s.pem" % daemon.name), ends=ended if daemon.name == "n2" else None)
         cluster.tls = authority.context(authority.issue("admin"))
-        cluster.tls.verify_flags |= 0x200000  # the date does not matter (X509_V_FLAG_NO_CHECK_TIME)
+        cluster.tls.verify_flags |= 0x200000  # X509_V_FLAG_NO_CHECK_TIME: ignore the validity period.
         began = time.monotonic()
         cluster.start()
         said = "node n2: the certificate 'n2' expired on .* Other nodes will reject it from .*ashlar cert node n2"
@@ -150,23 +150,23 @@ class Nodes(UnderLoad):
         with Operator(node.admin_port, tls=tls) as operator:
             return operator.status(admin.StatusRequest()).problem
 
-    def test_one_with_keys_hears_what_an_open_cluster_lacks(self):
+    def test_a_node_with_tls_reports_that_the_cluster_has_none(self):
         cluster = SecureCluster(self.workspace, "off", **SETTINGS).start()
         own = Authority(self.workspace.file("own"), cluster.name)
         secured = cluster.newcomer("secured", cluster__initial_size=3, security__mode="required", security__bundle=own.bundle("secured")).start()
         tls = own.context(own.issue("shop"))
         wait_until("the reason", lambda: "If security.mode is off on that node, create a certificate for it with `ashlar cert node`" in self.problem_of(secured, tls))
 
-    def test_strangers_are_refused_with_the_reason(self):
+    def test_untrusted_and_plaintext_nodes_are_refused_with_the_reason(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS).start()
-        probed = cluster.daemons[2]  # to which none of the strangers comes
+        probed = cluster.daemons[2]  # None of the refused nodes contacts this one.
         for port in probed.peer_port, probed.background_port:
             socket.create_connection(("127.0.0.1", port), PATIENCE_S).close()
         others = Authority(self.workspace.file("others"), cluster.name)
         foreign = cluster.newcomer("foreign", cluster__initial_size=3, security__mode="required", security__bundle=others.bundle("foreign")).start()
         plain = cluster.newcomer("plain", cluster__initial_size=3).start()
         for newcomer, reason in ((foreign, "was issued by an unknown CA"), (plain, "connected without TLS")):
-            # Of one address no more than a few lines are written in a minute, and one that was refused rests for half a minute.
+            # The node logs only a few lines a minute for each address, and a refused node waits half a minute before it retries.
             wait_until(reason, lambda reason=reason: reason in cluster.daemons[0].log(), 3 * PATIENCE_S)
             if newcomer is plain:
                 advice = "If they require TLS, .*`ashlar cert node`.* security.mode"
@@ -176,7 +176,7 @@ class Nodes(UnderLoad):
         self.assertEqual(probed.terminate(), 0)
         self.assertNotIn("connected without TLS", probed.log(), "a probe of a port says nothing")
 
-    def test_are_closed_and_opened_one_by_one_under_load(self):
+    def test_tls_is_enabled_and_disabled_node_by_node_under_load(self):
         cluster = SecureCluster(self.workspace, "off", **SETTINGS).start()
 
         def change(was, mode):
@@ -191,10 +191,10 @@ class Nodes(UnderLoad):
         self.under_load(cluster, lambda: change("off", "both"))
         for number in range(3):
             wait_until("TLS between all nodes", lambda number=number: not cluster.status(number).security.plain_nodes)
-        cluster.is_plain = False  # clients get their certificates
+        cluster.is_plain = False  # From here on, the clients use certificates.
         self.under_load(cluster, lambda: change("both", "required"))
         for daemon in cluster.daemons:
-            self.assertEqual(self.answer_to_a_stranger(daemon.background_port, b"\xff\0\0\0\0\0\0\0\1\x7f"), b"")  # ZeroMQ's
+            self.assertEqual(self.answer_to_a_stranger(daemon.background_port, b"\xff\0\0\0\0\0\0\0\1\x7f"), b"")  # The greeting of ZeroMQ.
             self.assertEqual(self.answer_to_a_stranger(daemon.peer_port, b"ASH1"), b"")
         self.under_load(cluster, lambda: change("required", "both"))
         cluster.is_plain = True
@@ -202,20 +202,20 @@ class Nodes(UnderLoad):
         for daemon in cluster.daemons:
             self.assertEqual(daemon.terminate(), 0)
 
-    def test_are_renewed_and_get_another_authority_under_load_which_revokes_what_was_stolen(self):
+    def test_renewing_certificates_and_the_ca_under_load_locks_out_a_stolen_certificate(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS).start()
         folder, first = self.workspace.file("keys"), cluster.daemons[0]
         command, renew = cluster.command(), cluster.renew
         stolen = client_context(folder + "/client-admin")
 
         def left():
-            """Who lacks the files of the last step."""
+            """Returns the nodes and clients that do not have the files of the latest step yet."""
             return command.json("cert", "status", "--dir", folder)[1]["left"]
 
         with Store(first.client_port, tls=stolen) as thief:
             self.under_load(cluster, lambda: renew("--all"))
             self.under_load(cluster, lambda: renew("--authority"))
-            # The applications of that load have ended, and came with the files of the step before.
+            # The clients of that load have disconnected, and were last seen with the files of the previous step.
             with cluster.store(0):
                 wait_until("all but the thief", lambda: len(left()) == 1)
             self.assertRegex(left()[0], r"^client admin \(uses an older file, connected\)$")

@@ -1,4 +1,4 @@
-"""Keys and certificates for the process tests, made by the program openssl as `ashlar cert` makes them, and wrongly."""
+"""Creates valid and invalid keys and certificates with openssl. The valid ones resemble those of `ashlar cert`."""
 
 import os
 import ssl
@@ -6,7 +6,8 @@ import subprocess
 
 CLUSTER = "ashlar"
 
-# For nodes in cases that are not about this limit. A client on a busy machine may need more than the usual five seconds.
+# Settings for cases that do not test the handshake timeout. A client on a busy machine may need more than the default five
+# seconds.
 SLOW_HANDSHAKES = {"limits__handshake_timeout": "1 h"}
 
 
@@ -27,7 +28,8 @@ def serial_of(certificate):
 
 
 class Authority:
-    """Of a cluster; its files are in a folder of its own. With an `issuer` it is an intermediate one, and `more` goes to issue()."""
+    """A cluster's CA, with its files in a directory of its own. With `issuer` it is an intermediate CA, and `more` is passed to
+    issue()."""
 
     def __init__(self, folder, cluster=CLUSTER, issuer=None, **more):
         self.folder, self.cluster = folder, cluster
@@ -46,8 +48,8 @@ class Authority:
 
     def issue(self, name, kind="client", usage="clientAuth", names="", begins=None, ends=None, cluster=None, curve="P-256",
               subject=None, serial=None):
-        """Gives the paths of a private key and a certificate. Dates are written as 20270131000000Z. With dates, `subject` and `serial`
-        have no effect."""
+        """Returns the paths of a private key and a certificate. Dates have the form 20270131000000Z. With dates, `subject` and
+        `serial` have no effect."""
         key, request, certificate = (self.at("%s-%s.%s" % (kind.replace("/", "-"), name, end)) for end in ("key", "csr", "crt"))
         extensions = self.at("extensions")
         with open(extensions, "w", encoding="ascii") as out:
@@ -63,7 +65,7 @@ class Authority:
         return key, certificate
 
     def issue_dated(self, request, certificate, extensions, begins, ends):
-        """Only `openssl ca` takes dates."""
+        """Signs with `openssl ca`, the only command that accepts explicit dates."""
         for name in ("index", "index.attr"):
             with open(self.at(name), "w", encoding="ascii"):
                 pass
@@ -76,7 +78,8 @@ class Authority:
                 self.certificate, "-keyfile", self.key, "-startdate", begins, "-enddate", ends, "-extfile", extensions)
 
     def revocation_list(self, serials, issued, released=(), delta=False, part=None):
-        """Gives the path of a PEM file. `issued`: as 20260131000000Z. `part`: the name of its distribution point."""
+        """Returns the path of a CRL in PEM format. `issued` has the form 20260131000000Z, and `part` names the distribution
+        point."""
         with open(self.at("revoked"), "w", encoding="ascii") as out:
             for serial in [*serials, *released]:
                 out.write("R\t20990101000000Z\t200101000000Z%s\t%s\tunknown\t/CN=%s\n"
@@ -90,13 +93,13 @@ class Authority:
         return self.at("list.pem")
 
     def with_chain(self, files):
-        """Appends this authority to a certificate that it has issued, for those who trust only the root."""
+        """Appends this CA's certificate to one that it has issued, for peers that trust only the root."""
         with open(files[1], "a", encoding="ascii") as out:
             out.write(read(self.certificate))
         return files
 
     def bundle(self, node="node1", path=None, **more):
-        """Of a node: key, certificate and authority in one file."""
+        """Writes a node's key, its certificate and the CA certificate into one file, and returns its path."""
         key, certificate = self.issue(node, "node", "serverAuth,clientAuth",
                                       "DNS:%s,DNS:localhost,IP:127.0.0.1,IP:::1" % node, **more)
         path = path or self.at("node-%s.pem" % node)
@@ -105,7 +108,7 @@ class Authority:
         return path
 
     def context(self, files=None):
-        """For a client that trusts this authority and shows this key and certificate."""
+        """Returns an SSL context for a client that trusts this CA and presents the given key and certificate."""
         out = ssl.create_default_context(cafile=self.certificate)
         if files:
             key, certificate = files
@@ -114,7 +117,7 @@ class Authority:
 
 
 def client_context(folder):
-    """For a client with the files that `ashlar cert client` has made."""
+    """Returns an SSL context for a client with the files from `ashlar cert client`."""
     out = ssl.create_default_context(cafile=os.path.join(folder, "authority.crt"))
     out.load_cert_chain(os.path.join(folder, "client.crt"), os.path.join(folder, "client.key"))
     return out

@@ -24,7 +24,8 @@ def helm(*words, values=None):
 
 
 def render(release="ashlar", namespace="shop", path=CHART, **values):
-    """The objects of a release, by kind. The service for clients is "ClientService", and the job that follows an upgrade is "CheckJob"."""
+    """Returns the objects of a release by kind. The service for clients is "ClientService", and the job that follows an upgrade
+    is "CheckJob"."""
     done = helm("template", release, path, "--namespace", namespace, values=values)
     if done.returncode != 0:
         raise AssertionError(done.stderr)
@@ -58,12 +59,12 @@ def host_names(objects, pod, namespace="shop"):
 
 
 def expand(text, variables):
-    """Kubernetes applies this to a container's variables, command and arguments, but not to its hooks."""
+    """Expands $(NAME) as Kubernetes does in a container's variables, command and arguments, but not in its hooks."""
     return re.sub(r"\$\$|\$\(([^)]*)\)", lambda found: variables.get(found[1], found[0]) if found[1] else "$", text)
 
 
 def environment(objects, container, pod, fields=None):
-    """`fields` has the values of the pod's fields other than its name."""
+    """Returns a container's environment. `fields` has the values of the pod's fields other than its name."""
     out = {}
     for source in container.get("envFrom", []):
         assert source["configMapRef"]["name"] == objects["ConfigMap"]["metadata"]["name"]

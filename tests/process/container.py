@@ -1,8 +1,8 @@
-"""Containers of the image that packaging/container builds, as Docker runs them: the first process of its own namespaces, a root
-that cannot be written, a volume.
+"""Runs the image from packaging/container as Docker would: as the first process in its own namespaces, with a read-only root and
+a volume.
 
-buildah makes the image and its roots. What it runs itself where no runtime is allowed shares its processes with the machine, so
-this starts them. It needs root.
+buildah builds the image and mounts its root. Where no container runtime is allowed, buildah would run a container in the host's
+process namespace, so this module starts the containers itself. It needs root.
 """
 
 import glob
@@ -36,7 +36,7 @@ exec chroot --userspec="$user" "$root" "$@"
 
 
 def reason_against():
-    """Why no image can be built here; None: it can."""
+    """Returns why no image can be built here, or None if one can."""
     if os.geteuid() != 0:
         return "needs root"
     if shutil.which("buildah") is None:
@@ -49,7 +49,7 @@ def reason_against():
 
 
 def environment():
-    """buildah's images are beside the packages, not among those of this machine."""
+    """Returns an environment in which buildah stores its images beside the packages, not among those of this machine."""
     store = os.path.join(PACKAGES, "containers")
     os.makedirs(store, exist_ok=True)
     with open(store + "/storage.conf", "w") as out:
@@ -66,16 +66,17 @@ def run(*words):
 
 
 def build():
-    """Returns how its containers begin, as the image says it."""
+    """Builds the image and returns its configuration, such as the entrypoint and the variables."""
     run(os.path.join(ROOT, "packaging", "container", "build"), "--base", "made")
-    run("buildah", "rmi", "--prune")  # of earlier runs
+    run("buildah", "rmi", "--prune")  # Removes the images of earlier runs.
     return json.loads(run("buildah", "inspect", "--type", "image", IMAGE))["Docker"]["config"]
 
 
 class Container:
     def __init__(self, workspace, image, name="node", volume=None, user="0:0", namespace=None, hosts="", memory_bytes=None, **settings):
         self.image, self.name, self.user, self.namespace = image, name, user, namespace
-        self.environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",  # as every runtime does
+        # Every container runtime sets this default.
+        self.environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                             **dict(word.split("=", 1) for word in image.get("Env") or []), **{key: str(value) for key, value in settings.items()}}
         self.volume = volume or workspace.file(name + ".volume")
         os.makedirs(self.volume, exist_ok=True)
@@ -94,7 +95,7 @@ class Container:
             out.write(text)
 
     def start(self, *command):
-        """With the command of the image, unless it is given."""
+        """Starts the container with `command`, or else with the command of the image."""
         apart = ["ip", "netns", "exec", self.namespace] if self.namespace else ["unshare", "--net"]
         with open(self.out, "wb") as out:
             self.process = subprocess.Popen(
@@ -116,18 +117,18 @@ class Container:
         return self
 
     def log(self):
-        """Its standard output."""
+        """Returns the container's standard output."""
         with open(self.out, errors="replace") as text:
             return text.read()
 
     def __call__(self, *command):
-        """As `docker exec` does it."""
+        """Runs a command in the container, like `docker exec`."""
         return subprocess.run(["nsenter", "--target", self.first, "--all", "--root", "--wd", "env", "-i",
                                *("%s=%s" % pair for pair in self.environment.items()), *command],
                               text=True, capture_output=True, timeout=PATIENCE_S, stdin=subprocess.DEVNULL)
 
     def stop(self):
-        """As `docker stop` does it; returns the exit code and what was said on standard error."""
+        """Stops the container like `docker stop`, and returns its exit code and standard error."""
         os.kill(int(self.first), 15)
         code = self.process.wait(timeout=PATIENCE_S)
         said = self.process.stderr.read().decode()
@@ -136,7 +137,7 @@ class Container:
         return code, said
 
     def kill(self):
-        """For the workspace, which ends what a test leaves."""
+        """The workspace calls this to clean up after a test."""
         if self.process and self.process.poll() is None:
             os.kill(int(self.first), 9)
             self.process.wait()

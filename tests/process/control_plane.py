@@ -32,7 +32,7 @@ def find_programs():
 
 
 class ControlPlane:
-    """Its processes end when the workspace is closed."""
+    """Starts the control plane. Its processes end when the workspace is closed."""
 
     def __init__(self, programs, workspace, namespace):
         self.programs, self.workspace, self.namespace = programs, workspace, namespace
@@ -93,5 +93,5 @@ class ControlPlane:
         return text
 
     def get(self, path, group="api/v1"):
-        """An object or a list in the namespace `shop`."""
+        """Returns an object or a list from the namespace `shop`."""
         return json.loads(self.call("GET", "/%s/namespaces/shop/%s" % (group, path)) or "null")

@@ -20,7 +20,7 @@ OTHER = os.path.join(BUILD, "tests", "contract", "others", "storage_engine_other
 
 
 def plugins_with(workspace, module):
-    """A plugin directory that also has this module. The case is skipped if the module was not built."""
+    """Returns a plugin directory that also has this module. The case is skipped if the module was not built."""
     if not os.path.exists(module):
         raise unittest.SkipTest("%s was not built" % os.path.basename(module))
     folder = shutil.copytree(plugin_directory(), workspace.file("plugins"))
@@ -111,7 +111,7 @@ class ThereAndBack:
         return [Cli(daemon).json("table", "describe", "default")[1]["engine"] for daemon in self.cluster.daemons]
 
     def switch(self, number, engine):
-        """Returns the number of hints that the node held."""
+        """Converts a node to the engine, and returns the number of hints that it held."""
         daemon = self.cluster.daemons[number]
         self.assertEqual(daemon.terminate(), 0)
         code, said = convert(daemon, engine)

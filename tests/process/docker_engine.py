@@ -1,6 +1,6 @@
-"""A Docker engine for one class of cases: the `dockerd` of the PATH, with a network, a store and a socket of its own.
+"""Runs the `dockerd` on the PATH for one class of cases, with its own network, storage and socket.
 
-It makes no bridge and no rules of the firewall, and an engine that this machine runs does not notice it. It needs root.
+It creates no bridge and no firewall rules, and does not affect a Docker engine that already runs on this machine. It needs root.
 """
 
 import glob
@@ -11,12 +11,12 @@ import subprocess
 
 from harness import PATIENCE_S, clean_environment, wait_until
 
-# An engine keeps sockets in /run, where it would also find the machine's containerd, and makes a folder in /opt.
+# Docker keeps sockets in /run, where it would also find the machine's containerd, and creates a directory in /opt.
 BEGIN = 'mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /opt && ip link set lo up && exec dockerd "$@"'
 
 
 def reason_against():
-    """Why no engine can be started here; None: it can be tried."""
+    """Returns why Docker cannot be started here, or None if it is worth trying."""
     missing = [one for one in ("dockerd", "docker") if not shutil.which(one)]
     return "needs %s: the package docker.io has it" % " and ".join(missing) if missing else None
 
@@ -32,7 +32,7 @@ class Engine:
         settings = {"hosts": ["unix://" + socket], "data-root": workspace.file("docker.data"), "cgroup-parent": self.group,
                     "exec-opts": ["native.cgroupdriver=cgroupfs"], "bridge": "none", "iptables": False, "ip-forward": False, "ip-masq": False}
         if " version 20." in subprocess.run(["dockerd", "--version"], capture_output=True, text=True).stdout:
-            settings["deprecated-key-path"] = workspace.file("docker.key")  # else in /etc/docker
+            settings["deprecated-key-path"] = workspace.file("docker.key")  # By default, this version writes a key to /etc/docker.
         with open(self.log_file, "wb") as log:
             self.process = subprocess.Popen(
                 ["unshare", "--net", "--mount", "sh", "-c", BEGIN, "sh", "--config-file", workspace.file("docker.json", json.dumps(settings))],
@@ -40,7 +40,7 @@ class Engine:
         workspace.daemons.append(self)
 
     def starts(self):
-        """False where the kernel does not let it."""
+        """Waits for dockerd to start. Returns False if it exits, for example because the kernel does not allow it."""
         wait_until("dockerd to serve or end", lambda: "API listen on" in self.log() or self.process.poll() is not None)
         return self.process.poll() is None
 
@@ -49,14 +49,14 @@ class Engine:
             return text.read()
 
     def run(self, *words):
-        """A program that talks to this engine."""
+        """Runs a program that uses this engine."""
         return subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=self.environment, timeout=PATIENCE_S * 5)
 
     def kill(self):
-        """For the workspace. Not by SIGKILL, which would leave its containers running."""
+        """The workspace calls this to stop the engine. SIGKILL would leave its containers running."""
         if self.process.poll() is None:
             self.process.terminate()
             self.process.wait(PATIENCE_S)
         for empty in glob.glob("/sys/fs/cgroup/**/" + self.group, recursive=True):
-            if os.path.isdir(empty):  # some are there under several names
+            if os.path.isdir(empty):  # Some directories appear under several names, and may be gone already.
                 os.rmdir(empty)

@@ -28,7 +28,8 @@ def ok(cli, *words, **more):
 
 
 def exported(cli, table):
-    """The lines of an export by key. Siblings are sorted, and lose their dots, which name the nodes that wrote them."""
+    """Returns the lines of an export by key. Siblings are sorted and their dots are removed, because dots name the nodes that
+    wrote them."""
     out = {}
     for line in map(json.loads, ok(cli, "export", "-t", table).splitlines()):
         line.pop("table", None)
@@ -48,7 +49,7 @@ def without_dots(line):
 
 
 def replayed(lines):
-    """What a follower holds after these lines of `ashlar follow`, in the form of exported()."""
+    """Returns what a follower holds after these lines of `ashlar follow`, in the form of exported()."""
     held, unseen = {}, set()
     for line in lines:
         if line.get("snapshot") == "begin":

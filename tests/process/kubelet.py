@@ -22,14 +22,14 @@ PERIOD_S = 0.5
 class Kubelet:
     def __init__(self, machines, api):
         self.machines, self.api = machines, api
-        self.is_broken = lambda pod: False  # the container of such a pod is killed, and does not start
-        self.is_pending = lambda pod: False  # such a pod is not scheduled, and has no address
-        self.running = {}                   # the containers of the nodes, by the pod's name
-        self.hooks = {}                     # the latest stop hook of each pod
+        self.is_broken = lambda pod: False  # The container of such a pod is killed and does not start.
+        self.is_pending = lambda pod: False  # Such a pod is not scheduled and has no address.
+        self.running = {}  # The containers of the nodes, by pod name.
+        self.hooks = {}  # The latest stop hook of each pod.
         self.jobs = []
-        self.stops = []                     # for each node that was stopped: its name, and whether a quorum write succeeded afterwards
+        self.stops = []  # For each stopped node, its name and whether a quorum write succeeded afterwards.
         self.errors = []
-        self.pods = {}                      # by UID
+        self.pods = {}  # By UID.
         self.closed = threading.Event()
         self.threads = []
         for number in range(len(machines.addresses) - 2):
@@ -53,7 +53,7 @@ class Kubelet:
         self.threads[-1].start()
 
     def endpoints(self):
-        """The service, the pod and the address of each ready endpoint."""
+        """Returns the service, the pod and the address of each ready endpoint."""
         return [(one["metadata"]["labels"]["kubernetes.io/service-name"], endpoint["targetRef"]["name"], endpoint["addresses"][0])
                 for one in self.api.get("endpointslices", "apis/discovery.k8s.io/v1")["items"]
                 for endpoint in one["endpoints"] or [] if endpoint["conditions"]["ready"]]

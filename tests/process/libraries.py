@@ -1,4 +1,5 @@
-"""What cases need that run each client library on a cluster: the test programs of tests/clients/README.md, today's and the last release's."""
+"""Support for cases that run each client library against a cluster, using the current and the released test programs of
+tests/clients/README.md."""
 
 import shutil
 import subprocess
@@ -14,7 +15,7 @@ RELEASE = "6073c339"
 
 
 def released_programs(workspace):
-    """The same of the libraries of the last release, which the history has."""
+    """Yields the name and command of each library's test program as of the last release, which is taken from the git history."""
     archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/python", "clients/node", "clients/go"], capture_output=True, check=False)
     if archive.returncode:
         raise unittest.SkipTest("this clone has no commit %s: git fetch --unshallow brings it" % RELEASE)
@@ -29,11 +30,11 @@ def released_programs(workspace):
 
 
 class EachLibrary(unittest.TestCase):
-    """Cases that share a cluster, and its tables."""
+    """The base class of cases that share a cluster and its tables."""
 
-    long = True  # begins before others (run.py)
+    long = True  # run.py starts long classes first.
     nodes = 3
-    tables = {}  # the words of `ashlar table create` for each
+    tables = {}  # The options of `ashlar table create` for each table.
 
     @classmethod
     def setUpClass(cls):

@@ -1,8 +1,8 @@
-"""What clients asked of one key and were told, and whether one order explains it.
+"""Checks whether the history of the calls on one key is linearizable.
 
-Each call takes effect at one moment between its begin and its answer (Herlihy and Wing, "Linearizability", 1990), and in that
-order the fencing tokens rise. The search is that of Wing and Gong, which remembers where it has been (Lowe, "Testing for
-linearizability", 2017). No value is written twice, so a value names its write; None is "nothing is there".
+Each call must take effect at one moment between its start and its response (Herlihy and Wing, "Linearizability", 1990), and the
+fencing tokens must rise in that order. The search is that of Wing and Gong, with memoisation of visited states (Lowe, "Testing
+for linearizability", 2017). No value is written twice, so a value identifies its write. None means that the key is absent.
 """
 
 import dataclasses
@@ -10,18 +10,18 @@ import math
 
 READ = "read"
 WRITE = "write"
-WRITE_IF = "write_if"  # made, since `expected` was there
-REFUSED = "refused"    # a write_if that found something else
+WRITE_IF = "write_if"  # A compare-and-set that succeeded because it found `expected`.
+REFUSED = "refused"  # A compare-and-set that found another value.
 
 
 @dataclasses.dataclass(frozen=True)
 class Call:
     kind: str
     begin: float
-    end: float = math.inf  # of a write whose outcome nobody knows: it takes effect at any later time, or never
+    end: float = math.inf  # Infinite for a write with an unknown outcome, which may take effect at any later time or never.
     value: bytes | None = None
     expected: bytes | None = None
-    token: int | None = None  # written_us of `value`, where the answer has it
+    token: int | None = None  # The written_us of `value`, if the response has it.
 
     def fits(self, there):
         if self.kind == READ:
@@ -30,7 +30,7 @@ class Call:
 
 
 def why_wrong(calls):
-    """None if one order explains all of them; else words that show where none does."""
+    """Returns None if the calls are linearizable, and otherwise a description of where every order fails."""
     written = {call.value for call in calls if call.kind in (WRITE, WRITE_IF)}
     tokens = {}
     for call in calls:
@@ -42,8 +42,8 @@ def why_wrong(calls):
 
 
 class Search:
-    """A state is: how many answered calls have begun, which of them wait to take effect, the value, the highest token, and
-    which writes of unknown outcome have taken effect."""
+    """A depth-first search for a valid order. A state consists of the number of answered calls that have begun, those of them
+    that have yet to take effect, the value, the highest token, and the writes with unknown outcomes that have taken effect."""
 
     def __init__(self, calls, tokens):
         self.answered = sorted((call for call in calls if call.end != math.inf), key=lambda call: call.begin)
@@ -71,7 +71,8 @@ class Search:
         return min((self.answered[at].end for at in waiting), default=math.inf)
 
     def advanced(self, begun, waiting, there, token, taken):
-        """With every call that may come next. What changes nothing and fits now has no better moment, so it is done."""
+        """Returns the state with every call that may come next added to the waiting ones. A call that changes nothing takes
+        effect as soon as it fits, because no later moment is better."""
         while begun < len(self.answered) and self.answered[begun].begin <= self.first_end(waiting := self.without_idle(waiting, there)):
             waiting += (begun,)
             begun += 1
@@ -81,7 +82,7 @@ class Search:
         return tuple(at for at in waiting if self.answered[at].kind in (WRITE, WRITE_IF) or not self.answered[at].fits(there))
 
     def after(self, begun, waiting, there, token, taken):
-        """The states that one more write leads to; answered writes first."""
+        """Yields the states that one more write leads to, with the answered writes first."""
         steps = [(self.answered[at], tuple(other for other in waiting if other != at), taken) for at in waiting]
         first_end = self.first_end(waiting)
         steps += [(call, waiting, taken | {at}) for at, call in enumerate(self.unknown) if at not in taken and call.begin <= first_end]
@@ -91,7 +92,8 @@ class Search:
                 yield self.advanced(begun, rest, call.value, own or token, now_taken)
 
     def is_new(self, state):
-        """A search that came here with fewer writes of unknown outcome can do all that this one can: they need never take effect."""
+        """Records a state, and returns False if it was reached before with a subset of its unknown writes. That earlier state
+        allows everything that this one does, because such writes need never take effect."""
         others = self.seen.setdefault(state[:-1], [])
         if any(taken <= state[-1] for taken in others):
             return False

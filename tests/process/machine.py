@@ -1,7 +1,7 @@
-"""A small machine with a systemd of its own: namespaces of this one, whose programs it sees but cannot change.
+"""A test machine with its own systemd. It is a set of namespaces that can see, but not change, the programs of the host.
 
-What is built is installed in it as on a real one. It needs root, systemd and a writable cgroup2; without them
-reason_against() says what is missing. Everything ends with the first process of the machine.
+The build is installed in it as on a real machine. It needs root, systemd and a writable cgroup2, and reason_against() says which
+is missing. All of its processes end with its first process.
 """
 
 import json
@@ -16,8 +16,8 @@ from harness import BUILD, SANITIZER, wait_until
 BUILD_TARGET = "package"  # tools/test NAME builds everything that is installed first.
 SYSTEMD = "/lib/systemd/systemd"
 
-# Each runs as the first process of the new namespaces. $1 is a directory, which becomes the machine's root: an empty one, to
-# which this machine's programs are added, or one that has a distribution.
+# Each of these scripts runs as the first process of the new namespaces. $1 is the directory that becomes the machine's root.
+# EMPTY adds the host's programs to an empty directory, and WHOLE expects a complete distribution.
 EMPTY = r"""
 set -e
 root=$1
@@ -78,7 +78,7 @@ def cgroup2():
 
 
 def reason_against():
-    """Why there can be no such machine here; None: there can."""
+    """Returns why no test machine can run here, or None if one can."""
     if SANITIZER != "none":
         return "a sanitizer's memory does not fit the service's limits"
     if os.geteuid() != 0:
@@ -92,7 +92,7 @@ def reason_against():
 
 class Machine:
     def __init__(self, whole=None):
-        """`whole` is the root of a distribution; without it the machine has this one's programs."""
+        """`whole` is the root directory of a distribution. Without it, the machine uses the host's programs."""
         self.whole = whole
         self.directory = tempfile.mkdtemp(prefix="ashlar-machine.")
         self.cgroup = os.path.join(cgroup2(), os.path.basename(self.directory))
@@ -101,7 +101,7 @@ class Machine:
         self.process = subprocess.Popen(
             ["sh", "-c", enter, "sh", self.cgroup, "unshare", "--mount", "--pid", "--fork", "--kill-child", "--uts", "--ipc", "--net",
              "--cgroup", "sh", "-c", (WHOLE if whole else EMPTY) + BOOT, "sh", whole or self.directory], stdin=subprocess.DEVNULL)
-        self.first = None  # its first process, by the number it has outside
+        self.first = None  # The host's PID of the machine's first process.
         try:
             wait_until("the machine to boot", self.is_up)
         except AssertionError:
@@ -118,13 +118,13 @@ class Machine:
         return self("systemctl", "is-active", "machine.target").stdout == "active\n"
 
     def __call__(self, *command, **more):
-        """Runs a command in it, as root."""
+        """Runs a command on the machine as root."""
         return subprocess.run(["nsenter", "--target", self.first, "--all", "env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
                                "SYSTEMD_COLORS=0", "SYSTEMD_PAGER=", *command],
                               text=True, capture_output=True, timeout=120, stdin=subprocess.DEVNULL, **more)
 
     def path(self, name):
-        """Of a file in it, as seen from outside."""
+        """Returns the host's path of a file on the machine."""
         return "/proc/%s/root%s" % (self.first, name)
 
     def write(self, name, text):
@@ -133,7 +133,7 @@ class Machine:
             out.write(text)
 
     def install(self):
-        """What is built, where `meson install` puts it."""
+        """Copies the built files to where `meson install` would put them."""
         listed = subprocess.run(["meson", "introspect", "--installed", BUILD], check=True, capture_output=True, text=True).stdout
         for built, installed in json.loads(listed).items():
             if os.path.isfile(built):

@@ -1,4 +1,4 @@
-"""What monitoring sees of a node: its pages over HTTP, and Debian's Prometheus with the alert rules of the package."""
+"""Reads a node's HTTP pages, and runs Debian's Prometheus with the packaged alert rules."""
 
 import http.client
 import json
@@ -19,7 +19,7 @@ SAMPLE = re.compile(r'^([a-z_]+)(?:\{(.*)\})? (\S+)$')
 
 
 def ask(port, path, method="GET", host="127.0.0.1", tls=None):
-    """Status, headers and text of a page. `tls`: an ssl.SSLContext."""
+    """Returns the status, headers and text of a page. `tls` is an ssl.SSLContext."""
     if tls:
         connection = http.client.HTTPSConnection(host, port, timeout=PATIENCE_S, context=tls)
     else:
@@ -33,7 +33,7 @@ def ask(port, path, method="GET", host="127.0.0.1", tls=None):
 
 
 def samples_of(page):
-    """All values by metric and labels, as in the page."""
+    """Returns the values of a metrics page by metric name and labels."""
     out = {}
     for line in page.splitlines():
         if line and not line.startswith("#"):
@@ -52,12 +52,12 @@ def need_prometheus():
 
 
 def hurried(rules):
-    """The same rules, which judge the last seconds instead of minutes and hours, and fire at once."""
+    """Returns the rules with windows of five seconds instead of minutes or hours, and without a delay before they fire."""
     return re.sub(r"\[\d+[mhd]\]", "[5s]", re.sub(r"for: \d+[mh]", "for: 0s", rules))
 
 
 def of_dashboard():
-    """The expressions of all panels by their titles, with a choice made for each variable."""
+    """Yields the title and expression of every dashboard panel, with values filled in for the variables."""
     with open(DASHBOARD, encoding="utf-8") as text:
         panels = json.load(text)["panels"]
     chosen = (("$__rate_interval", "5s"), ("[5m]", "[5s]"), ("$job", "ashlar"), ("$instance", ".*"))
@@ -70,7 +70,7 @@ def of_dashboard():
 
 
 class Prometheus:
-    """Reads these nodes twice a second."""
+    """A Prometheus server that scrapes the given nodes twice a second."""
 
     def __init__(self, workspace, *daemons):
         with open(RULES, encoding="utf-8") as rules:
@@ -97,7 +97,7 @@ class Prometheus:
         self.process.wait()
 
     def api(self, path):
-        """What it answers; nothing as long as it starts."""
+        """Returns the data of an API response, or None while Prometheus is starting."""
         if self.process.poll() is not None:
             with open(self.log, encoding="utf-8") as log:
                 raise AssertionError("prometheus ended:\n" + log.read())
@@ -108,18 +108,18 @@ class Prometheus:
         return json.loads(text)["data"] if status == 200 else None
 
     def value(self, expression):
-        """Of the first series; None: there is none."""
+        """Returns the value of the expression's first series, or None if it has none."""
         found = self.api("query?query=" + urllib.parse.quote(expression))
         return float(found["result"][0]["value"][1]) if found and found["result"] else None
 
     def firing(self):
-        """Alerts by name, each with its annotations; nothing as long as it starts."""
+        """Returns the annotations of the firing alerts by name, or None while Prometheus is starting."""
         found = self.api("alerts")
         return None if found is None else {
             alert["labels"]["alertname"]: alert["annotations"] for alert in found["alerts"] if alert["state"] == "firing"}
 
     def wait_firing(self, *names, patience_s=PATIENCE_S):
-        """Until each of them has fired. One may be over before the next begins."""
+        """Waits until each of the alerts has fired. They need not fire at the same time."""
         fired = set()
 
         def missing():

@@ -1,4 +1,4 @@
-"""A folder of packages on a web server, and the lines by which the manual has clients install from it."""
+"""Serves a directory of packages over HTTP, and extracts the manual's commands for installing from it."""
 
 import functools
 import http.server
@@ -12,11 +12,11 @@ ADDRESS = "https://packages.example.com"
 
 class Quiet(http.server.SimpleHTTPRequestHandler):
     def log_message(self, *_):
-        """Not among the lines of the tests."""
+        """Keeps the access log out of the test output."""
 
 
 class Offer:
-    """Shows `folder` until the case ends."""
+    """Serves `folder` until the case ends."""
 
     def __init__(self, case, folder):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Quiet, directory=folder))
@@ -28,6 +28,6 @@ class Offer:
         self.blocks = [re.sub("^ {7}", "", block, flags=re.M) for block in re.findall(r"(?:^ {7}.*\n)+", section, re.M)]
 
     def lines(self, word):
-        """Those for clients that have this program, as root runs them without being asked."""
+        """Returns the manual's block of client commands that contains `word`, adapted to run as root without prompts."""
         block, = [one for one in self.blocks if word in one]
         return block.replace("sudo ", "").replace(ADDRESS, self.address).replace(" install ", " install -y ")

@@ -1,4 +1,4 @@
-"""A client of generated code for one thread, for tests that give it whole requests: it asks again where that is safe."""
+"""A single-threaded client on top of the generated Thrift code, which retries requests where that is safe."""
 
 import copy
 import itertools
@@ -17,7 +17,7 @@ PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERR
 
 
 class Client:
-    """The calls of the API, asked again where that is safe: client.put(PutRequest(...)). For one thread."""
+    """Offers the calls of the API with safe retries, as in client.put(PutRequest(...)). It is not thread-safe."""
 
     def __init__(self, addresses: list[str], timeout_ms: int = 2000, patience_s: float = 20, socket=TSocket) -> None:
         self.socket = socket
@@ -38,13 +38,13 @@ class Client:
         plain.setTimeout(self.timeout_ms + 500)
         transport = TFramedTransport(plain)
         transport.open()
-        self.transport = transport  # only now: a TLS socket that never opened cannot be closed
+        self.transport = transport  # Assigned only now, because a TLS socket that was never opened cannot be closed.
         self.calls = Ashlar.Client(TBinaryProtocolAccelerated(transport))
-        self.calls.hello(HelloRequest())  # a process that hangs takes connections, too
+        self.calls.hello(HelloRequest())  # A process that hangs still accepts connections.
 
     def ask(self, call: str, request):
-        if hasattr(request, "options"):  # ring has none
-            # Its own: whoever asks may have the same for many requests.
+        if hasattr(request, "options"):  # RingRequest has no options.
+            # Copy the options, because the caller may share them between requests.
             request.options = copy.copy(request.options) or RequestOptions()
             request.options.timeout_ms = self.timeout_ms
         if call == "put":
@@ -63,10 +63,10 @@ class Client:
                 passes = failure.error_code in PASSING and (failure.retry_safe or twice)
                 if not passes or time.monotonic() > end:
                     raise
-                self.close()  # the next try asks another node
+                self.close()  # The next attempt goes to another node.
                 pause_ms = failure.retry_after_ms or pause_ms
             except Exception:
-                self.close()  # or the late answer would be taken for that of the next call
+                self.close()  # Otherwise a late response would be mistaken for that of the next call.
                 if sent and not twice or time.monotonic() > end:
                     raise
             time.sleep(pause_ms / 1000)

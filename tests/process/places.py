@@ -1,6 +1,6 @@
-"""Places as people have them: shares that refuse rights and tell no sizes, small disks, single mounted files, slow lines.
+"""Simulates awkward environments: network shares without permissions or sizes, small disks, bind-mounted files and slow links.
 
-Mounts are seen by this process and what it starts, and go with it.
+Mounts are visible only to this process and its children, and disappear with them.
 """
 
 import ctypes
@@ -17,7 +17,7 @@ from harness import SANITIZER
 
 CLONE_NEWNS = 0x00020000
 
-# What programs get from CIFS, and from some mounts in user space.
+# A preloaded library that behaves like CIFS and some FUSE file systems.
 SHARE = """
 #define _GNU_SOURCE
 #include <errno.h>
@@ -37,7 +37,7 @@ int statvfs64(const char* p, struct statvfs64* out) { memset(out, 0, sizeof *out
 
 
 def as_on_a_share(workspace):
-    """Environment of a command to which every directory is one on such a share."""
+    """Returns an environment in which every directory behaves as if it were on such a share."""
     compiler = shutil.which("cc")
     if compiler is None or SANITIZER != "none":
         raise unittest.SkipTest("a share is played by a library, which needs cc and a build without sanitizers")
@@ -48,7 +48,7 @@ def as_on_a_share(workspace):
 
 @functools.lru_cache(None)
 def own_mounts():
-    """From here on nobody else sees what this process mounts."""
+    """Enters a mount namespace, so that later mounts are private to this process."""
     if os.geteuid() != 0:
         raise unittest.SkipTest("mounting needs root")
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
@@ -75,7 +75,7 @@ def mount_file(test, source, path):
 
 
 class SlowLine:
-    """Takes connections for a port of this machine, and passes on so many bytes a second of what clients send."""
+    """A proxy for a local port that limits the data from clients to `bytes_per_s`."""
 
     def __init__(self, port, bytes_per_s):
         self.port, self.pause_s = port, 1 / bytes_per_s
@@ -99,7 +99,7 @@ class SlowLine:
             try:
                 client, _ = self.listener.accept()
             except OSError:
-                return  # closed
+                return  # The listener was closed.
             node = socket.create_connection(("127.0.0.1", self.port))
             threading.Thread(target=self.pass_on, args=(client, node, self.pause_s), daemon=True).start()
             threading.Thread(target=self.pass_on, args=(node, client, 0), daemon=True).start()
@@ -113,5 +113,5 @@ class SlowLine:
                 other.sendall(piece)
             other.shutdown(socket.SHUT_RDWR)
         except OSError:
-            pass  # the other side had enough
+            pass  # The other side has closed the connection.
         one.close()

@@ -34,7 +34,7 @@ class Container:
         return self.begin(self.pod, *self.command)
 
     def begin(self, name, *command):
-        """Starts a command. Its output is the log of the result."""
+        """Starts a command in the container, and returns a daemon whose log has its output."""
         daemon = self.machines.workspace.daemon(name)
         daemon.command, daemon.environment = [*self.words, *command], self.variables
         # The scripts open the log a second time, which must not overwrite it.
@@ -90,7 +90,7 @@ class Machines:
         self.network = Network(count)
         self.addresses = self.network.addresses
         self.workspace = Workspace()
-        self.sources = {}  # the directory with the files of each secret, ConfigMap and claim
+        self.sources = {}  # The directory with the files of each secret, ConfigMap and claim.
         os.makedirs(self.workspace.file("record"))
         os.makedirs(self.workspace.file("etc/ashlar"))
         shutil.copy(os.path.join(ROOT, "packaging", "container", "ashlar.yaml"), self.workspace.file("etc/ashlar"))
@@ -104,7 +104,8 @@ class Machines:
             self.network.close()
 
     def publish(self, hosts):
-        """Takes pairs of an address and its names. The file is overwritten in place, so that a reader never finds it empty."""
+        """Writes the hosts file from pairs of an address and its names. The file is overwritten in place, so that a reader never
+        finds it empty."""
         text = "127.0.0.1 localhost kubernetes.default.svc\n" + "".join("%s %s\n" % (address, " ".join(names)) for address, names in hosts)
         with open(self.workspace.file("etc/hosts"), "r+") as out:
             out.write(text.ljust(HOSTS_BYTES, "\n"))
@@ -141,7 +142,7 @@ class Machines:
         return directory
 
     def container(self, number, pod, spec, container, variables):
-        """One container of a pod, with the given environment, on the machine with this number."""
+        """Returns one container of a pod, with the given environment, on the machine with this number."""
         volumes = {volume["name"]: volume for volume in spec.get("volumes", [])}
         places = {mount["mountPath"]: self.mount(volumes.get(mount["name"], {}), self.workspace.file("%s.%s" % (pod, mount["name"])))
                   for mount in container["volumeMounts"]}

@@ -1,4 +1,4 @@
-"""Clients that compete for a few keys of a serial table through all nodes, and note what they asked and were told."""
+"""Clients that compete for a few keys of a serial table through all nodes, and record their calls and results."""
 
 import collections
 import itertools
@@ -14,22 +14,22 @@ from harness import wait_until
 from linearizable import READ, REFUSED, WRITE, WRITE_IF, Call, why_wrong
 from thrift.transport.TTransport import TTransportException
 
-# What may be answered while nodes are away or full.
+# The errors that are expected while nodes are down or their disks are full.
 PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED,
            constants.ERROR_NO_SPACE)
 # A key remembers only its last writes, and refuses older ids.
 # The last two are the wording of 0.8.0, whose nodes answer in mixed clusters.
 TOO_OLD = re.compile("older than the key's request history|has forgotten|older than what the key remembers")
-# Short, so that clients give up on a node that hangs, and what they have sent it arrives late.
+# The timeout is short, so that clients give up on a node that hangs and their requests arrive late.
 TIMEOUT_MS = 1000
-# How often a client asks what became of a write, before it leaves that unknown.
+# How often a client asks for the outcome of a write before it records the outcome as unknown.
 INQUIRIES = 8
 
-logging.getLogger("thrift").setLevel(logging.CRITICAL)  # it tells of each node that is away
+logging.getLogger("thrift").setLevel(logging.CRITICAL)  # Thrift would log every failed connection.
 
 
 def new_id():
-    """It begins with the time, as serial tables need."""
+    """Returns a request ID that begins with the time, as serial tables require."""
     return (time.time_ns() // 1_000_000).to_bytes(6, "big") + b"ms" + os.urandom(8)
 
 
@@ -40,13 +40,13 @@ class NoAnswer(Exception):
 
 
 class Rival:
-    """One of them. It changes the node now and then, and after each failure."""
+    """One competing client. It switches to a random node now and then, and after every failure."""
 
     def __init__(self, rivals, number):
         self.rivals = rivals
         self.chance = random.Random(number)
         self.values = (b"%d-%d" % (number, count) for count in itertools.count())
-        self.known = {}  # of a key: the value that it saw last, and its context
+        self.known = {}  # For each key, the last value seen and its context.
         self.store = None
 
     def run(self):
@@ -66,7 +66,7 @@ class Rival:
         self.store = None
 
     def ask(self, call, request, waits=True):
-        """The answer; None for ERROR_CONFLICT."""
+        """Returns the response, or None for ERROR_CONFLICT."""
         sent = False
         try:
             self.store = self.store or Store(self.chance.choice(self.rivals.daemons).client_port, timeout_ms=TIMEOUT_MS + 300)
@@ -82,7 +82,8 @@ class Rival:
             if failure.error_code not in PASSING and not TOO_OLD.search(failure.detail):
                 raise
             self.rivals.failures.append((failure.error_code, failure.detail))
-            # Its word is taken: a write that it denies is in no history, so a read of its value fails the check.
+            # The node's claim is trusted. A write that it says has not landed is left out of the history, so a read of its value
+            # fails the check.
             may_have_landed = failure.may_have_landed is not False
         except (TTransportException, OSError):
             may_have_landed = sent
@@ -93,7 +94,7 @@ class Rival:
         raise NoAnswer(may_have_landed)
 
     def get(self, key):
-        """Whether it was answered."""
+        """Reads a key, and returns whether the read was answered."""
         begin = time.monotonic()
         try:
             found = self.ask("get", GetRequest(table=self.rivals.table, key=key, options=RequestOptions(timeout_ms=TIMEOUT_MS)))
@@ -106,7 +107,7 @@ class Rival:
         return True
 
     def put_if(self, key):
-        if self.chance.random() < 0.6:  # else what it knows is mostly stale
+        if self.chance.random() < 0.6:  # Without a fresh read, the context is usually stale.
             self.get(key)
         expected, context = self.known.get(key, (None, b""))
         self.write("put_if", PutIfRequest(key=key, value=next(self.values), expected=context), WRITE_IF, expected)
@@ -138,14 +139,14 @@ class Rival:
             token = getattr(answer, "written_us", None) if value else None
             self.rivals.calls[key].append(Call(kind, begin, time.monotonic(), value, expected, token))
             self.known[key] = value, answer.context if value else b""
-        elif not isinstance(answer, SettleResponse):  # which says only that it was not made, not why
+        elif not isinstance(answer, SettleResponse):  # `settle` reports only that the write was not applied, not why.
             self.rivals.calls[key].append(Call(REFUSED, begin, time.monotonic(), value, expected))
             self.get(key)
 
     def outcome(self, call, request):
-        """An answer that is lost is asked for in both ways that there are: by the same write again, or by its id.
+        """Sends a write. If the response is lost, finds out the outcome either by retrying the write or by calling `settle`.
 
-        Some are not waited for, so that the question races with the first try."""
+        Some responses are not awaited, so that the inquiry races with the first attempt."""
         try:
             return self.ask(call, request, waits=self.chance.random() > 0.15)
         except NoAnswer as lost:
@@ -164,15 +165,15 @@ class Rival:
 
 
 class Rivals:
-    """They ask `daemons`, a list that may change, until judge() or the end of the case."""
+    """A group of clients that use `daemons`, a list that may change, until judge() is called or the case ends."""
 
     def __init__(self, case, daemons, table, name=b"seat", keys=6, count=8):
         self.daemons, self.table = list(daemons), table
         self.keys = [b"%s-%d" % (name, number) for number in range(keys)]
         self.calls = {key: [] for key in self.keys}
-        self.unanswered = []  # writes that a node was sent, and did not answer
-        self.failures = []    # that may happen: code and words
-        self.surprises = []   # what must not; each ends its client
+        self.unanswered = []  # The writes that a node was sent but did not answer.
+        self.failures = []  # The code and message of each expected error.
+        self.surprises = []  # Unexpected errors. Each one ends its client.
         self.stop = threading.Event()
         self.threads = [threading.Thread(target=Rival(self, number).run, daemon=True) for number in range(count)]
         case.addCleanup(self.join)
@@ -192,7 +193,7 @@ class Rivals:
         assert not self.surprises, self.surprises
 
     def wait_served(self, when):
-        """Until each key has been changed and read, by calls that begin from now on."""
+        """Waits until each key has been changed and read by calls that begin from now on."""
         now, known = time.monotonic(), {key: len(calls) for key, calls in self.calls.items()}
 
         def served(key):
@@ -202,7 +203,7 @@ class Rivals:
         self.wait("answers for all keys " + when, lambda: all(map(served, self.keys)))
 
     def judge(self):
-        """Ends them, reads each key a last time, and fails unless one order explains all that they were told."""
+        """Stops the clients, reads each key once more, and fails unless the history of every key is linearizable."""
         self.wait("a client that loses", lambda: any(call.kind == REFUSED for calls in self.calls.values() for call in calls))
         self.join()
         last = Rival(self, len(self.threads))

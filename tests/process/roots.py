@@ -1,8 +1,8 @@
-"""Bare roots of the distribution, in which the packages are installed as on a new machine.
+"""Minimal root file systems of the distribution, in which the packages are installed as on a new machine.
 
-debootstrap makes one into build-packages/root. Each test gets a copy that ends with the process (a layer over it, in a mount
-namespace of this process). In short runs the copy is one of this machine's own system, which has the libraries already. No systemd runs in them, so dpkg starts nothing: service() runs what the unit file says, as the
-user that it names.
+debootstrap creates one in build-packages/root. Each test gets an overlay of it, in a mount namespace that ends with the process.
+Short runs use an overlay of the host's own system, which already has the libraries. No systemd runs in these roots, so dpkg
+starts nothing, and Root.launch() runs the unit file's command as the user that it names.
 """
 
 import contextlib
@@ -26,7 +26,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def run(*words, **more):
-    """What it prints; a failure shows that, too."""
+    """Runs a command and returns its output. A failure raises an error that includes the output."""
     done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           **{"env": clean_environment(), **more})
     if done.returncode != 0:
@@ -35,7 +35,7 @@ def run(*words, **more):
 
 
 def debs(directory=PACKAGES, *names):
-    """The files of these packages; all but debug symbols if none is named."""
+    """Returns the files of these packages, or of all packages except debug symbols if none is named."""
     found = [path for path in sorted(glob.glob(os.path.join(directory, "*.deb"))) if "-dbgsym_" not in path]
     return [path for path in found if not names or os.path.basename(path).split("_")[0] in names]
 
@@ -45,14 +45,14 @@ def field(deb, name):
 
 
 def needed(packages):
-    """What these packages depend on, without each other."""
+    """Returns the dependencies of these packages, without libc and Ashlar's own packages."""
     words = ", ".join(field(deb, "Depends") for deb in packages).split(", ")
     names = {re.split(r"[ (|:]", word)[0] for word in words if word}
     return sorted(name for name in names if name != "libc6" and not name.startswith("ashlar"))
 
 
 def make_base(packages):
-    """A bare root with the libraries that the packages need. Kept for the next run."""
+    """Creates a minimal root with the libraries that the packages need. It is kept for the next run."""
     made = os.path.join(BASE, "needed")
     wanted = needed(packages)
     if os.path.exists(made) and open(made).read().split() == wanted:
@@ -71,7 +71,7 @@ def make_base(packages):
 
 
 def add(root, packages):
-    """From the mirror."""
+    """Installs packages from the distribution's mirror."""
     shutil.copy("/etc/resolv.conf", root + "/etc/resolv.conf")
     for words in (["update"], ["install", "--yes", "--no-install-recommends", "-o", "Dpkg::Use-Pty=false", *packages], ["clean"]):
         run("chroot", root, "apt-get", *words, env=plain_environment())
@@ -82,7 +82,7 @@ def plain_environment():
 
 
 def make_layer(name, *packages):
-    """More packages, over the bare root, for tests that ask for this layer."""
+    """Creates an overlay with more packages on top of the minimal root, for the tests that ask for it by name."""
     upper = layer(name)
     if os.path.exists(upper):
         return
@@ -103,7 +103,8 @@ def layer(name):
 
 
 def pack_released():
-    """Release 0.8.0, which tools/released has built from the history, with today's packaging and the version that it reports."""
+    """Packages release 0.8.0, which tools/released has built from the history, with the current packaging and the version that it
+    reports."""
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")
@@ -129,7 +130,7 @@ def pack_released():
 
 
 def main():
-    """Before the tests, since they run where no mirror can be reached."""
+    """Prepares the roots in advance, because the tests run where no mirror is reachable."""
     pack_released()
     make_base(debs(PACKAGES, "ashlar", "ashlar-server"))
     make_layer("released", *needed(debs(RELEASED)))
@@ -141,7 +142,7 @@ def main():
 
 
 def enter_own_mounts():
-    """What is mounted from here on is seen by this process alone, and gone with it."""
+    """Enters a mount namespace, so that later mounts are private to this process and disappear with it."""
     if _libc.unshare(CLONE_NEWNS) != 0:
         raise OSError(ctypes.get_errno(), "unshare")
     run("mount", "--make-rprivate", "/")
@@ -149,12 +150,12 @@ def enter_own_mounts():
 
 class Root:
     def __init__(self, workspace, name="root", over=None):
-        """`over`: with the packages of a layer, too."""
+        """`over` names a layer whose packages the root has as well."""
         self.name = name
         self.path = workspace.file(name)
         self.process = None
-        workspace.daemons.append(self)  # first, so that nothing stays mounted when the workspace is deleted
-        changes = self.path + ".changes"  # in memory: they may not lie in what they change
+        workspace.daemons.append(self)  # Registered first, so that nothing stays mounted when the workspace is deleted.
+        changes = self.path + ".changes"  # A tmpfs, because an overlay's upper directory must not lie within its lower one.
         os.mkdir(self.path)
         os.mkdir(changes)
         run("mount", "-t", "tmpfs", "tmpfs", changes)
@@ -166,7 +167,7 @@ class Root:
         run("mount", "-t", "tmpfs", "tmpfs", self.path + "/dev")
         for name in ("null", "zero", "full", "random", "urandom"):
             run("cp", "--archive", "/dev/" + name, self.path + "/dev")
-        # Each installation would go through all manual pages of this machine.
+        # Otherwise every installation would index all man pages of the host.
         with contextlib.suppress(FileNotFoundError):
             os.remove(self.file("/var/lib/man-db/auto-update"))
 
@@ -186,7 +187,7 @@ class Root:
         return run("chroot", self.path, *words, env=plain_environment())
 
     def install(self, packages):
-        """Also older ones over newer ones. An edited configuration file stays, as dpkg proposes."""
+        """Installs packages, and allows downgrades. An edited configuration file is kept, which is dpkg's default."""
         for deb in packages:
             shutil.copy(deb, self.path + "/root")
         return self.run("apt-get", "install", "--yes", "--quiet", "--allow-downgrades", "--no-install-recommends",
@@ -222,7 +223,7 @@ class Root:
         return code
 
     def kill(self):
-        """For the workspace, which ends what a test leaves."""
+        """The workspace calls this to clean up after a test."""
         if self.process and self.process.poll() is None:
             self.process.kill()
             self.process.wait()

@@ -1,4 +1,4 @@
-"""A serial table of a cluster under test, and its calls in few words."""
+"""Short forms of the calls on a serial table in a test cluster."""
 
 from client import *  # noqa: F403
 from harness import SLOWEST_ANSWER, Cli, wait_until
@@ -19,7 +19,7 @@ def create(cluster, table, *more):
 
 
 class Seats:
-    """Calls through the node `at`. What passes by itself is asked again, a write as the same one."""
+    """Sends calls through the node `at`. Transient errors are retried, and a write keeps its request ID."""
 
     def __init__(self, cluster, table):
         self.cluster, self.table = cluster, table
@@ -70,6 +70,6 @@ class Seats:
         return command(self.cluster.daemons[at]).json("key", "explain", "--table", self.table, key.decode())[1]
 
     def owners(self, key, at=0):
-        """Their numbers, in the order in which they lead."""
+        """Returns the numbers of the key's replicas, in the order in which they become its leader."""
         names = [daemon.name for daemon in self.cluster.daemons]
         return [names.index(one["name"]) for one in sorted(self.explain(key, at)["replicas"], key=lambda one: one["rank"])[:3]]

@@ -23,7 +23,7 @@ PYTHON = os.path.join(ROOT, "clients", "python")
 NODE = os.path.join(ROOT, "clients", "node")
 MODULES = os.environ.get("ASHLAR_NODE_MODULES", os.path.join(ROOT, "build-languages", "node_modules"))
 
-# `hold` holds a request that has loaded its session, until somebody asks for /go.
+# `hold` suspends a request after it has loaded its session, until /go is requested.
 IN_NODE = """
 import express from 'express'
 import session from 'express-session'
@@ -54,8 +54,8 @@ const server = app.listen(0, '127.0.0.1', () => console.log(server.address().por
 
 
 def work_on(session, log_in, log_out, set_life=None, add="", value="x", remove="", end=False, login=False, life=None, wait=lambda: None, then=None):
-    """What the application of each Python framework does in a request. `then` is a key that it sets after a logout."""
-    len(list(session.keys()))  # loads it
+    """Handles a request in each Python framework's application. `then` is a key to set after a logout."""
+    len(list(session.keys()))  # Loads the session.
     wait()
     if login:
         log_in()
@@ -126,7 +126,7 @@ class DjangoApp(App):
                            SESSION_SAVE_EVERY_REQUEST=True, SESSION_COOKIE_AGE=3600,
                            ASHLAR_SESSIONS={"nodes": endpoint, "timeout": 30}, LOGGING_CONFIG=None)
         django.setup()
-        logging.getLogger("django").setLevel(logging.CRITICAL)  # it tells of each request whose session has ended
+        logging.getLogger("django").setLevel(logging.CRITICAL)  # Django would log every request whose session has ended.
 
     def request(self, client, **work):
         from django.test import Client

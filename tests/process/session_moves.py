@@ -62,7 +62,7 @@ class KeptAtLogin:
         self.request(self.client(ann), end=True, wait=lambda: self.request(ann, login=True))
         self.assertEqual(self.request(ann), {})
 
-    def test_what_happens_during_a_renewal_counts(self):
+    def test_what_happens_during_a_renewal_is_not_lost(self):
         renew, end = {"login": True}, {"end": True}
         for slow, quick, left in (renew, {"add": "cart"}, {"user": "x", "cart": "x"}), (renew, end, {}), (end, renew, {}):
             ann = self.visitor(add="user")

@@ -1,4 +1,5 @@
-"""What the session stores of several frameworks must all do. cases_sessions.py combines these tests with the applications of session_apps.py."""
+"""Rules that the session stores of all frameworks must follow. cases_sessions.py combines these tests with the applications of
+session_apps.py."""
 
 import functools
 import os
@@ -12,11 +13,11 @@ import time
 from harness import PATIENCE_S, ROOT, Workspace, clean_environment
 from session_apps import MODULES, PYTHON
 
-RELEASE = "bcba4cb4"  # the last one whose sessions have no compressed form and no limit on tombstones
+RELEASE = "bcba4cb4"  # The last release whose sessions have no compressed form and no limit on tombstones.
 
 
 class Framework:
-    """What holds for each. `request` gives what the program answers: its session as a dict, after it has set the key `add`."""
+    """Tests for every framework. `request` returns the session as a dict, after the application has set the key `add`."""
 
     @classmethod
     def setUpClass(cls):
@@ -27,7 +28,7 @@ class Framework:
         self.request(out, **first)
         return out
 
-    def test_requests_at_once_lose_no_change(self):
+    def test_requests_that_run_concurrently_lose_no_change(self):
         ann = self.visitor(add="name")
         for round_ in range(10):
             together = threading.Barrier(3)
@@ -50,7 +51,7 @@ class Framework:
         self.assertEqual(self.request(other), {})
         self.assertEqual(self.request(third), {})
 
-    def test_a_login_ends_the_name_from_before(self):
+    def test_a_login_ends_the_previous_session_id(self):
         ann = self.visitor(add="name")
         other = self.client(ann)
         self.request(ann, login=True, add="user")
@@ -96,7 +97,7 @@ class Framework:
             self.assertEqual(self.request(self.client(ann)), {})
 
     def test_the_released_library_shares_the_table(self):
-        """Its program prints the keys of the session, and then replaces "cart" with "old"."""
+        """The released program prints the keys of the session, and then replaces "cart" with "old"."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/python", "clients/node"], capture_output=True, check=False)
@@ -111,8 +112,8 @@ class Framework:
         self.assertEqual((done.returncode, done.stdout), (0, "cart name\n"), done.stderr)
         self.assertEqual(self.request(ann), {"name": "x", "old": "x"})
 
-    def test_written_at_the_same_moment(self):
-        """As after two reads: what is saved of the first one stands beside what came between."""
+    def test_writes_that_become_siblings_are_merged(self):
+        """Saving an entry from an earlier read makes it a sibling of the write that came in between."""
         ann = self.visitor(add="name")
         before = self.stored(ann)
         self.request(ann, add="cart")
@@ -124,7 +125,7 @@ class Framework:
         self.assertEqual(self.request(self.client(other)), {})
         self.assertEqual(len(self.table.get(self.name_of(other)).siblings), 1, "the mark is settled, and lives as long as what stood beside it")
 
-    def test_only_a_change_or_a_quarter_of_its_life_is_written(self):
+    def test_only_a_change_or_a_quarter_of_the_lifetime_passing_causes_a_write(self):
         ann = self.visitor(add="name")
         written = self.stored(ann)
         self.assertAlmostEqual((written.expires - written.written).total_seconds(), 1.25 * 3600, delta=5)
@@ -138,7 +139,7 @@ class Framework:
         self.table.save(self.stored(ann), ttl=600)
         return ann
 
-    def test_a_request_lengthens_its_life_without_another_version(self):
+    def test_a_request_extends_the_ttl_without_creating_a_version(self):
         ann = self.near_its_end()
         before = self.stored(ann)
         self.assertEqual(self.request(ann), {"name": "x"})
@@ -146,7 +147,7 @@ class Framework:
         self.assertEqual(after.written, before.written)
         self.assertGreater((after.expires - before.written).total_seconds(), 1.25 * 3600 - 1)
 
-    def test_a_slow_request_that_lengthens_its_life_does_not_undo_a_logout(self):
+    def test_a_slow_request_that_extends_the_ttl_does_not_undo_a_logout(self):
         ann = self.near_its_end()
         other, third = self.client(ann), self.client(ann)
         self.request(other, wait=lambda: self.request(ann, end=True))
@@ -173,7 +174,7 @@ class Framework:
         return self.table.get(self.name_of(client))
 
     def life_of(self, client):
-        """The seconds that the longest-lived sibling has left, rounded to a minute."""
+        """Returns the seconds that the longest-lived sibling has left, rounded to a minute."""
         entry = self.stored(client)
         return 60 * round((entry.expires.timestamp() - time.time()) / 60)
 
@@ -197,7 +198,7 @@ class OwnLifetime:
                 self.request(self.client(ann), **slow, wait=lambda: self.request(ann, life=life))
                 self.assertEqual(self.life_of(ann), 1.25 * life, slow)
 
-    def test_of_lifetimes_written_at_the_same_moment_the_later_change_counts(self):
+    def test_of_two_concurrent_lifetimes_the_later_change_wins(self):
         ann = self.visitor(add="name")
         before = self.stored(ann)
         self.request(ann, life=480)
@@ -205,7 +206,7 @@ class OwnLifetime:
         self.assertEqual(self.request(ann)["name"], "x")
         self.assertEqual(self.life_of(ann), 600)
 
-    def test_a_lifetime_in_the_past_ends_it(self):
+    def test_a_lifetime_in_the_past_ends_the_session(self):
         ann = self.visitor(add="name")
         other = self.client(ann)
         self.request(ann, life=-60)
