@@ -1,4 +1,4 @@
-// The node's partitioner, straight unless a test plants a bug in it.
+// Wraps the node's partitioner, and changes its behaviour only if a test plants a bug in it.
 #pragma once
 
 #include "ashlar/partitioner.h"

@@ -1,4 +1,4 @@
-// The node's replicator, straight unless a test plants a bug in it.
+// Wraps the node's replicator, and changes its behaviour only if a test plants a bug in it.
 #pragma once
 
 #include <algorithm>
@@ -29,13 +29,14 @@ public:
 
 private:
     static Token end_of(const Ring& ring, Token token) { return ring.range_of(ring.partition_of(token)).last; }
-    /// Whether the token is in an odd partition of a ring in which each of those has the owner of the one before it.
+    /// Whether the token is in an odd partition of a ring that looks doubled, because every odd partition has the same
+    /// owner as the one before it.
     static bool is_second_half(const Ring& ring, Token token) {
         for (std::size_t i = 1; i < ring.claims.size(); i += 2)
             if (ring.claims[i].owner != ring.claims[i - 1].owner) return false;
         return ring.partition_of(token) % 2 == 1;
     }
-    /// Returns the previous ring if this one differs only in which nodes have its places.
+    /// Returns the previous ring if this one has as many members but different node IDs, as after a replacement.
     const Ring& remembered(const Ring& ring) const {
         const bool is_replacement = ring.members.size() == last_.members.size() &&
                                     !std::ranges::equal(ring.members, last_.members, {}, &Member::node, &Member::node);

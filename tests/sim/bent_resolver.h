@@ -1,7 +1,7 @@
-// The resolver that a node makes versions with, straight unless a test plants a bug in what becomes of past actors.
+// Wraps the resolver with which a node creates versions. A test can plant a bug in how it treats retired actors.
 //
-// What somebody else's resolver shows of concurrent values only its author knows. So readers are shown all that it
-// keeps, and the checks see whether any of it is lost or comes back.
+// A third-party resolver may hide concurrent values in any way that it likes. Readers are therefore shown every version
+// that it keeps, so that the checks can see whether one is lost or reappears.
 #pragma once
 
 #include "ashlar/conflict_resolver.h"
@@ -38,7 +38,7 @@ public:
     Result<void> check(View entry) const noexcept override { return resolver_.check(entry); }
 
 private:
-    /// Joined with an entry that has seen them and holds them no more.
+    /// Drops the versions that hold the sums of retired actors, by joining with an empty entry that has seen them.
     Result<Bytes> without_sums(const Bytes& entry) const {
         kit::CausalContext seen;
         kit::EntryWalk walk(entry);

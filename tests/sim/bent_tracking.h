@@ -55,8 +55,8 @@ private:
 
         BentTracking& owner;
         std::shared_ptr<const Snapshot> straight;
-        mutable std::shared_ptr<const Snapshot> current;  ///< keeps the last result valid
-        std::size_t writes = 0;                           ///< since it was taken
+        mutable std::shared_ptr<const Snapshot> current;  ///< Keeps the last result valid.
+        std::size_t writes = 0;                           ///< The writes since the snapshot was taken.
         std::set<Name> tracked, untracked;
     };
 
@@ -75,9 +75,9 @@ private:
 
     Sabotage sabotage_;
     std::size_t batch_keys_;
-    std::weak_ptr<BentSnapshot> latest_;                ///< no write has followed it yet
-    std::vector<std::weak_ptr<BentSnapshot>> batches_;  ///< the snapshots that a write has directly followed
-    std::optional<Name> hidden_;                        ///< the untracked key whose second lookup comes next
+    std::weak_ptr<BentSnapshot> latest_;                ///< The last snapshot, if no write has followed it yet.
+    std::vector<std::weak_ptr<BentSnapshot>> batches_;  ///< The snapshots that a write has directly followed.
+    std::optional<Name> hidden_;                        ///< The untracked key whose second lookup comes next.
 };
 
 }  // namespace ashlar::sim

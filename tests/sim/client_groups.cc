@@ -1,4 +1,4 @@
-// Client: lists of a group or of a range in it, and gets that lengthen the life of what they find.
+// The part of Client that lists a key group or a range in it, and sends gets that extend a TTL.
 #include <algorithm>
 #include <optional>
 
@@ -9,7 +9,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// Nothing where stamps decide, not versions.
+/// Returns the versions in a context, or nothing if it is empty or its resolver decides by timestamps.
 std::optional<kit::CausalContext> versions_in(View context, View key) {
     kit::Reader in(context);
     in.u8();
@@ -18,7 +18,7 @@ std::optional<kit::CausalContext> versions_in(View context, View key) {
     return kit::CausalContext::parse(given->causal);
 }
 
-/// Whether the context of a read has every version that the context of a write has, so that write too.
+/// Whether the context of a read includes every version in the context of a write, and thus the write itself.
 bool covers(View of_read, View of_write, View key) {
     const auto read = versions_in(of_read, key);
     auto both = versions_in(of_write, key);
@@ -43,7 +43,8 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
         if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
     if (town_.swarm.touch == 0) return;
     seen.read_at = town_.dated_high(town_.agenda.now(), town_.agenda.now());
-    // A context also covers what had expired for the reader. A touch by a slower clock may show that to others again.
+    // A context also covers values that had expired for the reader. A touch at a node with a slower clock may make such
+    // a value visible to others again.
     const View key = View(place).substr(spot.prefix.size());
     for (const WriteNumber number : town_.model.expected(place)) {
         const WriteRecord& write = town_.model.write(number);
@@ -52,7 +53,7 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
     }
 }
 
-/// Any beginning of a key is a prefix, and any key a bound, also one of another group.
+/// Lists keys with a random prefix of a key, and with any keys as bounds, even those of another group.
 void Client::list() {
     auto sweep = std::make_shared<Sweep>();
     OwnedOrder& order = sweep->order;
@@ -78,7 +79,7 @@ void Client::touch() {
     const std::string place = spot.prefix + order.item.key;
     const Reach read = owners_read(spot, order.consistency, order.strict);
     const Reach written = owners_written(spot, Consistency{}, order.strict);
-    // Touches have no effect while a member speaks a protocol before 11, and the model holds the nodes to that.
+    // Touches have no effect while a member speaks a protocol before 11, and the model checks that too.
     const bool may_lengthen =
         std::ranges::all_of(town_.machines, [](const Machine* machine) { return machine->protocol() >= 11; });
     if (may_lengthen) town_.model.begin_touch(place);
@@ -90,7 +91,7 @@ void Client::touch() {
         if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
         town_.show(place, answer.item.values, invoked, read);
         note_read(spot, place, answer.item);
-        // Only a write is synced.
+        // A touch that stored nothing reports no synced replicas, and promises nothing.
         if (answer.item.achieved.synced == 0) return;
         for (std::size_t i = 0; i < answer.item.values.size(); ++i)
             town_.model.promise(town_.model.number_of(answer.item.values[i]), {answer.item.expiries[i], now, written});

@@ -1,5 +1,5 @@
-// Cluster: clocks that are hours or days off and are then corrected, on one machine, on all of them, or on a client.
-// Once they are right, nothing of the error may remain that keeps a client from being served.
+// The part of Cluster that sets clocks hours or days off and then corrects them, on one machine, on all machines or on
+// a client. After the correction, no trace of the error may keep a client from being served.
 #include <algorithm>
 #include <cstdlib>
 
@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// More than the small jumps of a run add up to, and less than any error that is drawn here.
+/// This exceeds the sum of all small clock jumps in a run, and is less than any error that this file injects.
 constexpr Duration small_jumps_most = seconds(1'200);
 
 Duration random_span(SeededRandom& random, Duration most) {
@@ -21,7 +21,7 @@ Duration random_span(SeededRandom& random, Duration most) {
 
 void Cluster::draw_wrong_clocks() {
     clock_faults_ = SeededRandom(plan_.seed ^ 0x636c6f636b73);
-    // Where the latest write wins, a write under a wrong clock may win or lose against any other.
+    // With last-write-wins, a write under a wrong clock may win or lose against any other, so nothing could be checked.
     const auto capabilities = capabilities_of(PluginKind::conflict_resolver, plan_.recipe.resolver);
     storm_.wrong_clocks = clock_faults_.one_in(2) && (capabilities & merges_blind_writes) == 0;
 }

@@ -1,5 +1,5 @@
-// Cluster: many tables with replicas of their own, as a cluster of several teams has. An operator makes them at the
-// beginning, one after the other, and they stay.
+// The part of Cluster that creates many tables with their own replica counts, as in a cluster that several teams share.
+// An operator creates them one by one at the start, and they are never dropped.
 #include <utility>
 
 #include "cluster.h"
@@ -7,7 +7,7 @@
 
 namespace ashlar::sim {
 
-/// In one of six clusters: some, or a hundred.
+/// One cluster in six gets extra tables: either 3 to 22 of them, or 97.
 void Cluster::draw_crowd(SeededRandom random) {
     if (storm_.nodes < 2 || !random.one_in(6)) return;
     const std::uint64_t count = random.one_in(3) ? 97 : 3 + random.below(20);
@@ -31,7 +31,7 @@ void Cluster::make_crowd() {
     tables_[next.name] = TableFate::asked;
     machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
         const SteadyTable& asked = crowd_[town_->tables.size()];
-        // A try before may have made it.
+        // An earlier attempt may have created the table.
         const bool is_made =
             answer.kind == OwnedAnswer::Kind::reply || answer.failure.error.detail.ends_with("already exists");
         tables_[asked.name] = is_made ? TableFate::made : TableFate::doubtful;

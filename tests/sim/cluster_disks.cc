@@ -1,5 +1,6 @@
-// Cluster: two faults of one disk that are harmless only while all else works, so they follow the other faults. The
-// disk goes back by a few seconds under a serial table, or it is full while clients write through its node.
+// The part of Cluster with two disk faults that are harmless only while everything else works, and so come after the
+// other faults. A disk with a serial table is rolled back by a few seconds, or a disk is full while clients write
+// through its node.
 #include <algorithm>
 
 #include "ashlar/plugin.h"
@@ -23,7 +24,7 @@ OwnedOrder put_of(const std::string& table, const Bytes& key, const Bytes& value
 
 }  // namespace
 
-/// The machines that own the key, in a random order.
+/// Returns the machines that own the key in a random order, or none if a member is down.
 std::vector<Machine*> Cluster::shuffled_owners(const std::string& table, const Bytes& key, SeededRandom& random) const {
     std::vector<Machine*> owners;
     for (const Post* post : serving()) {

@@ -1,4 +1,4 @@
-// Cluster: an operator who keeps change feeds switched on, but now and then switches one off or recreates its table.
+// The part of Cluster whose operator keeps change feeds enabled, but occasionally disables one or recreates its table.
 // Some seeds have only routine events, after which a follower must never need a second snapshot.
 #include <algorithm>
 
@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// Leaves only plans, and the faults that cannot break a change log or keep a follower from reading it.
+/// Keeps only the ring changes, and the faults that cannot break a change log or keep a follower from reading it.
 void keep_routine_faults(Swarm& swarm, Storm& storm) {
     for (const char* kind :
          {"crash",      "stop",  "full",     "sync_failure", "write_failure", "read_failure", "partition",
@@ -42,7 +42,7 @@ void Cluster::draw_feed(SeededRandom random) {
     faults.crashes_once = faults.is_routine && has_copies && random.one_in(2);
     if (faults.is_routine) {
         keep_routine_faults(swarm_, storm_);
-        // A cancelled join takes an unread log along, which together with a crash justifies a snapshot.
+        // A cancelled join removes a node with an unread log, which together with a crash justifies a snapshot.
         if (faults.crashes_once) switch_off("ring", swarm_, storm_);
         serial_faults_.duel_every = Duration{0};
         serial_faults_.strike_after = serial_faults_.cut_at = 0;
@@ -81,7 +81,7 @@ void Cluster::make_feed_clients() {
     };
     FeedContext context{agenda_, trace_, nullptr, machines};
     context.delivered = [this](const std::string& table, Instant began, const OwnedAnswer::One& item) {
-        if (table == SerialClients::table) serial_->take_delivery(began, item);
+        if (table == SerialClients::table) serial_->record_delivery(began, item);
     };
     context.may_have_lost_a_log = [this] {
         const bool has_one_replica = storm_.by_site.empty() && storm_.replicas == 1;
@@ -135,7 +135,7 @@ void Cluster::restart_one() {
     machine.stop([this, &machine] { restart_later(static_cast<std::uint32_t>(machine.place()), storm_.down_most); });
 }
 
-/// The next step towards the tables and feeds that the followers need, judged by the newest cluster metadata.
+/// Returns the next change towards the tables and feeds that the followers need, judged by the newest cluster metadata.
 std::optional<port::AdminCall> Cluster::feed_change() const {
     const ledger::Agreed* agreed = newest();
     if (agreed == nullptr || access::table_named(*agreed, FeedClients::table) == nullptr) {

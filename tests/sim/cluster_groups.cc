@@ -1,5 +1,5 @@
-// Cluster: tables whose keys are in groups, clients that list them and touch values, and in the end: a list equals the
-// gets, and the comparison of replicas alone brings an owner the writes and the touch that it has missed.
+// The part of Cluster for tables with key groups, whose clients list groups and touch values. The final checks are that
+// a list agrees with gets, and that anti-entropy alone delivers the writes and the touch that an owner has missed.
 #include <algorithm>
 
 #include "ashlar/plugin.h"
@@ -10,12 +10,12 @@ namespace ashlar::sim {
 namespace {
 
 constexpr Duration owner_stopped_within = seconds(10), owner_back_within = seconds(30);
-/// The second is more than any two clocks differ.
-constexpr Duration first_life = seconds(8), touched_life = seconds(86'400);
-/// Of a group that clients leave alone: so many are written before an owner goes away, and the others meanwhile.
+/// The TTL after the touch exceeds any difference between two clocks.
+constexpr Duration first_ttl = seconds(8), touched_ttl = seconds(86'400);
+/// Clients do not use this group. Some of its keys are written before an owner stops, and the rest while it is down.
 constexpr int keys_before_absence = 3, keys_with_absence = 10;
 
-/// Long enough to have one token under the partitioner `ordered`, too.
+/// The prefix is so long that all of these keys have one token under the partitioner `ordered` too.
 Bytes missed_key(int number) {
     return kit::text("while one is away/", number);
 }
@@ -31,10 +31,10 @@ void Cluster::draw_groups(SeededRandom random) {
     if ((capabilities_of(PluginKind::conflict_resolver, plan_.recipe.resolver) & prefers_later_expiry) != 0)
         swarm_.touch = touch;
     swarm_.with_ttl = 200'000 + random.below(700'000);
-    // So few that groups are repaired key by key, and named in gossip.
+    // These limits are so low that groups are repaired key by key, and reported as large in gossip.
     swarm_.limits.keys_fetched_whole = 1;
     swarm_.limits.group_keys_warn = 4;
-    // Older members refuse such tables, and so does a partitioner that keeps the order. Its lists work in any table.
+    // Older members refuse tables with groups, and so does an order-preserving partitioner, which can list any table.
     const bool may_group = storm_.older == 0 && !storm_.ordered;
     Terms own = draw_terms(storm_, random);
     own.ttl = Duration{0};
@@ -48,7 +48,8 @@ void Cluster::compare_lists() {
             compare_list(table.name, kit::text("g", group, "/"), random_.one_in(2));
 }
 
-/// One machine is asked for all, so that one clock says what has expired. What expires meanwhile is not compared.
+/// All requests go to one machine, so that a single clock decides what has expired. Values that expire meanwhile are
+/// not compared.
 void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool reverse) {
     const std::size_t at = random_.below(serving().size());
     const auto gets = [&] {
@@ -91,7 +92,7 @@ void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool r
                                " values, and ", listed[key].size(), " in the list"));
 }
 
-/// Whether it lands does not matter: owners must agree on it.
+/// The outcome of the write does not matter, as long as the owners agree on it.
 void Cluster::write_in_group(Machine& asked, const Bytes& key, Duration ttl) {
     OwnedOrder put;
     put.call = port::Call::put;
@@ -111,14 +112,15 @@ bool Cluster::is_proven_since(const std::string& name, Instant since) const {
         const node::Facts facts = post->machine->node()->facts();
         const auto& all = facts.convergence.tables;
         const auto state = std::ranges::find(all, table->id, &repair::Convergence::Table::table);
-        // Of few partitions a member may own none.
+        // With few partitions, a member may own none.
         return state == all.end() || (state->never_proven == 0 && state->oldest < agenda_.now() - since);
     });
 }
 
-/// In every other cluster. Under faults hints and reads repair nearly all of this first, and most values have expired
-/// by the end. Here no hint arrives and nobody reads. If the owner that was away leads the comparison, it must fetch
-/// the keys that it lacks; if another does, that one meets the touched value in the form in which it has expired.
+/// Runs in half of the seeds. During the faults, hints and read repair fix nearly all such differences first, and most
+/// values have expired by the end. Here no hint arrives and no client reads. If the owner that was down leads the
+/// comparison, it must fetch the keys that it lacks. If another owner leads, it encounters the expired copy of the
+/// touched value.
 void Cluster::let_owner_miss_writes() {
     SeededRandom random(plan_.seed ^ 0x6d6973736564);
     if (!persistent_ || storm_.older != 0 || town_->tables.empty() || !random.one_in(2)) return;
@@ -132,8 +134,8 @@ void Cluster::let_owner_miss_writes() {
     const std::size_t drawn = random.below(owners.size());
     Machine &away = *owners[drawn], &asked = *owners[(drawn + 1) % owners.size()];
     for (int i = 1; i < keys_before_absence; ++i) write_in_group(asked, missed_key(i), Duration{0});
-    write_in_group(asked, session, first_life);
-    const Instant expired = agenda_.now() + first_life;
+    write_in_group(asked, session, first_ttl);
+    const Instant expired = agenda_.now() + first_ttl;
     agenda_.run(agenda_.now() + seconds(1));
 
     away.stop([] {});
@@ -142,9 +144,9 @@ void Cluster::let_owner_miss_writes() {
     OwnedOrder touch;
     touch.table = table;
     touch.item.key = session;
-    touch.item.touch = touched_life;
+    touch.item.touch = touched_ttl;
     touch.consistency = Consistency{Level::one, 0};
-    const WallTime promised = asked.wall() + touched_life;
+    const WallTime promised = asked.wall() + touched_ttl;
     const std::vector<WallTime> expiries = ask(asked, touch).item.expiries;
     const bool is_touched = !expiries.empty() && promised <= expiries.front();
     for (int i = keys_before_absence; i < keys_with_absence; ++i) write_in_group(asked, missed_key(i), Duration{0});
@@ -152,7 +154,7 @@ void Cluster::let_owner_miss_writes() {
 
     network_->lose_hints(true);
     start_all();
-    agenda_.run(agenda_.now() + seconds(1));  // it has made its schedule
+    agenda_.run(agenda_.now() + seconds(1));  // By now the node has scheduled its comparisons.
     const Instant back = agenda_.now(), until = back + Duration{3 * swarm_.limits.convergence_target.us};
     while (!wrong() && !is_proven_since(table, back)) {
         if (until < agenda_.now()) return complain("an owner is back, and its table is not proven equal without hints");

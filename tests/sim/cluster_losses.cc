@@ -1,7 +1,8 @@
-// Cluster: a machine that is lost for good while the ring changes, and what operators do about it, right or wrong.
+// The part of Cluster in which a machine is lost permanently during ring changes, and operators react, rightly or
+// wrongly.
 //
-// It is the unlucky machine, so what two owners surely had is never gone. There are as many others as replicas of any
-// key.
+// The lost machine is `unlucky_`, the only one whose disk ever loses data, so a write that two owners held always
+// survives. Enough machines remain for all replicas of every key.
 #include <algorithm>
 
 #include "cluster.h"
@@ -10,7 +11,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// So many refusals, one a second, are no passing trouble.
+/// This many refusals, at one a second, cannot be a transient problem.
 constexpr std::uint32_t refusals_most = 20;
 
 bool has(const ledger::Agreed& agreed, NodeId node) {
@@ -19,7 +20,7 @@ bool has(const ledger::Agreed& agreed, NodeId node) {
 
 }  // namespace
 
-/// What the machine with the newest epoch has agreed on.
+/// Returns the cluster metadata of the running machine with the newest epoch, or nullptr if all are down.
 const ledger::Agreed* Cluster::newest() const {
     const ledger::Agreed* out = nullptr;
     for (const auto& post : posts_)
@@ -37,7 +38,7 @@ bool Cluster::may_die() const {
         return false;
     if (!has(*agreed, machine.node_id())) return false;
     if (unlucky_ >= storm_.nodes) return true;
-    // A founder's place must be taken by then.
+    // A founding node may die only once another node has joined to take its place.
     const auto suffices = [&](const Ring& ring) { return ring.members.size() > storm_.nodes; };
     return storm_.by_site.empty() && !ring_busy_ && suffices(agreed->ring) &&
            std::ranges::all_of(agreed->move.former,
@@ -63,7 +64,7 @@ bool Cluster::is_founder_lost() const {
     return buried_ && *buried_ < storm_.nodes;
 }
 
-/// The lost machine is still a member that nobody has given up.
+/// Whether `asked` still has the lost machine as a member that has not been force-removed.
 bool Cluster::is_to_be_given_up(const Machine& asked) const {
     return buried_ && asked.up() && has(asked.agreed(), posts_[*buried_]->machine->node_id());
 }
@@ -75,14 +76,14 @@ port::RingRequest Cluster::giving_up() const {
     return out;
 }
 
-/// Behind the faults. A plan that has nothing to do with the lost machine must begin as well, though nobody may have
-/// heard that one since the start.
+/// Runs after the faults have ended, and force-removes the lost machine. First an unrelated plan must be accepted, even
+/// if no running node has heard from the lost machine since it started.
 bool Cluster::bury() {
     const auto place = static_cast<std::uint32_t>(buried_ == 0 ? 1 : 0);
     const Machine& asked = *posts_[place]->machine;
     if (!buried_ || ring_busy_ || !asked.up() || asked.stopping() || !is_to_be_given_up(asked)) return false;
     port::RingRequest request = giving_up();
-    // As `ashlar ring` shows it then.
+    // If no node knows the machine's name, the operator uses its ID, as `ashlar ring` shows it.
     if (is_buried_nameless_) request.dead = {kit::hex16(posts_[*buried_]->machine->node_id().value)};
     if (!asked.moves() && refusals_ < refusals_most && !began_another_) {
         request.dead.clear();
@@ -96,7 +97,7 @@ bool Cluster::bury() {
     return true;
 }
 
-/// What became of a plan behind the faults that has nothing to do with the lost machine.
+/// Records the answer to the commit of a plan that is unrelated to the lost machine, after the faults have ended.
 void Cluster::note_begun(const OwnedAnswer& answer) {
     const std::string& why = answer.failure.error.detail;
     began_another_ = began_another_ || answer.kind == OwnedAnswer::Kind::reply;
@@ -104,7 +105,7 @@ void Cluster::note_begun(const OwnedAnswer& answer) {
         complain("a plan is refused for good after a member is lost: " + why);
 }
 
-/// Refused, or allowed by the operator: otherwise no plan gives up all that there is of any key.
+/// Checks that a plan does not force-remove the only replica of any key, unless the operator has allowed data loss.
 void Cluster::check_given_up(const Machine& asked) {
     const ledger::Agreed& agreed = asked.agreed();
     if (allows_loss_ || agreed.move.any()) return;
@@ -113,7 +114,7 @@ void Cluster::check_given_up(const Machine& asked) {
             complain(kit::text("a plan gives up the only copies of table ", table.name, " without a word"));
 }
 
-/// Another operator gives a table that no client uses other replicas.
+/// A second operator changes the replica count of a table that no client uses.
 void Cluster::alter() {
     const auto place = static_cast<std::uint32_t>(operator_.below(storm_.nodes));
     Machine& machine = *posts_[place]->machine;
@@ -139,7 +140,7 @@ void Cluster::alter() {
     });
 }
 
-/// Where other replicas are all that moves, who cancels means them.
+/// If only a change of the replica count is in progress, a cancellation may undo it, so the expected count is unknown.
 void Cluster::note_cancel() {
     const ledger::Agreed* agreed = newest();
     const bool is_plan =

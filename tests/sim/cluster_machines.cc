@@ -1,7 +1,7 @@
-// Cluster: neighbours in the list of nodes share a machine, and go down with it at the same moment.
+// The part of Cluster in which consecutive nodes share a physical machine, and go down together with it.
 //
-// Where the replicas are is not taken from the kernel: a machine is switched off, and the others must still have a
-// quorum of owners for every key.
+// The check does not rely on the kernel's own placement. It switches a machine off, and the other machines must still
+// have a quorum of owners for every key.
 #include <algorithm>
 #include <set>
 
@@ -15,7 +15,8 @@ std::string Cluster::machine_of(std::size_t place) {
     return kit::text("box", place / nodes_a_machine);
 }
 
-/// In every other seed there are two racks, fewer than replicas: then racks alone keep nothing apart.
+/// Half of the seeds have one rack and the others two. Both are fewer than the replicas, so racks alone cannot separate
+/// them.
 std::string Cluster::rack_of_machine(std::size_t place) const {
     return kit::text("rack", plan_.seed % 2 == 0 ? 0 : place / nodes_a_machine % 2);
 }
@@ -44,7 +45,8 @@ void Cluster::crash_machine() {
         if (node->up()) node->crash(loss);
 }
 
-/// In the place of the nodes that were drawn. Founders stay, also beside a newcomer.
+/// Replaces the chosen nodes with their machines, except for a machine that has a founding node, because founders never
+/// leave.
 void Cluster::name_whole_machines(port::RingRequest& request) const {
     for (std::vector<std::string>* names : {&request.join, &request.leave}) {
         std::set<std::string> words;
@@ -77,7 +79,7 @@ void Cluster::let_machine_die() {
     const std::vector<Post*> members = serving();
     for (const Post* post : members) machines.insert(machine_of(post->machine->place()));
     if (!persistent_ || storm_.replicas != 3 || machines.size() < 3) return;
-    // The last one is often a newcomer.
+    // The last member is often one that joined later.
     const std::uint32_t place = (plan_.seed / 2 % 2 == 0 ? members.back() : members.front())->machine->place();
     const auto is_elsewhere = [&](const Post* post) { return machine_of(post->machine->place()) != machine_of(place); };
     Machine& asked = *(*std::ranges::find_if(members, is_elsewhere))->machine;
@@ -90,7 +92,7 @@ void Cluster::let_machine_die() {
         if (const OwnedAnswer put = ask(asked, order); put.kind != OwnedAnswer::Kind::reply)
             return complain("a write fails after the faults have ended: " + put.failure.error.detail);
     }
-    // Nobody starts them again meanwhile.
+    // Marking the nodes as returned keeps them from being restarted meanwhile.
     std::vector<Post*> dead;
     for (Post* post : members)
         if (!is_elsewhere(post)) dead.push_back(post);

@@ -1,8 +1,8 @@
-// Cluster: an operator who changes the quotas of the clients' tables, and who tries to drop a protected table.
+// The part of Cluster whose operator changes the quotas of the clients' tables, and tries to drop a protected table.
 //
-// The usual checkers see to it that a rejected write never appears and that no acknowledged one is lost. The quotas
-// stay in force until the replicas have converged, so they must not hold back hints, repair or rebalancing. After that,
-// the usage that every node reports must equal what the replicas store.
+// The usual checkers ensure that a rejected write never appears and that no acknowledged one is lost. The quotas stay
+// in force until the replicas have converged, so they must not hold back hints, repair or rebalancing. After that, the
+// usage that every node reports must equal what the replicas store.
 #include "cluster.h"
 #include "kit/text.h"
 
@@ -10,7 +10,7 @@ namespace ashlar::sim {
 namespace {
 
 constexpr const char* protected_table = "protected";
-/// A measurement that has needed scans is repeated after at most half a minute.
+/// A node repeats a usage measurement that needed scans after at most half a minute.
 constexpr Duration measured_within = seconds(90);
 
 bool has_failed_with(const OwnedAnswer& answer, Code code, View words = {}) {
@@ -76,7 +76,8 @@ void Cluster::set_quota(const std::string& table, std::uint64_t bytes) {
     if (!is_known()) complain("a quota cannot be changed after the faults have ended");
 }
 
-/// Describes a node whose usage of the table `default` is not what the replicas store. Empty if there is none.
+/// Describes a node whose usage of the table `default` differs from what the replicas store, or returns an empty
+/// string.
 std::string Cluster::wrong_usage() const {
     std::uint64_t least = 0, most = 0;
     const WallTime earliest = town_->wall_low(Instant{0}, agenda_.now());

@@ -1,5 +1,5 @@
-// Cluster: a write that was acknowledged while two of three owners were away. Both return at the same time and are a
-// quorum that lacks it, until others have handed over what they kept. Nothing else is wrong meanwhile.
+// The part of Cluster in which a write is acknowledged while two of three owners are down. Both return together, and
+// form a quorum that lacks the write until their hints are delivered. There are no other faults meanwhile.
 #include <algorithm>
 
 #include "cluster.h"
@@ -10,10 +10,10 @@ namespace {
 
 constexpr Duration stopped_within = seconds(10);
 constexpr Duration back_within = seconds(30);
-/// By then all have said whether they hold hints for those that are back.
+/// By this time every node has reported whether it holds hints for the returned nodes.
 constexpr Duration asked_within = seconds(1);
-/// Behind that time a read goes on without an owner that is slow, as long as its node has answered few: it then shows
-/// what those know that have returned.
+/// After this time, a node with few latency samples completes a read without a slow owner. The result may then reflect
+/// only the returned nodes, so it is not checked.
 constexpr Duration patience = port::Limits{}.speculative_read_after;
 constexpr int keys = 24;
 constexpr const char* kept = "kept for them";
@@ -37,7 +37,7 @@ void Cluster::let_two_return() {
     if (away.size() != 3) return;
     Machine& keeper = *away[random.below(3)];
     std::erase(away, &keeper);
-    std::vector<std::string> owned;  // by both, and somebody else
+    std::vector<std::string> owned;  // The keys that both stopped nodes own, together with a third node.
     for (int number = 0; number < keys; ++number) {
         const std::vector<Machine*> owners = owners_of(key(number));
         if (std::ranges::all_of(away, [&](Machine* machine) { return std::ranges::count(owners, machine) != 0; }))
@@ -66,7 +66,7 @@ void Cluster::let_two_return() {
     agenda_.run(agenda_.now() + back_within, [&all] { return all(true); });
     if (!all(true)) return complain("two nodes do not start again");
     agenda_.run(agenda_.now() + asked_within);
-    // Once each: a read repairs what it meets.
+    // Each key is read only once, because a read repairs it.
     for (std::size_t i = 0; i < owned.size() && !wrong(); ++i) read_behind(*away[i % 2], owned[i]);
     network_->lose_hints(false);
     agenda_.run(agenda_.now() + back_within, [this] { return !hints_owed(); });

@@ -1,6 +1,8 @@
-// Cluster: an operator who grants, revokes and limits, and users who try whether each machine obeys.
+// The part of Cluster whose operator changes grants, revocations and rate limits, while users test whether each machine
+// enforces them.
 //
-// No request succeeds at a machine that has confirmed its refusal, and none is refused where its grant was confirmed.
+// A request must not succeed at a machine that has confirmed its denial, nor be refused at one that has confirmed its
+// grant.
 #include <algorithm>
 
 #include "cluster.h"
@@ -16,7 +18,7 @@ std::string user_name(std::size_t number) {
 struct RightsOrder {
     port::AdminCall call;
     std::vector<Users::Fact*> facts;
-    bool holds = false;  ///< of all these, afterwards
+    bool holds = false;  ///< The value of all `facts` after the call.
 };
 
 RightsOrder draw_rights_order(Users& users, SeededRandom& random) {
@@ -47,7 +49,7 @@ RightsOrder draw_rights_order(Users& users, SeededRandom& random) {
             grants};
 }
 
-/// Nothing: the operator cannot know.
+/// Returns whether the machine must admit the request, or nothing if the operator cannot know.
 std::optional<bool> is_let_in(const Users::Fact& right, const Users::Fact& revoked, std::size_t place) {
     if (right.at(place) == false || revoked.at(place) == true) return false;
     if (right.at(place) == true && revoked.at(place) == false) return true;

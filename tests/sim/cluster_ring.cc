@@ -1,8 +1,7 @@
-// Cluster: nodes join and leave and change their weight, as an operator plans it, while everything else goes wrong,
-// too.
+// The part of Cluster whose operator makes nodes join, leave and change their capacity while all other faults continue.
 //
-// The founders stay, so that there are always as many nodes as replicas: what a read must show does not change with the
-// ring.
+// The founding nodes never leave, so there are always enough nodes for all replicas, and the guarantees of a read do
+// not change with the ring.
 #include <algorithm>
 
 #include "cluster.h"
@@ -31,7 +30,7 @@ void Cluster::add_newcomers() {
         });
 }
 
-/// By the newest ring that any node serves.
+/// Whether the machine is in the newest ring that any node has served.
 bool Cluster::is_member(const Post& post) const {
     return !agreed_.empty() && agreed_.rbegin()->second.ring.member(post.machine->node_id()) != nullptr;
 }
@@ -47,8 +46,8 @@ void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
                                 std::function<void(const OwnedAnswer&)> answered) {
     port::ChangeRing order{std::move(request)};
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
-    // A plan must reckon with an owner that is being refilled. Here only one machine loses data, so nothing may be
-    // lost.
+    // Plans warn of lost writes while an owner is being rebuilt. Only one machine loses data here, so no write may
+    // really be lost.
     order.ring.allow.emplace_back("lost-writes");
     if (plan_.machines) order.ring.allow.push_back("few-machines");
     if (allows_loss_) order.ring.allow.push_back("data-loss");
@@ -64,12 +63,12 @@ void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
         });
 }
 
-/// Most moves are left alone until they have ended. The others are paused, cancelled, or overtaken by another plan.
+/// Most rebalancings run to their end. The others are paused, cancelled or superseded by another plan.
 std::optional<port::RingRequest> Cluster::draw_ring_change(const Machine& asked) {
     using Action = port::RingRequest::Action;
     port::RingRequest request;
     if (is_to_be_given_up(asked) && operator_.one_in(4)) return giving_up();
-    // There must be as many nodes as replicas.
+    // Once a founding node is lost, no other may leave, or there would be fewer nodes than replicas.
     const bool keeps_all = is_founder_lost();
     if (asked.moves()) {
         request.action = keeps_all || operator_.one_in(2) ? Action::pause : Action::cancel;
@@ -79,7 +78,7 @@ std::optional<port::RingRequest> Cluster::draw_ring_change(const Machine& asked)
         if (asked.move().paused || operator_.one_in(2)) return request;
     }
     request.action = Action::plan;
-    // The other partitioners must refuse it.
+    // Only equal_partitions supports doubling, and the other partitioners must refuse it.
     if (const auto partitions = static_cast<std::uint32_t>(asked.agreed().ring.claims.size());
         storm_.doubling && partitions <= 64 && operator_.one_in(3)) {
         request.partitions = partitions * (operator_.one_in(4) ? 4 : 2);
@@ -98,7 +97,7 @@ std::optional<port::RingRequest> Cluster::draw_ring_change(const Machine& asked)
         const bool is_new = posts_[i]->highest.value == 0;
         if (!is_member(*posts_[i]) && is_new) request.join.push_back(name(i));
         if (is_member(*posts_[i]) && operator_.one_in(3) && !keeps_all) request.leave.push_back(name(i));
-        // Who has left may come back, with an empty disk.
+        // A node that has left may come back with an empty disk.
         if (!is_member(*posts_[i]) && !is_new) posts_[i]->machine->wipe();
     }
     if ((request.join.empty() && request.leave.empty()) || operator_.one_in(6)) {
@@ -109,13 +108,13 @@ std::optional<port::RingRequest> Cluster::draw_ring_change(const Machine& asked)
 }
 
 void Cluster::change_ring() {
-    // Who has other settings makes the same plans.
+    // A node with different settings must compute the same plans.
     const auto place =
         static_cast<std::uint32_t>(operator_.below(storm_.other_settings ? posts_.size() : std::size_t{storm_.nodes}));
     const Machine& machine = *posts_[place]->machine;
     if (ring_busy_ || !machine.up() || machine.stopping() || machine.paused_until() > agenda_.now()) return;
     auto request = draw_ring_change(machine);
-    // It may have been given an empty disk just now, to come back as a new node.
+    // The machine may have just been wiped, in order to come back as a new node.
     if (!request || !machine.up()) return;
     if (plan_.machines && operator_.one_in(2)) name_whole_machines(*request);
     send_ring_request(place, *request, [this, place, request = *request](const OwnedAnswer& answer) {
@@ -143,7 +142,7 @@ void Cluster::ring_planned(std::uint32_t place, const port::RingRequest& request
     port::RingRequest commit;
     commit.action = port::RingRequest::Action::commit;
     commit.plan = answer.ring->plan;
-    // Some operators ask twice.
+    // Some operators send the commit twice.
     auto done = std::make_shared<int>(0);
     for (int times = operator_.one_in(4) ? 2 : 1; times > 0; --times)
         send_ring_request(place, commit, [this, done, is_other = request.dead.empty()](const OwnedAnswer& told) {
@@ -152,8 +151,9 @@ void Cluster::ring_planned(std::uint32_t place, const port::RingRequest& request
         });
 }
 
-/// Something befalls a machine while another serves an epoch that it has not heard of: it is cut off, deaf to gossip,
-/// paused or crashes. Clients go on asking it, so what it answers must hold beside what the others do by now.
+/// Injects a fault into a machine that has not yet heard of an epoch that another serves. The machine is cut off,
+/// receives no gossip, is paused or crashes. Clients keep using it, so its answers must be consistent with those of the
+/// newer epoch.
 void Cluster::strike(Epoch epoch) {
     if (healed_ || town_->behind || operator_.below(1'000'000) >= storm_.late_nodes) return;
     std::vector<std::size_t> others;
@@ -183,7 +183,7 @@ void Cluster::strike(Epoch epoch) {
     }
 }
 
-/// Behind the faults the last plan shall come to its end.
+/// After the faults have ended, makes sure that the last plan finishes.
 void Cluster::resume_ring() {
     const std::string moves = moving();
     const std::uint32_t place = buried_ == 0 ? 1 : 0;

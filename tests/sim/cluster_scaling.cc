@@ -1,8 +1,8 @@
-// Cluster: its size follows a load that rises and falls, as the program of `ashlar cluster autoscale` says. Everything
-// else goes wrong meanwhile.
+// The part of Cluster that runs the logic of `ashlar cluster autoscale` under a load that rises and falls, while the
+// other faults continue.
 //
-// At each step that its operators take nothing may happen that never should, and once the faults have ended and the
-// load stays, the size must fit it.
+// Every scaling step is checked against the safety rules. Once the faults have ended and the load is steady, the
+// cluster's size must fit the load.
 #include <algorithm>
 
 #include "cluster.h"
@@ -15,14 +15,15 @@ namespace {
 
 using cli::autoscale::Step;
 
-/// Of a client at the full load of one node: so long that answers take little of it, and requests follow the load.
+/// A client's pause between requests at the full load of one node. It is much longer than a response takes, so the
+/// request rate follows the load.
 constexpr Duration think = seconds(1), think_in_days = seconds(8);
-/// Behind that a machine that is down is known to be so by all that are not cut off.
+/// After this time, every node that is not cut off knows that a machine is down.
 constexpr Duration known_down_within = seconds(30);
-/// Long enough to grow and to shrink in it.
+/// A simulated day, which is long enough for the cluster to grow and shrink.
 constexpr Duration day = seconds(400);
 constexpr Duration fits_within = seconds(3600);
-/// Of each kind, and per million background frames, in a load of many days.
+/// Limits for a run of many days: the interval between faults of each kind, and the lost background frames per million.
 constexpr Duration fault_in_days_every = seconds(300);
 constexpr std::uint64_t loss_in_days_most = 20'000;
 
@@ -33,7 +34,7 @@ const char* state_text(port::CapacityAdvice::State state) {
     return state == State::blocked ? "blocked" : "steady";
 }
 
-thrift::CapacityAdvice heard(const port::CapacityAdvice& advice) {
+thrift::CapacityAdvice to_thrift(const port::CapacityAdvice& advice) {
     thrift::CapacityAdvice out;
     out.datacentre = advice.datacentre;
     out.state = state_text(advice.state);
@@ -47,7 +48,7 @@ thrift::CapacityAdvice heard(const port::CapacityAdvice& advice) {
     return out;
 }
 
-/// What `ashlar status` says of the nodes.
+/// Returns the nodes as `ashlar status` would report them.
 std::vector<thrift::NodeStanding> standings(const Machine& machine) {
     std::vector<thrift::NodeStanding> out;
     const node::Facts facts = machine.node()->facts();
@@ -116,36 +117,36 @@ void Cluster::draw_scaling() {
     if (plan_.days != 0) {
         scaling_->tide = {400 * storm_.nodes, 550 * scaling_->most, day, {}};
         plan_.length = Duration{day.us * plan_.days};
-        // A move must come to its end within a day.
+        // Faults are rare, because rebalancing must finish within a simulated day.
         for (Duration* every : {&swarm_.crash_every, &swarm_.clean_stop_every, &swarm_.clock_jump_every,
                                 &storm_.partition_every, &storm_.pause_every, &storm_.slow_every})
             if (every->us != 0) *every = std::max(*every, fault_in_days_every);
         storm_.loss = std::min(storm_.loss, loss_in_days_most);
-        // Each read is compared with all writes of its key.
+        // Many keys keep the checks fast, because each read is compared with all writes of its key.
         swarm_.keys = 200;
     }
-    // Two operators may ask for twice as many as they should.
+    // Two operators may together request twice as many machines as are allowed.
     storm_.newcomers = 2 * (scaling_->most - storm_.nodes);
-    // These need an operator who knows what has happened.
+    // These faults need a human operator who knows what has happened.
     for (const char* kind : {"cut_site", "older", "death", "blackout", "other_settings", "replicator", "alter", "wipe",
                              "rot", "rollback", "absence", "full"})
         switch_off(kind, swarm_, storm_);
     storm_.ring_change_every = Duration{0};
-    // Long enough for others to know it, and to decide without it.
+    // A node stays down long enough for the others to notice, and to make decisions without it.
     if (random.one_in(2)) storm_.down_most = std::max(storm_.down_most, seconds(90));
     storm_.link_delay_max = std::min(storm_.link_delay_max, milliseconds(5));
     swarm_.clients = std::max(swarm_.clients, 4u);
-    swarm_.limits.background_backoff_p99 = seconds(60);  // a simulated network is slow without being busy
+    swarm_.limits.background_backoff_p99 = seconds(60);  // A simulated network is slow without being busy.
 }
 
-/// How busy each member is.
+/// Returns how busy a machine is, in thousandths. The members share the load equally.
 std::uint32_t Cluster::busy_milli(std::uint32_t place) const {
     if (agreed_.empty() || !is_member(*posts_[place])) return 1;
     const std::uint64_t nodes = agreed_.rbegin()->second.ring.members.size();
     return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(scaling_->tide.at(agenda_.now()) / nodes, 1, 1000));
 }
 
-/// Somebody serves another epoch.
+/// Called when a node serves a new epoch. Records when a rebalancing ends.
 void Cluster::note_move() {
     const ledger::Agreed* agreed = newest();
     if (agreed == nullptr || agreed->epoch() <= scaling_->newest) return;
@@ -180,7 +181,7 @@ void Cluster::advised(std::size_t who, std::uint32_t place, const port::RingRepo
         {}, standings(machine), machine.moves(), static_cast<std::int64_t>(machine.node()->ring().epoch.value)};
     for (const port::CapacityAdvice& advice : report.advice) {
         trace_.note(agenda_.now(), "n", place, " advises: ", advice.sentence);
-        seen.advice.push_back(heard(advice));
+        seen.advice.push_back(to_thrift(advice));
     }
     if (plan_.recipe.sabotage == Sabotage::shrink_while_down) overlook_down(seen);
     for (const Step& step : scaling_->operators[who].next.next(seen, agenda_.now().us / 1'000'000)) {
@@ -192,7 +193,7 @@ void Cluster::advised(std::size_t who, std::uint32_t place, const port::RingRepo
     }
 }
 
-/// The operator's command: it starts the machine of this name, fails now and then, and takes its time.
+/// Simulates the add command, which starts the machine of this name after a delay and sometimes fails.
 void Cluster::hire(std::size_t who, const std::string& name) {
     const Duration takes = milliseconds(static_cast<std::int64_t>(100 + operator_.below(8'000)));
     const bool fails = operator_.one_in(8);
@@ -205,7 +206,7 @@ void Cluster::hire(std::size_t who, const std::string& name) {
             (*post)->is_returned = false;
             (*post)->machine->start();
         }
-        // Who has left is returned in a moment.
+        // A machine that has left is about to be released, and does not count.
         const auto paid = std::ranges::count_if(posts_, [this](const auto& one) {
             return !one->is_returned && (is_member(*one) || one->highest.value == 0);
         });
@@ -248,7 +249,7 @@ void Cluster::change_size(std::size_t who, std::uint32_t place, const Step& step
     });
 }
 
-/// What must never happen, whatever the load and the faults are.
+/// Checks the safety rules for a committed step, which hold under any load and any faults.
 void Cluster::judge(const Step& step) {
     const bool grows = step.kind == Step::Kind::join;
     const Duration wait = grows ? scaling_->rules.short_for : scaling_->rules.ample_for;
@@ -267,17 +268,18 @@ void Cluster::judge(const Step& step) {
             complain(kit::text(step.nodes.front(), " leaves while ", post->machine->name(), " is down"));
 }
 
-/// Whether the nodes are as many as the load needs, and not more.
+/// Whether the cluster has as many nodes as the load needs, and no more.
 bool Cluster::fits() const {
     if (agreed_.empty()) return false;
     const std::uint64_t nodes = agreed_.rbegin()->second.ring.members.size();
-    const std::uint64_t load = *scaling_->tide.last / nodes * nodes;  // as the nodes say it, which round
+    // Rounded down, as in the loads that the nodes report.
+    const std::uint64_t load = *scaling_->tide.last / nodes * nodes;
     const std::uint64_t need = std::min<std::uint64_t>(rounded_up(load, scaling_->rules.load_milli), scaling_->most);
     const std::uint64_t enough = rounded_up(load, scaling_->rules.load_milli * 8 / 10);
     return need <= nodes && nodes <= std::max<std::uint64_t>(enough, scaling_->least);
 }
 
-/// With clients at work and without faults.
+/// Ends the faults, keeps the load steady, and waits until the cluster has the right size.
 void Cluster::find_size() {
     if (scaling_->plans < plan_.days * std::uint64_t{2})
         complain(kit::text("only ", scaling_->plans, " changes of the size in ", plan_.days, " days"));

@@ -1,5 +1,5 @@
-// Cluster: a serial table, and the faults that its protocol fears most: two owners that both lead, a write that reaches
-// only some of them, and a leader that goes just after an answer.
+// The part of Cluster with a serial table and the hardest faults for its protocol: two owners that both lead, a write
+// that reaches only some owners, and a leader that fails just after an answer.
 #include "cluster.h"
 #include "kit/serial_entry.h"
 #include "kit/text.h"
@@ -36,7 +36,7 @@ void Cluster::make_serial_table() {
     order.table.resolver = kit::serial_name;
     if (storm_.by_site.empty()) order.table.replication.replicas = serial_faults_.replicas;
     machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
-        // A try before may have made it.
+        // An earlier attempt may have created the table.
         if (answer.kind != OwnedAnswer::Kind::reply && !answer.failure.error.detail.ends_with("already exists"))
             return later();
         serial_->live();
@@ -45,7 +45,7 @@ void Cluster::make_serial_table() {
     });
 }
 
-/// Two machines do not hear each other, and all others hear both.
+/// Cuts the link between two machines, both of which still reach all others.
 void Cluster::duel() {
     const std::size_t one = random_.below(posts_.size()), other = random_.below(posts_.size());
     if (one != other) part({{one, other}, {other, one}}, up_to(seconds(3)), false);
@@ -66,7 +66,7 @@ void Cluster::cut_leader(std::size_t place, bool writes) {
     agenda_.in(Duration{0}, [this, place, from_all] { cut_off(place, from_all, milliseconds(100)); });
 }
 
-/// The leader is cut off; or it, another machine or all lose their power.
+/// Either cuts off the leader, or cuts the power of the leader, of another machine or of all machines.
 void Cluster::strike_after_answer() {
     if (healed_ || serial_faults_.strike_after == 0 || !random_.one_in(serial_faults_.strike_after)) return;
     const std::uint64_t whom = random_.below(8);

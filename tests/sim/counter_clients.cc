@@ -62,7 +62,7 @@ void CounterClients::attempt(const Shared& call) {
         if (!is_current()) return;
         // The answer is lost on its way to the client.
         if (random_.one_in(50)) return;
-        take(call, answer);
+        handle_answer(call, answer);
         if (answer.kind == OwnedAnswer::Kind::reply && random_.one_in(10)) after_answer_();
     });
     town_.agenda.in(milliseconds(500), [this, call, is_current] {
@@ -79,7 +79,7 @@ void CounterClients::retry(const Shared& call) {
     town_.agenda.in(up_to(milliseconds(200)), [this, call] { attempt(call); });
 }
 
-void CounterClients::take(const Shared& call, const OwnedAnswer& answer) {
+void CounterClients::handle_answer(const Shared& call, const OwnedAnswer& answer) {
     using Outcome = wire::IncrementResult::Outcome;
     const Counter& counter = *call->counter;
     if (answer.kind != OwnedAnswer::Kind::reply) {
@@ -93,13 +93,13 @@ void CounterClients::take(const Shared& call, const OwnedAnswer& answer) {
     const wire::IncrementResult result = answer.increment;
     const bool is_settled = call->order.call == port::Call::settle && !answer.stored;
     if (result.outcome == Outcome::applied)
-        take_applied(*call, result.value);
+        handle_applied(*call, result.value);
     else if (!is_settled && result != wire::IncrementResult{Outcome::out_of_bounds, counter.max})
         town_.complain(kit::text(counter.name, " refuses an increment at ", result.value, " of ", counter.max));
     end(*call, true);
 }
 
-void CounterClients::take_applied(const Call& call, std::int64_t result) {
+void CounterClients::handle_applied(const Call& call, std::int64_t result) {
     Counter& counter = *call.counter;
     town_.trace.note(town_.agenda.now(), counter.name, " shows ", result);
     if (!counter.results.insert(result).second)

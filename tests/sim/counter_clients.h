@@ -1,5 +1,5 @@
-// Crowds of clients that add 1 to a counter in a serial table, retry or settle what has no answer, and sometimes ask
-// again about an increment that has long finished. The crowds are large enough to push request records out of the
+// Crowds of clients that add 1 to a counter in a serial table. They retry or settle unanswered calls, and sometimes ask
+// again about an increment that finished long ago. The crowds are large enough to push request records out of the
 // counter's entry, which the clients of serial_clients.h never do.
 #pragma once
 
@@ -14,9 +14,9 @@ namespace ashlar::sim {
 
 class CounterClients {
 public:
-    /// `after_answer` is called at the worst moment for a fault.
+    /// `after_answer` is called just after some answers, which is the worst moment for a fault.
     CounterClients(Town& town, std::uint64_t seed, std::function<void()> after_answer);
-    /// Starts the clients, once the table exists.
+    /// Starts the clients. The table must exist.
     void live();
     /// Reads each counter through `ask`, and compares it with what the clients were told.
     void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
@@ -26,15 +26,15 @@ private:
     struct Counter {
         std::string name;
         std::int64_t max = 0;
-        std::set<std::int64_t> results;  ///< that were acknowledged
-        std::int64_t undecided = 0;      ///< increments that are under way, or whose outcome nobody learned
+        std::set<std::int64_t> results;  ///< The results of acknowledged increments.
+        std::int64_t undecided = 0;      ///< Increments that are in flight or whose outcome is unknown.
         std::int64_t to_begin = 0;
     };
     /// One increment, through all its attempts.
     struct Call {
         Counter* counter = nullptr;
         OwnedOrder order;
-        std::int64_t highest_before = 0;  ///< the highest result that was acknowledged when the call began
+        std::int64_t highest_before = 0;  ///< The highest acknowledged result when the call began.
         std::uint32_t attempts = 0;
         bool is_in_doubt = false;
         bool is_over = false;
@@ -44,9 +44,9 @@ private:
     void begin_crowd();
     void begin(Counter& counter);
     void attempt(const Shared& call);
-    void take(const Shared& call, const OwnedAnswer& answer);
+    void handle_answer(const Shared& call, const OwnedAnswer& answer);
     void retry(const Shared& call);
-    void take_applied(const Call& call, std::int64_t result);
+    void handle_applied(const Call& call, std::int64_t result);
     void end(Call& call, bool is_decided);
     Machine& any_machine();
     Duration up_to(Duration most);

@@ -38,7 +38,7 @@ public:
     const FeedCounts& counts() const { return context_.counts; }
 
 private:
-    // feed_clients.cc
+    // Defined in feed_clients.cc.
     void add_follower(const std::string& followed);
     void spawn(FeedCopy copy, const Follower::Habits& habits);
     void add_watcher();
@@ -47,7 +47,7 @@ private:
     void write();
     void expect_wakeup(const Bytes& key, Instant sent);
 
-    // feed_clients_end.cc
+    // Defined in feed_clients_end.cc.
     void wait_until_quiet();
     void compare_copies(const std::vector<port::Table>& tables, const Ask& ask);
     void check_promptness(const port::Table& probed, const Ask& ask);

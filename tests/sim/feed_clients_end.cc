@@ -1,4 +1,4 @@
-// FeedClients: what must hold once the writes have stopped and the cluster has healed.
+// The checks of FeedClients that apply once the writes have stopped and the cluster has healed.
 #include <algorithm>
 
 #include "feed_clients.h"

@@ -13,7 +13,7 @@ namespace ashlar::sim {
 struct FeedContext {
     enum class Phase : std::uint8_t {
         faults,   ///< Followers sleep, lose responses and repeat old positions.
-        calm,     ///< They only poll or wait.
+        calm,     ///< Followers only poll or wait.
         waiting,  ///< Every call waits as long as it may.
         stopped,
     };

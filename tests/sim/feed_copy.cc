@@ -27,8 +27,9 @@ std::string FeedCopy::take(const OwnedAnswer& answer, const Call& call, FeedCoun
     return problem.empty() ? check_caught_up(answer, call, is_first) : problem;
 }
 
-/// A write that is in flight may be recorded by one replica before a snapshot begins or that log is lost, and by the
-/// others only later. The feed then depends on those others, and the comparison at the end of the run checks it.
+/// A write that is in flight may be recorded by one replica before a snapshot begins or before that replica's log is
+/// lost, and by the other replicas only later. Such a write is not checked here, but by the comparison at the end of
+/// the run.
 std::string FeedCopy::check_caught_up(const OwnedAnswer& page, const Call& call, bool is_first) {
     const port::Followed& followed = page.followed;
     if (is_first || followed.snapshot_begins) place_->complete_from = call.ended;

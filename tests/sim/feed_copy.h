@@ -26,7 +26,8 @@ public:
     /// What is known about a call apart from its response.
     struct Call {
         Instant began, ended;
-        /// If the page is caught up, the keys of those that were acknowledged when the call began must have been given.
+        /// If the page is caught up, the follower must have received every one of these that was acknowledged before
+        /// the call.
         std::span<const AcknowledgedWrite> writes;
     };
 
@@ -35,7 +36,7 @@ public:
         : subscription_(std::move(subscription)), tokens_(&tokens) {}
 
     OwnedOrder next_call() const;
-    /// Takes the response to next_call(). Returns how it breaks the contract, or an empty string. If the table was
+    /// Applies the response to next_call(). Returns how it breaks the contract, or an empty string. If the table was
     /// dropped and created again, the copy starts from nothing.
     std::string take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts);
     /// Goes back to the position of an earlier copy of itself, but keeps the keys that it has received since.
@@ -55,8 +56,8 @@ private:
     struct Place {
         Bytes position;
         TableId table;
-        Epoch epoch;                                ///< The newest epoch in which a node has accepted one of its calls.
-        bool has_all_keys = false;                  ///< It is false for `from_now` until a snapshot has ended.
+        Epoch epoch;                ///< The newest epoch in which a node has accepted one of the follower's calls.
+        bool has_all_keys = false;  ///< False for `from_now` until a snapshot has ended.
         std::optional<std::set<Bytes>> snapshot{};  ///< The keys delivered since the snapshot in progress began.
         Instant complete_from{
             0};  ///< Writes that were sent earlier may have been in flight across a gap or a snapshot.

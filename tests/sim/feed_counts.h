@@ -8,7 +8,7 @@ namespace ashlar::sim {
 struct FeedCounts {
     std::uint64_t pages = 0;
     std::uint64_t changes = 0;          ///< Keys that were delivered outside of snapshots.
-    std::uint64_t duplicates = 0;       ///< Those of them that the follower already held in the same state.
+    std::uint64_t duplicates = 0;       ///< Changes that the follower already held in the same state.
     std::uint64_t first_snapshots = 0;  ///< Snapshots for followers that had no position.
     std::uint64_t later_snapshots = 0;  ///< Snapshots that repaired a gap.
     std::uint64_t watch_reads = 0;

@@ -1,5 +1,5 @@
-// For each rule of watches and change feeds, the order of events that it exists for. The same play must be clean with
-// the rule, and must fail the expected check once the rule is broken by a planted bug.
+// For each rule of watches and change feeds, a script (a play) with the order of events that makes the rule necessary.
+// The play must pass with the rule, and must fail the expected check when a planted bug breaks the rule.
 //
 // Machines 0, 1 and 2 are the key's replicas, and 3 to 5 may join. ASHLAR_SIM_VERBOSE=1 prints every event.
 #include <gtest/gtest.h>
@@ -19,7 +19,8 @@ bool is_verbose() {
     return std::getenv("ASHLAR_SIM_VERBOSE") != nullptr;
 }
 
-/// The replicas with a capacity of 0 own nothing any more, but stay members and keep their logs.
+/// Returns a request for a plan. Replicas that are resized to a capacity of 0 own nothing, but stay members and keep
+/// their logs.
 port::RingRequest plan_of(std::vector<std::string> join, std::vector<std::string> leave,
                           const std::vector<std::string>& resized = {}, std::uint32_t capacity = 0) {
     port::RingRequest request;
@@ -30,7 +31,8 @@ port::RingRequest plan_of(std::vector<std::string> join, std::vector<std::string
     return request;
 }
 
-/// The follower uses up the record of replica 0 without seeing the write, and now depends on the other two logs.
+/// The follower consumes the log record of replica 0, but its read misses the write. It now depends on the other two
+/// logs.
 void miss_first_record(FeedStage& stage) {
     stage.put({0});
     stage.follow({1, 2, 3, 4});
@@ -171,8 +173,8 @@ struct FeedScript {
     const char* name;
     Sabotage planted;
     void (*play)(FeedStage&);
-    const char* anomaly;            ///< How the anomaly begins that the bug must cause.
-    std::uint64_t later_snapshots;  ///< How many the real code needs.
+    const char* anomaly;            ///< The beginning of the anomaly that the bug must cause.
+    std::uint64_t later_snapshots;  ///< The number of further snapshots that the correct code needs.
     std::uint32_t newcomers = 0;
 };
 

@@ -119,7 +119,7 @@ void FeedStage::touch() {
     if (expiries.empty() || expiries.front() < promised) complain("the value is not touched");
 }
 
-/// It goes on for a few calls after it has caught up, because a gap takes several calls to stop counting.
+/// Continues for a few calls after the follower has caught up, because a gap takes several calls to stop counting.
 void FeedStage::follow(const Places& readers) {
     readers_ = readers;
     int caught_up = 0;

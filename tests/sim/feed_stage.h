@@ -1,5 +1,6 @@
-// A stage for one key of a table with a change feed (key_stage.h). The follower calls the machine that owns nothing,
-// and only when the script says so. There are no hints, because a hint would be recorded as another write.
+// A scripted simulation of one key in a table with a change feed (see key_stage.h). The follower calls the machine that
+// owns nothing, and only when the script says so. There are no hints, because a hint would be recorded as another
+// write.
 #pragma once
 
 #include <optional>
@@ -11,13 +12,13 @@ namespace ashlar::sim {
 
 class FeedStage final : public KeyStage {
 public:
-    /// The follower has taken its first snapshot, and the key does not exist.
+    /// After construction, the follower has taken its first snapshot and the key does not exist.
     FeedStage(std::uint32_t newcomers, Sabotage sabotage, bool verbose);
 
     /// The first of these replicas coordinates a put, which reaches only them. The value lives for an hour.
     /// Returns how long the client has waited.
     Duration put(const Places& reached, Sync sync = Sync::always);
-    /// The same for the key's first put, which counts as acknowledged by a quorum.
+    /// Like put(), but for the key's first put, which counts as acknowledged by a quorum.
     void put_at_quorum(const Places& reached);
     /// Extends the value's TTL at all replicas.
     void touch();
@@ -25,7 +26,7 @@ public:
     void follow(const Places& readers);
     /// Any follower makes one call at this machine, and processes the response.
     OwnedAnswer call(FeedCopy& follower, std::size_t place, Duration wait = {}, std::uint32_t limit = 0);
-    /// So many followers call this machine at once, and no other replica responds to their reads.
+    /// Sends `calls` follower calls to this machine at once. No other replica responds to their reads.
     void crowd_with_followers(std::size_t place, int calls);
     /// The follower makes a few calls, during which the logs of `silent` do not respond and reads reach only `readers`.
     void follow_without(const Places& silent, const Places& readers);

@@ -12,18 +12,18 @@ namespace ashlar::sim {
 
 class Follower {
 public:
-    /// A rate means once in that many calls, and 0 means never.
+    /// A rate of N means once in N calls, and 0 means never.
     struct Habits {
         std::uint32_t limit = 0;
         Duration wait{0};
         Duration pause = milliseconds(100);  ///< The longest pause after a page that has caught up.
-        std::uint64_t moves = 0;             ///< It goes on at another node.
-        std::uint64_t loses = 0;             ///< It never sees the response.
-        std::uint64_t rewinds = 0;           ///< It goes back to an old position.
+        std::uint64_t moves = 0;             ///< The rate of switching to another node.
+        std::uint64_t loses = 0;             ///< The rate of losing a response.
+        std::uint64_t rewinds = 0;           ///< The rate of going back to an old position.
         std::uint64_t sleeps = 0;
         Duration sleep{0};
-        std::uint64_t splits = 0;  ///< It hands half of its share to a new follower.
-        std::string datacentre{};  ///< With local_quorum, it calls only the nodes of this data centre.
+        std::uint64_t splits = 0;  ///< The rate of handing half of the share to a new follower.
+        std::string datacentre{};  ///< With local_quorum, the follower calls only the nodes of this data centre.
         bool keeps_up = false;     ///< Nothing in this run justifies a second snapshot.
     };
     using Spawn = std::function<void(FeedCopy, const Habits&)>;
@@ -32,9 +32,10 @@ public:
 
     void call();
     void stop() { is_stopped_ = true; }
-    /// Whether it was stopped, or has caught up with all nodes since `since`, and has been given no key for `length`.
+    /// Whether the follower was stopped, or else has caught up with all nodes since `since` and received no key for
+    /// `length`.
     bool is_quiet(Instant since, Duration length) const;
-    /// Its name and subscription, for a complaint.
+    /// Returns the follower's name and subscription, for failure messages.
     std::string describe() const;
     const std::string& last_response() const { return last_response_; }
     const FeedCopy& copy() const { return copy_; }
@@ -56,7 +57,7 @@ private:
     SeededRandom random_;
     Machine* machine_ = nullptr;
     bool is_stopped_ = false;
-    std::optional<Instant> caught_up_at_;  ///< It is set if the last page had caught up and reached all nodes.
+    std::optional<Instant> caught_up_at_;  ///< Set if the last page had caught up and reached all nodes.
     Instant last_delivery_{0};
     std::string last_response_ = "none";
 };

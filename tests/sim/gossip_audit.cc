@@ -7,14 +7,14 @@
 namespace ashlar::sim {
 
 void GossipAudit::record(const wire::RosterEntry& self) {
-    Life& life = lives_[{self.node, self.incarnation}];
-    life.is_reused = life.is_reused || self.heartbeat < life.last;
+    History& history = histories_[{self.node, self.incarnation}];
+    history.is_reused = history.is_reused || self.heartbeat < history.last;
     // A step in which a gossip round and a report of progress coincide sends two heartbeats.
-    if (self.heartbeat == life.last + 2)
-        for (NodeId accused : self.accuses) life.accusations.insert({life.last + 1, accused});
-    life.last = self.heartbeat;
-    life.highest = std::max(life.highest, self.heartbeat);
-    for (NodeId accused : self.accuses) life.accusations.insert({self.heartbeat, accused});
+    if (self.heartbeat == history.last + 2)
+        for (NodeId accused : self.accuses) history.accusations.insert({history.last + 1, accused});
+    history.last = self.heartbeat;
+    history.highest = std::max(history.highest, self.heartbeat);
+    for (NodeId accused : self.accuses) history.accusations.insert({self.heartbeat, accused});
 }
 
 std::optional<std::string> GossipAudit::check(const member::Members& members, Instant now) {
@@ -25,14 +25,14 @@ std::optional<std::string> GossipAudit::check(const member::Members& members, In
     for (const member::MemberStatus& seen : members.standings()) {
         const wire::RosterEntry& entry = *seen.entry;
         const std::uint64_t heartbeat = members.heartbeat(entry.node);
-        if (heartbeat > lives_[{entry.node, entry.incarnation}].highest)
+        if (heartbeat > histories_[{entry.node, entry.incarnation}].highest)
             return kit::text("it takes heartbeat ", heartbeat, " as a sign of life of ", entry.name,
                              ", which never sent it");
         for (NodeId accuser : seen.accusers) {
             const wire::RosterEntry* author = members.entry(accuser);
             if (author == nullptr) continue;
-            const Life& life = lives_[{accuser, author->incarnation}];
-            if (life.is_reused || life.accusations.contains({members.heartbeat(accuser), entry.node})) continue;
+            const History& history = histories_[{accuser, author->incarnation}];
+            if (history.is_reused || history.accusations.contains({members.heartbeat(accuser), entry.node})) continue;
             const std::pair accusation{accuser, entry.node};
             if ((observer.times_withdrawn[accusation] = before[accusation] + 1) == 3)
                 return kit::text("it counts an accusation of ", entry.name, " that ", author->name,

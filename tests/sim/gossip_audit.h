@@ -1,4 +1,4 @@
-// Compares what nodes believe about each other with what each node has really said of itself.
+// Compares what nodes believe about each other with what each node has really announced.
 #pragma once
 
 #include <map>
@@ -20,17 +20,18 @@ public:
     std::optional<std::string> check(const member::Members& observer, Instant now);
 
 private:
-    struct Life {
-        std::uint64_t last = 0, highest = 1;  ///< a node that is starting sends heartbeat 1
-        bool is_reused = false;               ///< a second process has counted from 0 in this incarnation
-        std::set<std::pair<std::uint64_t, NodeId>> accusations;  ///< heartbeat and accused
+    struct History {
+        std::uint64_t last = 0, highest = 1;  ///< A node that is starting sends heartbeat 1.
+        bool is_reused = false;               ///< A second process has counted from 0 in this incarnation.
+        std::set<std::pair<std::uint64_t, NodeId>> accusations;  ///< Pairs of a heartbeat and the accused node.
     };
     struct Observer {
         Instant next{0};
-        /// Accusers are gathered four times a second, so a withdrawn one may be seen once. By accuser and accused.
+        /// How many checks in a row have seen a withdrawn accusation, by accuser and accused. A node updates its
+        /// accusers only four times a second, so a single sighting is normal.
         std::map<std::pair<NodeId, NodeId>, int> times_withdrawn;
     };
-    std::map<std::pair<NodeId, std::uint32_t>, Life> lives_;
+    std::map<std::pair<NodeId, std::uint32_t>, History> histories_;
     std::map<NodeId, Observer> observers_;
 };
 

@@ -1,10 +1,10 @@
-// A stage for one key: the simulator's machines, network and disks, but a script in the place of chance. Nothing goes
-// wrong by itself. Gossip and consensus pass, while anti-entropy runs and partitions move only where the script lets
-// them. A derived class adds the clients, and decides which of their messages arrive. Each call returns when it is
-// over.
+// A scripted simulation of one key. It uses the simulator's machines, network and disks, but has no random faults.
+// Gossip and consensus messages pass, while anti-entropy runs and partitions move only where the script allows it. A
+// derived class adds the clients, and decides which of their messages arrive. Each call returns when its effect is
+// complete.
 //
-// Machines are named by their place: first the key's owners, in the order in which they are asked to lead, then those
-// that may join. One more owns nothing, and proposes the steps of the ring.
+// Machines are identified by their place. The key's owners come first, in the order in which they are asked to lead,
+// and then the machines that may join. The last machine owns nothing, and proposes the steps of ring changes.
 #pragma once
 
 #include <map>
@@ -27,37 +27,37 @@ public:
         bool has_feed = false;
         bool has_hints = true;
     };
-    /// How far the key's partition is on its way.
+    /// How far the key's partition has moved.
     enum class Move : std::uint8_t { planned, joint, switched, arrived };
     struct Outcome {
-        std::string anomaly;  ///< what clients were told, but should not have been; empty: nothing
-        std::string trouble;  ///< anything else: the script could not be played, or a machine complains
+        std::string anomaly;  ///< What clients were wrongly told, or empty if nothing was wrong.
+        std::string trouble;  ///< Any other problem: the script could not be played, or a machine reported an error.
         std::uint64_t trace_hash = 0;
     };
 
-    // Messages.
-    /// The last write that did not reach this machine does now.
+    // Messages
+    /// Delivers the last write that was held back from this machine.
     void deliver_late_write(std::size_t place);
-    /// Anti-entropy runs among these, long enough for a round.
+    /// Lets anti-entropy run among these machines for a full round.
     void compare(const Places& among);
-    /// Anti-entropy runs between the two, until the second has the entry of the first.
+    /// Lets anti-entropy run between two machines until `to` has the entry of `from`.
     void copy(std::size_t from, std::size_t to);
 
-    // The ring. It goes no further than it is let.
+    // Plans and commits a ring change. The partition moves only as far as let_move() allows.
     void change_ring(port::RingRequest request);
-    /// Returns when the partition is that far, or the nodes have had ample time to take it there.
+    /// Lets the partition move up to this stage, and returns when it has got there or has had ample time to.
     void let_move(Move until);
 
-    // Machines.
+    // Machines
     Machine& at(std::size_t place) { return *machines_[place]; }
-    /// Starts those that are down, and gives the others time to take them in.
+    /// Starts the machines that are down, and gives the others time to notice.
     void start_all();
-    /// These lose their power, and start again.
+    /// Cuts the power of these machines and starts them again.
     void restart(const Places& places);
     void wait(Duration length) { agenda_.run(agenda_.now() + length); }
 
 protected:
-    /// For a vote, a comparison or a start, also after tries that have failed.
+    /// Enough time for a vote, a comparison or a start, including failed attempts.
     static constexpr Duration patience = seconds(15);
 
     KeyStage(Cast cast, Sabotage sabotage, bool verbose);
@@ -65,7 +65,8 @@ protected:
 
     /// Creates the table and chooses the key. From then on, the script decides which messages arrive.
     void begin(port::CreateTable order);
-    /// Whether a message that concerns neither anti-entropy nor the ring is as late as on a connection that hangs.
+    /// Whether to hold a message back, as a stalled connection would. It is not called for anti-entropy or ring
+    /// changes.
     virtual bool holds_back(std::size_t from, std::size_t to, const wire::Message& message) = 0;
     bool wait_until(Duration most, const std::function<bool()>& is_so);
     OwnedAnswer administer(port::AdminRequest order);
@@ -79,7 +80,7 @@ protected:
     Bytes key_;
     EntryKey stored_as_;
     Outcome outcome_;
-    bool is_open_ = true;  ///< everything arrives
+    bool is_open_ = true;  ///< All messages arrive.
     Places comparing_;
 
 private:
@@ -97,7 +98,7 @@ private:
         std::size_t from = 0;
         Bytes frame;
     };
-    std::map<std::size_t, LateWrite> late_writes_;  ///< by whom it is for
+    std::map<std::size_t, LateWrite> late_writes_;  ///< By recipient.
     std::optional<std::size_t> late_receiver_;
 };
 

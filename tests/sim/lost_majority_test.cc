@@ -12,25 +12,25 @@
 namespace ashlar::sim {
 namespace {
 
-/// What the nodes do that the survivors remove.
+/// What the force-removed nodes do.
 enum class Others : std::uint8_t {
-    are_down,          ///< and start again later
-    go_on,             ///< as the majority that they are, behind a network partition
-    remove_survivors,  ///< the same, and their operator force-removes the survivors
-    recover_too,       ///< one of them dies, and the rest recover from that
+    are_down,          ///< They are down, and start again later.
+    go_on,             ///< They keep serving as the majority, behind a network partition.
+    remove_survivors,  ///< Like go_on, and their operator also force-removes the survivors.
+    recover_too,       ///< One of them dies, and the rest recover from that lost majority.
 };
 
 struct Story {
     std::size_t nodes, survivors;
     Others others;
-    bool return_early = false;  ///< while the survivors are still rebalancing
+    bool return_early = false;  ///< The removed nodes return while the survivors are still rebalancing.
 };
 
 constexpr int story_keys = 12;
 
-class Teller {
+class StoryRunner {
 public:
-    Teller(const Story& story, std::uint64_t seed, Sabotage sabotage)
+    StoryRunner(const Story& story, std::uint64_t seed, Sabotage sabotage)
         : story_(story),
           stage_(story.nodes, seed, sabotage),
           kept_(story.survivors),
@@ -39,7 +39,7 @@ public:
         std::iota(lost_.begin(), lost_.end(), story.survivors);
     }
 
-    std::string tell() {
+    std::string run() {
         fill();
         lose_majority();
         if (story_.others != Others::are_down) let_others_go_on();
@@ -94,7 +94,7 @@ private:
         stage_.wait(seconds(20));
     }
 
-    /// They pass more epochs than the survivors will need, and keep hints for the survivors.
+    /// The majority advances by more epochs than the survivors will need, and keeps hints for the survivors.
     void let_others_go_on() {
         const std::size_t first = lost_.front();
         for (int i = 0; i < 20; ++i) stage_.create_table(first, kit::text("theirs-", i));
@@ -188,9 +188,9 @@ TEST_P(LostMajority, IsCleanAndCatchesItsPlantedBug) {
     const char* given = std::getenv("ASHLAR_SIM_SEEDS");
     const std::uint64_t seeds = given == nullptr ? 2 : std::strtoull(given, nullptr, 10);
     for (std::uint64_t seed = 1; seed <= seeds; ++seed)
-        EXPECT_EQ(Teller(GetParam().story, seed, Sabotage::none).tell(), "") << "seed " << seed;
+        EXPECT_EQ(StoryRunner(GetParam().story, seed, Sabotage::none).run(), "") << "seed " << seed;
     if (GetParam().planted == Sabotage::none) return;
-    const std::string complaint = Teller(GetParam().story, 2, GetParam().planted).tell();
+    const std::string complaint = StoryRunner(GetParam().story, 2, GetParam().planted).run();
     EXPECT_NE(complaint, "");
     RecordProperty("complaint", complaint);
 }

@@ -1,4 +1,4 @@
-// Machine: planted bugs of consensus and of the recovery from a lost majority.
+// The part of Machine that plants bugs in consensus and in the recovery from a lost majority.
 #include "machine.h"
 
 namespace ashlar::sim {
@@ -17,7 +17,8 @@ void Machine::bend_consensus(wire::Message& message) {
     given->state = bent_entry_;
 }
 
-/// Answers a recovery's request for a promise in place of the survivor, and returns whether it has.
+/// Answers a recovery's request for a promise in place of the survivor. Returns true if it did, so that the request is
+/// not sent.
 bool Machine::pretends_survivor(const port::Peer& to, const wire::Message& message) {
     const auto* asked = std::get_if<wire::Prepare>(&message);
     if (recipe_.sabotage != Sabotage::skip_survivor || asked == nullptr || asked->lost.empty()) return false;

@@ -1,4 +1,4 @@
-// Machine: the files of its change logs, and the planted bugs of watches and change feeds.
+// The part of Machine that loads the files of the change logs, and plants bugs in watches and change feeds.
 #include <algorithm>
 
 #include "access/guard.h"

@@ -1,4 +1,4 @@
-// Machine: the checks and planted bugs of gossip and purges as large clusters run them.
+// The part of Machine that checks, and plants bugs in, the gossip and the purges of large clusters.
 #include <algorithm>
 
 #include "machine.h"

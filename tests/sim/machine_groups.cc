@@ -1,4 +1,4 @@
-// Machine: planted bugs of lists, of the repair of groups, and of touches.
+// The part of Machine that plants bugs in lists, in the repair of key groups, and in touches.
 #include <utility>
 
 #include "kit/entry.h"
@@ -6,7 +6,8 @@
 
 namespace ashlar::sim {
 
-/// Times to live are whole milliseconds here, and what a touch makes of them hardly ever is.
+/// Guesses whether all versions were touched. The simulated clients use TTLs of whole milliseconds, whereas a touch
+/// almost never leaves one.
 bool Machine::is_touched(View entry) {
     bool any = false;
     kit::EntryWalk walk(kit::without_records(entry));
@@ -45,7 +46,7 @@ void Machine::bend_groups(wire::Message& message) const {
     }
 }
 
-/// Whether the message is not to be sent.
+/// Fakes the acknowledgement of a touch. Returns true if it did, so that the message is not sent.
 bool Machine::pretends_touched(const port::Peer& to, const wire::Message& message) {
     const auto* write = std::get_if<wire::WriteRequest>(&message);
     if (recipe_.sabotage != Sabotage::touch_told_unstored || write == nullptr || !is_touched(write->entry))

@@ -1,4 +1,4 @@
-// Machine: planted bugs of partitions that move, in what a node hears, says and keeps.
+// The part of Machine that plants bugs, mostly in rebalancing, by changing what a node receives, sends and stores.
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
@@ -21,7 +21,7 @@ const port::RingSpan& span_at(const port::RingMove& move, Token token) {
     return *found;
 }
 
-/// Whether it was older.
+/// Raises a request's epoch to the term of the token's partition. Returns whether the epoch was older.
 bool raise(Epoch& asked, const ledger::Agreed& agreed, Token token) {
     const Epoch term = agreed.move.any() ? span_at(agreed.move, token).term : agreed.epoch();
     if (term <= asked) return false;
@@ -50,7 +50,7 @@ void Machine::bend(wire::Message& message) {
                     if (agreed.move.former.back().ring.member(entry.node) != nullptr) entry.joint_proven = entry.epoch;
             return;
         case Sabotage::release_early:
-            // Also those to come, of which a node that is cut off by then will say nothing.
+            // Peers also claim future epochs, which a node that is cut off by then could not announce.
             if (auto* delta = std::get_if<wire::GossipDelta>(&message))
                 for (wire::RosterEntry& entry : delta->entries)
                     if (entry.epoch.value != 0) entry.epoch = std::max(entry.epoch, Epoch{agreed.epoch().value + 3});
@@ -87,7 +87,7 @@ void Machine::bend(wire::Message& message) {
     }
 }
 
-/// A replica that still answers as it did before says that it has all of the range, as it had then.
+/// A replica that serves a request from an older term claims to have the whole range, as it did in that term.
 const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Message& room) {
     if (const auto* ask = std::get_if<wire::ReadRequest>(&message); ask && skips_read_) unread_.insert(ask->ref.value);
     const auto* answer = std::get_if<wire::ReadResponse>(&message);
@@ -97,7 +97,7 @@ const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Me
     return room;
 }
 
-/// Of a partition that is on its way: it owns the key in the wanted ring only.
+/// Whether the key's partition is moving, and the node owns the key only in the target ring.
 bool Machine::is_next_owner(NodeId node, const EntryKey& key) const {
     const ledger::Agreed& agreed = ledger_->state().agreed;
     const port::RingMove& move = agreed.move;
@@ -113,7 +113,7 @@ bool Machine::is_next_owner(NodeId node, const EntryKey& key) const {
     return owns(agreed.ring, agreed.replicator) && !owns(former.ring, former.replicator);
 }
 
-/// Whether the message is not to be sent.
+/// Fakes a new owner's acknowledgement of a write. Returns true if the message must not be sent.
 bool Machine::pretends_stored(const port::Peer& to, const wire::Message& message) {
     const bool skips = recipe_.sabotage == Sabotage::skip_next_owner;
     if (!skips && recipe_.sabotage != Sabotage::count_next_early) return false;
@@ -151,7 +151,7 @@ void Machine::bend(port::Request& order) {
     if (let_in_.contains(use)) order.user = nullptr;
 }
 
-/// What an operator asks comes to something else.
+/// Plants the bugs that change the meaning of an admin call.
 void Machine::bend(port::AdminRequest& order) {
     if (recipe_.sabotage == Sabotage::inherit_rights) {
         if (const auto* drop = std::get_if<port::DropTable>(&order.call))

@@ -1,5 +1,5 @@
-// Machine: planted bugs of serial tables. Each leaves out one rule of the protocol, by what a leader is told of the
-// owners, or by what an owner keeps.
+// The part of Machine that plants bugs in serial tables. Each bug breaks one rule of the protocol, by changing what a
+// leader hears from the owners or what an owner keeps.
 #include <algorithm>
 #include <cstdlib>
 
@@ -19,7 +19,7 @@ Token Machine::token_of(View key, View group_by) const {
     return ring::token_of(*partitioner_, key, ring::separator_of(group_by));
 }
 
-/// Whether the message is not to be sent: this node is told yes in the other's name.
+/// Fakes a positive vote from the recipient. Returns true if it did, so that the message is not sent.
 bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) {
     const auto* read = std::get_if<wire::SerialRead>(&message);
     const auto* write = std::get_if<wire::SerialWrite>(&message);
@@ -45,7 +45,7 @@ void Machine::pretend_yes(NodeId node, wire::Ref ref) {
     });
 }
 
-/// Whether the node is not to hear the message.
+/// Alters an incoming message. Returns true if the node must not receive it.
 bool Machine::bend_serial(NodeId from, wire::Message& message) {
     const Sabotage bug = recipe_.sabotage;
     if (auto* read = std::get_if<wire::SerialRead>(&message)) {
@@ -80,7 +80,7 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
     so_far.unheard.erase(from);
     if (!vote->complete || !(vote->same || (bug == Sabotage::show_minority && is_behind))) return false;
     vote->same = vote->synced = true;
-    // With the leader they are a majority: the others are taken to hold the same.
+    // Once these voters and the leader are a majority, pretend that the other owners hold the same entry.
     if (++so_far.alike < so_far.unheard.size()) return false;
     for (const NodeId node : so_far.unheard) pretend_yes(node, vote->ref);
     serial_reads_.erase(reading);
@@ -121,7 +121,8 @@ void Machine::forget_at_start() {
     if (!ledger_->store_now(state)) std::abort();
 }
 
-/// Before its disk is replaced. The next life has the id and the agreed state of this one, but no lease on rounds.
+/// Called before the disk is replaced. The new node keeps this one's ID and cluster metadata, but not its lease on
+/// ballot rounds.
 void Machine::keep_id() {
     if (recipe_.sabotage != Sabotage::vote_when_wiped && recipe_.sabotage != Sabotage::keep_id_when_wiped) return;
     kept_ledger_ = ledger_->state();

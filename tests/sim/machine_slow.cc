@@ -1,4 +1,5 @@
-// Machine: tells the node of its pauses, as the host does, and plants the bugs of the report of slow requests.
+// The part of Machine that reports pauses to the node, as the host does, and plants bugs in the report of slow
+// requests.
 #include "machine.h"
 #include "node/services.h"
 

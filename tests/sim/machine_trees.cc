@@ -1,4 +1,4 @@
-// Machine: the checks of its Merkle trees, the silent loss of a key, and the planted bugs of tracking.
+// The part of Machine that checks the Merkle trees, loses a key silently, and plants bugs in the tracking of writes.
 #include <algorithm>
 
 #include "kit/text.h"
@@ -8,8 +8,8 @@
 
 namespace ashlar::sim {
 
-/// Other planted bugs must be found by the checks that they are meant to prove. The audit must not find a damaged block
-/// for the node, either.
+/// The audit is off for other planted bugs, which other checks are meant to find. It is also off for a damaged disk, so
+/// that it does not discover a corrupt block for the node.
 bool Machine::audits_trees() const {
     const Sabotage bug = recipe_.sabotage;
     return !rotten_ && !has_lost_silently_ &&
@@ -53,7 +53,7 @@ void Machine::bend_tracking(node::Parts& parts) {
     if (bug != Sabotage::skip_first_write && bug != Sabotage::ignore_overflow) return;
     bent_tracking_ = std::make_unique<BentTracking>(*parts.engine, bug, parts.limits.tracked_keys_most);
     parts.engine = bent_tracking_.get();
-    // The batch now overflows in the wrapper, where nobody marks a bucket.
+    // The batch now overflows in the wrapper, which marks no bucket.
     if (bug == Sabotage::ignore_overflow) parts.limits.tracked_keys_most = port::Limits{}.tracked_keys_most;
 }
 

@@ -174,12 +174,12 @@ TEST_P(StartsFirstAfterAPowerFailure, AndBringsNoPurgedKeyBack) {
         stage.wait(seconds(5));
         ASSERT_TRUE(stage.victim().up());
     }
-    // One member is enough to stop it.
+    // One member is enough to stop the victim.
     stage.at(0).start();
     ASSERT_TRUE(stage.victim_reports_an_outdated_copy());
     EXPECT_FALSE(stage.victim().node()->facts().serves_requests);
 
-    // It stays out after a restart, although that member has noted its new lease and is down again.
+    // The victim stays out after a restart, although that member has noted its new lease and is down again.
     stage.wait(seconds(1));
     stage.at(0).crash(Loss::everything);
     stage.victim().crash(Loss::everything);
@@ -229,7 +229,7 @@ TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
     stage.wait(seconds(3600));
     stage.stop_anti_entropy();
     start_all_others(stage);
-    // Their data is no newer after another restart.
+    // A restart does not make the data of the other nodes look newer.
     cut_the_power_of_all_others(stage);
     start_all_others(stage);
     stage.victim().start();

@@ -1,5 +1,5 @@
-// What a cluster of the simulator needs whose size follows its load: how high that is, and who takes nodes in and lets
-// them go. The rest is in cluster_scaling.cc.
+// The state of a simulated cluster that scales with its load: the load itself, and the operators that add and remove
+// nodes. The logic is in cluster_scaling.cc.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@
 
 namespace ashlar::sim {
 
-/// Rises and falls between two heights. x 1000: one node can do a thousand at most.
+/// A load that rises and falls between two levels, in thousandths of what one node can serve.
 struct Tide {
     std::uint64_t low = 500, high = 3'000;
     Duration period = seconds(300);
-    std::optional<std::uint64_t> last;  ///< since the faults have ended: it stays
+    std::optional<std::uint64_t> last;  ///< The constant load after the faults have ended.
 
     std::uint64_t at(Instant now) const;
 };
@@ -28,14 +28,14 @@ struct Scaling {
     std::uint32_t least = 3, most = 6;
     struct Operator {
         cli::autoscale::Autoscale next;
-        bool is_busy = false;  ///< with a step
+        bool is_busy = false;  ///< A step is in progress.
     };
-    std::vector<Operator> operators;  ///< some clusters have two, which know nothing of each other
-    std::uint64_t plans = 0;          ///< begun
-    bool grew = false;                ///< by the last one
-    Instant changed_at{0};            ///< when it began or, later, had moved its data
-    bool moves = false;               ///< it does
-    Epoch newest;                     ///< by which that was judged: who knows it may be down
+    std::vector<Operator> operators;  ///< Some clusters have two operators, which do not know of each other.
+    std::uint64_t plans = 0;          ///< The number of committed plans.
+    bool grew = false;                ///< Whether the last plan added nodes.
+    Instant changed_at{0};            ///< When the last plan began or, later, finished rebalancing.
+    bool moves = false;               ///< Whether rebalancing is in progress.
+    Epoch newest;                     ///< The epoch from which `moves` was taken. The nodes that know it may be down.
 
     Scaling(SeededRandom random, std::uint32_t founders);
 };

@@ -43,7 +43,7 @@ void SerialClients::rest(std::size_t home) {
     town_.agenda.in(up_to(random_.one_in(3) ? milliseconds(5) : think_), [this, home] { act(home); });
 }
 
-/// A key whose history is full gives way to a new one.
+/// Picks a key, and replaces it with a new one if its history is full.
 SerialClients::Key& SerialClients::pick_key() {
     std::vector<Key*>& among = random_.one_in(4) ? cold_ : hot_;
     Key*& key = among[random_.below(among.size())];
@@ -66,7 +66,8 @@ SerialClients::Shared SerialClients::begin(Key& key) {
     return effort;
 }
 
-/// A key whose last write may be unfinished is left alone but for reads, each of which another leader may serve.
+/// Reads a key whose last write may be unfinished, and which gets no further writes. A different leader may serve each
+/// read.
 void SerialClients::watch(Key& key, std::uint32_t reads) {
     town_.agenda.in(up_to(seconds(3)), [this, &key, reads] {
         if (town_.closed || key.calls + 1 >= SerialHistory::calls_max) return;
@@ -84,12 +85,12 @@ void SerialClients::act(std::size_t home) {
     effort->home = home;
     effort->order.timeout = random_.one_in(20) ? up_to(milliseconds(20)) : seconds(2);
     if (random_.below(100) < gets_) return attempt(effort);
-    // With time to spare the nodes finish what a leader has begun.
+    // Some writes get a short timeout, because with enough time the nodes finish whatever a leader has begun.
     if (random_.below(100) < in_haste_) effort->order.timeout = up_to(milliseconds(40));
     draw_write(*effort);
     writes_.push_back(effort);
     if (random_.below(100) >= held_up_) return attempt(effort);
-    // Whatever it is answered, the history says what the later tries were.
+    // The answer to the delayed first attempt is ignored. The history records the outcome of the later attempts.
     const Duration late = up_to(random_.one_in(2) ? seconds(1) : seconds(40));
     last_late_try_ = std::max(last_late_try_, town_.agenda.now() + late);
     town_.agenda.in(late, [this, order = effort->order] {
@@ -122,7 +123,7 @@ void SerialClients::draw_write(Effort& effort) {
         if (!creates) order.item.context = key.context;
         if (creates || (!removes && random_.one_in(2))) order.call = port::Call::put_if;
     }
-    // By the clock of the client's machine.
+    // The ID has the time of the client's machine.
     order.request = id_made(town_.machines[effort.home]->wall() + (effort.home == 0 ? clock_error_ : Duration{0}));
 }
 
@@ -150,7 +151,7 @@ void SerialClients::attempt(const Shared& effort) {
                      effort->call.value, " expects ", effort->call.expected, " try ", number, " at n", place);
     town_.machines[place]->send(order, [this, effort, number](const OwnedAnswer& answer) {
         if (effort->is_over || effort->tries != number) return;
-        take(effort, answer);
+        handle_answer(effort, answer);
         if (answer.kind == OwnedAnswer::Kind::reply) after_answer_();
     });
     town_.agenda.in(patience_, [this, effort, number] {
@@ -171,13 +172,13 @@ void SerialClients::try_again(const Shared& effort) {
     }
     effort->settles = effort->settles || random_.one_in(4);
     effort->order.timeout = seconds(2);
-    ++effort->tries;  // what comes late of the one before is not looked at
+    ++effort->tries;  // A late answer to the previous attempt is ignored.
     town_.agenda.in(up_to(random_.one_in(2) ? milliseconds(10) : milliseconds(400)), [this, effort] {
         if (!effort->is_over) attempt(effort);
     });
 }
 
-void SerialClients::take(const Shared& effort, const OwnedAnswer& answer) {
+void SerialClients::handle_answer(const Shared& effort, const OwnedAnswer& answer) {
     const bool failed = answer.kind == OwnedAnswer::Kind::failure;
     const bool is_conflict = failed && answer.failure.error.code == Code::conflict;
     if (answer.kind != OwnedAnswer::Kind::reply && !is_conflict) {
@@ -188,11 +189,11 @@ void SerialClients::take(const Shared& effort, const OwnedAnswer& answer) {
     effort->call.end = town_.agenda.now();
     if (!effort->call.writes) {
         if (is_conflict) town_.complain("a read of a serial table fails with a conflict");
-        take_read(*effort->key, effort->call, answer);
+        record_read(*effort->key, effort->call, answer);
         return end(effort, false);
     }
     if (answer.stored) {
-        take_stored(*effort, answer);
+        record_stored(*effort, answer);
         return end(effort, true);
     }
     town_.trace.note(town_.agenda.now(), "seats: ", effort->key->name, " refuses ", effort->call.value);
@@ -203,7 +204,7 @@ void SerialClients::take(const Shared& effort, const OwnedAnswer& answer) {
     end(effort, true);
 }
 
-void SerialClients::take_read(Key& key, SerialCall call, const OwnedAnswer& answer) {
+void SerialClients::record_read(Key& key, SerialCall call, const OwnedAnswer& answer) {
     call.finds = SerialCall::Finds::expected;
     if (answer.item.values.size() > 1) town_.complain("a key of a serial table has siblings");
     if (!answer.item.values.empty()) {
@@ -217,17 +218,17 @@ void SerialClients::take_read(Key& key, SerialCall call, const OwnedAnswer& answ
     key.history.add(call);
 }
 
-void SerialClients::take_delivery(Instant began, const OwnedAnswer::One& item) {
+void SerialClients::record_delivery(Instant began, const OwnedAnswer::One& item) {
     const auto key = std::ranges::find(keys_, item.key, &Key::name);
     if (key == keys_.end() || key->calls + 1 >= SerialHistory::calls_max) return;
     ++key->calls;
     OwnedAnswer read;
     read.item = item;
     read.written = item.written;
-    take_read(*key, SerialCall{began, town_.agenda.now()}, read);
+    record_read(*key, SerialCall{began, town_.agenda.now()}, read);
 }
 
-void SerialClients::take_stored(Effort& effort, const OwnedAnswer& answer) {
+void SerialClients::record_stored(Effort& effort, const OwnedAnswer& answer) {
     ++acked_;
     Key& key = *effort.key;
     SerialCall& call = effort.call;
@@ -257,7 +258,7 @@ void SerialClients::judge(const std::function<OwnedAnswer(const OwnedOrder&)>& a
             return town_.complain("a serial table is not read after the faults have ended: " +
                                   answer.failure.error.detail);
         call.end = town_.agenda.now();
-        take_read(key, call, answer);
+        record_read(key, call, answer);
     }
     for (const Shared& effort : writes_)
         if (!effort->is_over) end(effort, true);
@@ -267,7 +268,7 @@ void SerialClients::judge(const std::function<OwnedAnswer(const OwnedOrder&)>& a
 }
 
 void SerialClients::check_service(const Machine& machine, const std::function<OwnedAnswer(const OwnedOrder&)>& ask) {
-    if (keys_.empty()) return;  // the faults kept the table from being created
+    if (keys_.empty()) return;  // The faults kept the table from being created.
     const auto serves = [&](port::Call call, const std::string& key, Duration clock_error) {
         OwnedOrder order;
         order.call = call;
@@ -283,7 +284,7 @@ void SerialClients::check_service(const Machine& machine, const std::function<Ow
     std::vector<std::string> names{"beside a fast client"};
     const Duration lead = seconds(30) + up_to(random_.one_in(2) ? seconds(30) : seconds(86'400));
     for (std::size_t i = 0; i <= request::KeyChanges::records_max; ++i) {
-        // A purge time that is ahead keeps out a client whose clock is further off than nodes may differ.
+        // While the purge time is ahead of the clock, a client whose clock exceeds the allowed skew is rejected.
         const bool is_kept_out = machine.wall() < machine.agreed().purged_before;
         serves(port::Call::put, names.front(), is_kept_out ? seconds(30) : lead);
     }

@@ -1,6 +1,6 @@
-// What clients asked of one key of a serial table and were told, and whether one order explains it: each request takes
-// effect at one moment between its call and its answer (Herlihy and Wing, "Linearizability", 1990), and tokens rise in
-// that order. The search is that of Wing and Gong, which remembers where it has been (Lowe, 2017).
+// Checks that the history of one key of a serial table is linearizable. Each request must take effect at one moment
+// between its call and its answer (Herlihy and Wing, "Linearizability", 1990), and fencing tokens must rise in that
+// order. The search is that of Wing and Gong, with memoisation of visited states (Lowe, 2017).
 #pragma once
 
 #include <bitset>
@@ -15,11 +15,12 @@
 
 namespace ashlar::sim {
 
-/// Each put has a value of its own. 0 stands for nothing.
+/// One call in a history. Each put writes a unique value, and 0 means that the key is absent.
 struct SerialCall {
     enum class Finds : std::uint8_t { anything, expected, another };
     Instant begin;
-    Instant end = port::never;  ///< never: nobody knows what became of it, so it may take effect at any time, or not
+    /// `never` means that the outcome is unknown, so the call may take effect at any later time or not at all.
+    Instant end = port::never;
     Finds finds = Finds::anything;
     std::uint64_t expected = 0;
     bool writes = false;
@@ -31,20 +32,22 @@ public:
     static constexpr std::size_t calls_max = 256;
 
     void add(const SerialCall& call) { calls_.push_back(call); }
-    /// It may be gone at any moment, but for good.
+    /// Notes that the value has a TTL, so it may disappear at any moment but never returns.
     void expires(std::uint64_t value) { expiring_.insert(value); }
-    /// False: it had another one before, so it was written twice.
+    /// Records a value's fencing token. Returns false if the value had another token, which means that it was written
+    /// twice.
     bool note_token(std::uint64_t value, std::int64_t token) {
         return tokens_.try_emplace(value, token).first->second == token;
     }
-    /// Empty if there is an order. Else the call that none gets past.
+    /// Returns an empty string if the history is linearizable, and otherwise describes the call that no order gets
+    /// past.
     std::string fault();
 
 private:
     struct State {
         std::bitset<calls_max> done;
         std::uint64_t value = 0;
-        std::int64_t token = 0;  ///< the last that is known
+        std::int64_t token = 0;  ///< The last known fencing token.
         bool operator==(const State&) const = default;
     };
     struct Hash {

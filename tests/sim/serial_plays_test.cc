@@ -1,8 +1,9 @@
-// For each rule of serial tables the order of events that it exists for. A play says only what happens, never what
-// must come of it: the stage judges that. So the same play must be clean with the rule, and go wrong without it.
+// For each rule of serial tables, a script (a play) with the order of events that makes the rule necessary. A play only
+// lists events, and the stage checks the result. The same play must pass with the rule and fail without it.
 //
-// {0, {1}} is: machine 0 leads, and reaches only 1. {0, {1}, {}}: it reads 1, and its write reaches nobody.
-// {2, 1} writes the value 2 if 1 is there; {0} removes. ASHLAR_SIM_VERBOSE=1 prints every event.
+// In a route, {0, {1}} means that machine 0 leads and reaches only machine 1, and {0, {1}, {}} that it reads from 1 but
+// its write reaches no other machine. In a write, {2, 1} stores 2 if the value is 1, and {0} removes the key.
+// ASHLAR_SIM_VERBOSE=1 prints every event.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -36,13 +37,13 @@ void power_fails_after_a_read(SerialStage& stage) {
     stage.get({1, {2}});
 }
 
-/// Only 1 can tell 0 that it does not lead any more.
+/// Afterwards, only machine 1 can tell machine 0 that it no longer leads.
 void overtake_the_leader(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     stage.write({2, {1}}, {2, 1});
 }
 
-/// 1 is first made to store a lease on rounds: a refusal for the lack of one would end the old ballot, too.
+/// Machine 1 is first made to store a lease on rounds, because a refusal for lack of one would end the old ballot too.
 void let_the_old_leader_write(SerialStage& stage) {
     stage.get_another({0, {1}});
     stage.write({0, {1}}, {3, 1});
@@ -116,7 +117,7 @@ void the_earlier_of_two_unfinished_writes_is_copied(SerialStage& stage) {
 
 // Moves
 
-/// The owners 0, 1 and 2 are to become 0, 3 and 4, which are sent the value 1.
+/// Writes the value 1, and begins to move the key from the owners 0, 1 and 2 to 0, 3 and 4, which get a copy.
 void begin_move(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     port::RingRequest plan;
@@ -127,7 +128,7 @@ void begin_move(SerialStage& stage) {
     stage.compare(everybody);
 }
 
-/// What is written from now on is not compared before the switch.
+/// Makes the partition joint and verifies it. Later writes are not compared before the switch.
 void prove_joint(SerialStage& stage) {
     begin_move(stage);
     stage.let_move(Move::joint);
@@ -156,7 +157,7 @@ void a_write_follows_the_copy(SerialStage& stage) {
     stage.get({3, {4}});
 }
 
-/// Of five owners 0, 1 and 2 stay, and nobody comes.
+/// The five owners are reduced to 0, 1 and 2, and no new owner is added.
 void the_owners_that_stay_have_missed_a_write(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     stage.write({2, {3, 4}}, {2});
@@ -177,7 +178,7 @@ void former_owners_miss_the_switch(SerialStage& stage) {
     stage.get({1, {2}});
 }
 
-/// It has not heard that it was let go, so it has dropped nothing.
+/// Machine 1 has not learned that it was released, so it has dropped nothing.
 void a_former_owner_returns_with_a_later_write(SerialStage& stage) {
     prove_joint(stage);
     stage.write({0, everybody, {3, 4}}, {2, 1});
@@ -258,7 +259,7 @@ constexpr SerialStage::Cast two_join{3, 2}, five_owners{5, 0};
     Staged {                                                               \
 #mistake, winner::Mistake::mistake, Sabotage::planted, __VA_ARGS__ \
     }
-/// Each mistake of the model, the simulator's, and the play that catches it.
+/// Each mistake of the model, the simulator's planted bug for it, and the play that catches it.
 constexpr Staged staged[] = {
     STAGED(write_not_synced, acknowledge_before_sync, all_lose_power),
     STAGED(promise_not_synced, forget_promises, the_witness_restarts),
@@ -318,7 +319,8 @@ TEST(SerialPlays, EachMistakeOfTheModelHasOne) {
     for (std::size_t i = 0; i < std::size(staged); ++i) EXPECT_EQ(static_cast<std::size_t>(staged[i].of_model), i + 1);
 }
 
-/// An empty disk has two guards, of which `vote_when_wiped` takes both: a new id, and no vote before a new epoch.
+/// Two safeguards keep a node with an empty disk from voting: it has a new ID, and it waits for a new epoch.
+/// `vote_when_wiped` removes both, and this bug only the first.
 TEST(SerialPlays, AnEmptyNodeThatKeptItsIdWouldStillWaitForAnEpoch) {
     const auto outcome = perform(the_witness_loses_its_disk, Sabotage::keep_id_when_wiped);
     EXPECT_EQ(outcome.anomaly, "");

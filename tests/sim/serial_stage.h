@@ -1,4 +1,5 @@
-// A stage for one key of a serial table (key_stage.h). What leaders say arrives only where the script lets it.
+// A scripted simulation of one key of a serial table (see key_stage.h). A leader's messages arrive only where the
+// script allows it.
 #pragma once
 
 #include <map>
@@ -11,42 +12,43 @@ namespace ashlar::sim {
 
 class SerialStage final : public KeyStage {
 public:
-    /// Who leads a request, and which other machines its reads and its writes reach.
+    /// The machine that leads a request, and the other machines that its reads and its writes reach.
     struct Via {
         Via(std::size_t at, const Places& both) : Via(at, both, both) {}
         Via(std::size_t at, Places read, Places written) : leader(at), reads(read), writes(written) {}
         std::size_t leader;
         Places reads, writes;
     };
-    /// Each has a value of its own. 0 stands for nothing.
+    /// Each write has a unique value, and 0 means that the key is absent.
     struct Write {
         std::uint64_t value = 0;
         std::optional<std::uint64_t> expected{};
         Duration ttl{0};
     };
 
-    /// The table is there, and machine 0 leads.
+    /// After construction, the table exists and machine 0 leads.
     SerialStage(Cast cast, Sabotage sabotage, bool verbose);
 
-    // Clients. What has no answer may have been made, or may yet.
+    // Reads the key. The calls from here on act as clients, and a write without an answer may take effect at any later
+    // time.
     void get(const Via& via);
-    /// Of a key in another partition.
+    /// Reads a key in another partition.
     void get_another(const Via& via);
-    /// A follower begins with a snapshot, and what it is given of the key counts as a read.
+    /// Starts a follower with a snapshot. The delivered value of the key counts as a read.
     void take_snapshot(const Via& via);
     void write(const Via& via, const Write& write);
-    /// Sends it as a repeat, and returns its first try, which is still on its way.
+    /// Sends the write as a retry, and returns its first attempt, which is still in flight.
     OwnedOrder repeat(const Via& via, const Write& write);
-    /// Nobody waits for the answer any more.
+    /// Delivers a late first attempt, whose answer is ignored.
     void arrive(const Via& via, const OwnedOrder& first_try);
 
-    // Messages.
-    /// Anti-entropy runs until no owner holds anything of the key.
+    // Messages
+    /// Lets anti-entropy run until no owner stores anything for the key.
     void purge();
-    /// These vote, but are not told what was decided.
+    /// These machines still vote, but do not learn what was decided.
     void keep_ignorant(Places places) { ignorant_ = std::move(places); }
 
-    /// Lets all messages pass, reads the key a last time, and judges its history.
+    /// Lets all messages pass, reads the key once more, and checks its history.
     Outcome end();
 
 private:
@@ -60,7 +62,7 @@ private:
     void note_value(std::uint64_t value, const OwnedAnswer& answer);
 
     SerialHistory history_;
-    std::map<std::uint64_t, Bytes> contexts_;  ///< by value
+    std::map<std::uint64_t, Bytes> contexts_;  ///< By value.
     std::uint8_t requests_ = 0;
     std::optional<Via> via_;
     Places ignorant_;

@@ -18,7 +18,7 @@ Duration between_ms(SeededRandom& random, std::uint64_t least, std::uint64_t mos
 }
 
 struct Diagnosis {
-    std::string fault;      ///< In words, with the workload.
+    std::string fault;      ///< A description of the fault and the workload.
     std::string first_row;  ///< Empty if no request was slow.
     bool is_right = false;
 };
@@ -68,7 +68,7 @@ Diagnosis diagnose(std::uint64_t seed, Sabotage sabotage = Sabotage::none) {
     return out;
 }
 
-/// ASHLAR_SLOW_SEEDS=300 measures the share on that many seeds, from ASHLAR_SLOW_FIRST on.
+/// ASHLAR_SLOW_SEEDS=300 measures the fraction of correct diagnoses on that many seeds, beginning at ASHLAR_SLOW_FIRST.
 TEST(SlowRequests, TheFirstRowNamesTheSlowDiskLinkOrLoop) {
     const char *many = std::getenv("ASHLAR_SLOW_SEEDS"), *from = std::getenv("ASHLAR_SLOW_FIRST");
     const std::uint64_t seeds = many == nullptr ? 21 : std::strtoull(many, nullptr, 10);
@@ -214,7 +214,7 @@ TEST(SlowRequests, TheReportNamesNodesThatAreSilentOrHaveRestarted) {
     EXPECT_EQ(report.silent, std::vector<std::string>{"n2"});
 }
 
-TEST(SlowRequests, ADroppedTableTakesItsKeysAlong) {
+TEST(SlowRequests, TheKeysOfADroppedTableAreNotShown) {
     SlowStage stage(1);
     stage.create_table(false);
     ASSERT_TRUE(shows_a_key(with_a_slow_replica(stage)));

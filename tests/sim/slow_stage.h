@@ -24,7 +24,8 @@ public:
         std::uint32_t batch_percent = 0;
         std::uint32_t scan_percent = 0;
         Consistency level{};
-        std::uint32_t all_percent = 0;  ///< This share of the requests waits for all replicas, whatever `level` says.
+        /// The percentage of requests that wait for all replicas, whatever `level` says.
+        std::uint32_t all_percent = 0;
         bool overwrites = false;
         std::optional<std::size_t> only_via{};  ///< If not set, each request goes to a random machine.
         Duration timeout = seconds(5);

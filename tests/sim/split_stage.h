@@ -1,5 +1,5 @@
-// A scripted cluster of the simulator's machines that can be split in two. Machines are named by their place, and the
-// seed decides the timing, the loss of background messages and the ring. Each call returns when it is over.
+// A scripted cluster of simulated machines that can be split in two. Machines are identified by their place, and the
+// seed decides the timing, the loss of background messages and the ring. Each call returns when its effect is complete.
 #pragma once
 
 #include <functional>
@@ -25,7 +25,7 @@ public:
     void split(std::size_t count, bool is_cut);
 
     OwnedAnswer administer(std::size_t place, port::AdminRequest order);
-    /// With a replica on every machine, unless `replicas` is given.
+    /// Creates a table with a replica on every machine, unless `replicas` is given.
     OwnedAnswer create_table(std::size_t place, const std::string& name, View resolver = {},
                              std::uint32_t replicas = 0);
     bool has_table(std::size_t place, const std::string& name);
@@ -35,14 +35,14 @@ public:
 
     /// An empty value removes the key. Returns whether the write was acknowledged.
     bool write(std::size_t place, const std::string& table, const Bytes& key, const Bytes& value, Level level);
-    /// The values of the key, or the error in angle brackets.
+    /// Returns the values of the key, or the error in angle brackets.
     std::string read(std::size_t place, const std::string& table, const Bytes& key, Level level);
 
-    /// Records the first thing that a user would call wrong.
+    /// Records `what` as the complaint if `is_so` is false and nothing has failed before.
     void expect(bool is_so, const std::string& what);
     const std::string& complaint() const { return complaint_; }
 
-    /// Whether a message that has arrived at a machine is kept from it.
+    /// Returns true to drop a message that has arrived at a machine.
     std::function<bool(std::size_t to, NodeId from, const wire::Message&)> intercepts;
 
 private:

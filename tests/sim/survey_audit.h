@@ -14,13 +14,14 @@ namespace ashlar::sim {
 class SurveyAudit {
 public:
     void heard(NodeId from, const wire::Message& message, const Ring& ring);
-    /// A node may say that it is clear only in the ring that it was asked about. It may say that all are only if every
-    /// other member of that ring said so in response to a question that was sent after the request had arrived.
+    /// Checks a message that the node sends. A node may report that it is clear only for the ring that it was asked
+    /// about. It may report that all members are clear only if each of them confirmed a question that was sent after
+    /// the request arrived.
     std::optional<std::string> said(NodeId self, NodeId to, const wire::Message& message);
 
 private:
     struct Request {
-        std::uint64_t arrived = 0;  ///< in the order of `events_`
+        std::uint64_t arrived = 0;  ///< The value of `events_` on arrival.
         wire::ClearRequest message;
         bool is_of_own_ring = false;
         std::vector<Member> members;
@@ -30,9 +31,10 @@ private:
         Epoch epoch;
     };
     std::uint64_t events_ = 0;
-    std::map<std::pair<NodeId, std::uint64_t>, Request> requests_;  ///< by sender and ref
-    std::map<std::uint64_t, Question> questions_;                   ///< by ref
-    std::map<std::pair<NodeId, Epoch>, std::uint64_t> clear_;       ///< Question::sent of the last that it confirmed
+    std::map<std::pair<NodeId, std::uint64_t>, Request> requests_;  ///< By sender and ref.
+    std::map<std::uint64_t, Question> questions_;                   ///< By ref.
+    /// For each node and epoch, Question::sent of the last question that the node confirmed.
+    std::map<std::pair<NodeId, Epoch>, std::uint64_t> clear_;
 };
 
 }  // namespace ashlar::sim

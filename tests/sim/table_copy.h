@@ -22,8 +22,9 @@ KeyState state_of(const OwnedAnswer::One& item);
 /// Gets every key that a scan of the table lists, and the keys of `copies`, which a scan omits if they are gone.
 Result<TableCopy> read_table(const port::Table& table, const std::vector<const TableCopy*>& copies, const Ask& ask);
 
-/// Describes the first key that `covers` accepts and in which the two differ, or returns an empty string. Values that
-/// expire by `horizon` are left out, because expiry is not a write and each node judges it by its own clock.
+/// Describes the first key that `covers` accepts and in which `held` and `read` differ, or returns an empty string.
+/// Values that expire by `horizon` are left out, because expiry is not a write and each node judges it by its own
+/// clock.
 std::string first_difference(const TableCopy& held, const TableCopy& read, WallTime horizon,
                              const std::function<bool(const Bytes&)>& covers);
 

@@ -13,7 +13,8 @@ namespace {
 /// Bounds the CPU time that the audit adds to a seed.
 constexpr Duration audit_pause = milliseconds(200);
 
-/// Whether such a version counts as a duplicate depends on the entry's other parts, which may lie in another SSTable.
+/// Whether any version has a request ID. Such a version may be a duplicate of one in another SSTable, which changes its
+/// hash.
 bool has_request_id(View entry) {
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)
@@ -49,7 +50,7 @@ public:
     Result<Bytes> join(TableId table, View a, View b) const noexcept override { return joiner_.join(table, a, b); }
     Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override {
         auto settled = joiner_.settle(table, entry, keep);
-        // With an endless permit, an engine only asks what will become of the entry.
+        // With an unlimited purge permit, the engine is only asking what will eventually become of the entry.
         if (!settled || keep.forget_before == repair::no_moment || *settled == entry) return settled;
         WallTime& from = audit_.exact_from_[table];
         from = std::max(from, settled->empty() || has_request_id(entry) ? repair::no_moment : keep.now);

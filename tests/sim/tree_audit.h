@@ -18,18 +18,18 @@
 
 namespace ashlar::sim {
 
-/// It lasts over restarts, as saved trees do.
+/// An audit outlives the restarts of its node, as saved trees do.
 class TreeAudit {
 public:
     /// Returns a joiner for the engine, which tells the audit of the expiries and purges that the engine carries out.
     std::unique_ptr<Joiner> watching(const Joiner& joiner);
 
-    /// Picks some of the requests. `changes` counts the writes and retirements of the engine.
+    /// Picks some of the arriving requests for a check. `changes` counts the writes and retirements of the engine.
     void heard(Instant now, NodeId from, const wire::HashRequest& request, std::uint64_t changes);
     /// Returns what is wrong with a response, or nothing.
     std::optional<std::string> check(Instant now, NodeId to, const wire::HashResponse& response, std::uint64_t changes,
                                      StorageEngine& engine, const Joiner& joiner);
-    /// The node has gone down.
+    /// Called when the node goes down.
     void forget_requests() {
         requests_.clear();
         picked_.reset();
@@ -43,8 +43,8 @@ private:
         std::uint64_t changes = 0;
     };
 
-    std::map<TableId, WallTime> exact_from_;               ///< hashes as of an earlier time may differ from a scan
-    std::set<std::pair<NodeId, std::uint64_t>> requests_;  ///< that have arrived, by sender and reference
+    std::map<TableId, WallTime> exact_from_;               ///< Hashes as of an earlier time may differ from a scan.
+    std::set<std::pair<NodeId, std::uint64_t>> requests_;  ///< The requests that have arrived, by sender and ref.
     std::optional<Picked> picked_;
     Instant pick_at_{0};
 };

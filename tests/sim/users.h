@@ -1,6 +1,7 @@
-// What an operator was told about rights: for each of them its value, and which machines have confirmed that.
+// What the simulated operator knows about permissions: the value of each one, and which machines have confirmed it.
 //
-// It never looks at a node's state. A right that is being changed, or whose change had no clear end, is not known.
+// This model never looks at a node's state. A permission is unknown while it is being changed, and after a change with
+// an unknown outcome.
 #pragma once
 
 #include <array>
@@ -16,7 +17,7 @@ struct Users {
 
     struct Fact {
         bool holds = false;
-        std::set<std::size_t> known_at;  ///< places of machines
+        std::set<std::size_t> known_at;  ///< The places of the machines that have confirmed the value.
         std::uint64_t changes = 0;
 
         std::optional<bool> at(std::size_t place) const {
@@ -34,9 +35,9 @@ struct Users {
     }
 
     std::array<User, count> users{};
-    std::set<std::size_t> confirming;  ///< members since the open change began
+    std::set<std::size_t> confirming;  ///< The machines that have been members since the current change began.
     bool is_changing = false;
-    bool has_table = false;  ///< as the operator believes
+    bool has_table = false;  ///< Whether the operator believes that the table exists.
 };
 
 }  // namespace ashlar::sim

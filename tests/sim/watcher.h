@@ -19,7 +19,7 @@ public:
         Level level = Level::quorum;
         Duration wait = FeedContext::longest_wait;
         Duration pause = milliseconds(1);  ///< The longest time between a read and the next wait.
-        std::uint64_t moves = 0;           ///< It goes on at another node once in so many waits; 0 means never.
+        std::uint64_t moves = 0;  ///< The watcher switches to another node once in this many waits; 0 means never.
     };
 
     Watcher(FeedContext& context, std::string name, Habits habits, std::uint64_t seed)
@@ -27,9 +27,9 @@ public:
 
     void wait();
     bool covers(const Bytes& key) const { return habits_.is_group ? key.starts_with(habits_.key) : key == habits_.key; }
-    /// When its last read began, if every wait since then has reported that nothing has changed.
+    /// Returns when the last read began, if every wait since then has reported that nothing has changed.
     std::optional<Instant> believes_current_since() const { return current_since_; }
-    /// Describes how the result of its last read differs from `read`, or returns an empty string.
+    /// Describes how the result of the last read differs from `read`, or returns an empty string.
     std::string difference(const TableCopy& read, WallTime horizon) const;
     std::string describe() const;
     const Habits& habits() const { return habits_; }

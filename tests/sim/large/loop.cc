@@ -12,7 +12,7 @@
 namespace ashlar::sim::large {
 namespace {
 
-// These match the daemon.
+// These limits match those of the daemon.
 constexpr std::size_t inputs_per_turn = 64;
 constexpr std::size_t background_frame_max = 2 << 20;
 constexpr Duration link_silence = seconds(3);
@@ -112,7 +112,7 @@ void Loop::handle(const Input& input) {
     const Frame& frame = std::get<Frame>(input);
     auto reader = wire::FrameReader::open(frame.bytes, cluster_mark());
     kit::invariant(static_cast<bool>(reader), "a frame that was not damaged can be opened");
-    // The seeds include a seed's own address.
+    // A seed node's list of seeds includes its own address.
     if (reader->sender() == self_) return;
     wire::Message message;
     while (reader->next(message)) {

@@ -23,7 +23,7 @@ public:
     Loop(Agenda& agenda, Switch& network, const Options& options, Observer& observer);
 
     Result<void> start();
-    /// The machine loses its power, so its peers get no notice.
+    /// Simulates a power failure, of which the node's peers get no notice.
     void kill();
     bool is_running() const override { return kernel_ != nullptr; }
     /// Valid while the node is running.
@@ -48,7 +48,7 @@ private:
         wire::FrameWriter writer;
     };
 
-    // Effects.
+    // The implementation of port::Effects.
     void reply(port::Ticket, const port::Reply&) override {}
     void refuse(port::Ticket ticket, const port::Failure& failure) override;
     void answer(port::Ticket ticket, const port::AdminAnswer& answer) override;
@@ -57,10 +57,10 @@ private:
     void wake_at(Instant when) override;
     void stopped() override {}
 
-    // Switch::Endpoint.
+    // The implementation of Switch::Endpoint.
     void receive(port::Channel channel, Bytes frame) override;
 
-    // Log.
+    // The implementation of Log.
     void write(LogLevel level, View line) noexcept override;
 
     void post(Input input);

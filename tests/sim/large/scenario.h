@@ -1,4 +1,4 @@
-// The life of a large cluster without clients: it forms, idles, changes its tables and its ring, and loses nodes.
+// Runs a large cluster without clients, which forms, idles, changes its tables and its ring, and loses nodes.
 #pragma once
 
 #include <array>
@@ -14,11 +14,11 @@ namespace ashlar::sim::large {
 class Scenario {
 public:
     struct Phase {
-        View name;  ///< For --without.
+        View name;  ///< The argument of --without that omits the phase.
         View title;
         Result<void> (Scenario::*run)();
     };
-    /// In the order in which they run. Only the first is needed by the others.
+    /// The phases in the order in which they run. Only the first is needed by the others.
     static const std::array<Phase, 7> phases;
 
     explicit Scenario(const Options& options) : options_(options), report_(options.verbose), random_(options.seed) {}

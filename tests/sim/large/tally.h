@@ -40,7 +40,7 @@ struct Tally {
     static constexpr Duration long_turn = milliseconds(50);
 };
 
-/// What the nodes report to, and what they cannot know themselves.
+/// Collects the tallies of all nodes, and knows which nodes are really dead.
 struct Observer {
     Tally tally;
     struct Node {

@@ -1,5 +1,5 @@
-// World: the seeds that are about one situation. Clients ask about the first key only, and mostly read it, since a
-// write heals what went wrong. The faults look at the state, and strike where it hurts.
+// The part of World for seeds that focus on one situation. Clients use only the first key, and mostly read it, because
+// a write would repair what went wrong. The faults inspect the state and strike at the worst moment.
 #include "world.h"
 
 namespace winner {
@@ -9,7 +9,7 @@ Focus focus_of(std::uint64_t seed) {
     return seed % 4 == 3 ? static_cast<Focus>(1 + seed / 4 % kinds) : Focus::none;
 }
 
-/// Takes away the trouble that the focus does not need, and makes the rest frequent.
+/// Disables the faults that the focus does not need, and makes the others frequent.
 void World::narrow() {
     loses_ = cuts_ = crashes_ = disks_ = moves_ = duels_ = copies_ = purges_ = expires_ = 0;
     dies_after_answer_ = 1;
@@ -23,7 +23,7 @@ void World::narrow() {
     if (is(Focus::purges)) purges_ = 3;
 }
 
-/// Who holds the latest entry.
+/// Returns the nodes that hold the latest entry.
 Nodes World::ahead() const {
     Entry latest;
     for (const auto& node : nodes_) latest.join(node->disk().entries[0]);
@@ -33,7 +33,8 @@ Nodes World::ahead() const {
     return out;
 }
 
-/// Some writes of a leader reach nobody else, or one side of a move. Some reads miss just the latest entry.
+/// Whether to drop a message. Some writes of a leader reach no other node, or only one side of a move. Some reads miss
+/// exactly the nodes with the latest entry.
 bool World::is_shunned(const Message& m) {
     const bool writes = m.kind == Message::Kind::write;
     if (!is_narrow() || is(Focus::power) || is(Focus::purges)) return false;
@@ -50,7 +51,7 @@ bool World::is_shunned(const Message& m) {
     return m.to != m.from && (now.whom & bit(m.to)) != 0;
 }
 
-/// So many owners come to hold alike what is not the latest.
+/// Copies stale entries between nodes, so that many owners agree on an entry that is not the latest.
 void World::copy_what_is_behind() {
     if ((!is(Focus::unfinished_writes) && !is(Focus::returns)) || !random_.percent(30)) return;
     const int from = random_.below(machines);
@@ -59,37 +60,38 @@ void World::copy_what_is_behind() {
 
 void World::ask_narrowly(Client& client) {
     using Kind = Request::Kind;
-    // Each write that is left open doubles the search for an order.
+    // Each write with an unknown outcome doubles the search for an order.
     const bool reads = random_.percent(65) || left_open_ >= 8 || (is(Focus::returns) && ring_.next == 0);
     const bool overlap = is(Focus::purges) || is(Focus::power) || is(Focus::disks);
     if (overlap ? random_.percent(80) : std::ranges::any_of(clients_, &Client::busy)) return;
     ask(client, reads ? Kind::get : random_.percent(60) ? Kind::put_if : Kind::put, 0);
 }
 
-/// Two that do not hear each other, where disks are lost. Else any owner, under a new ballot.
+/// Chooses the leader of a request. With lost disks, it is one of two nodes that cannot reach each other. Otherwise it
+/// is any owner, under a new ballot.
 int World::lead_narrowly(const Client& client) {
     if (is(Focus::disks)) return client.request.client % 2 * 2;
     int leader = random_.below(machines);
     while (!(ring_.readers() & bit(leader))) leader = random_.below(machines);
-    // Who is about to be let go begins the last write.
+    // An owner that is about to be released leads the last write.
     if (is(Focus::returns) && is_about_to_switch() && std::popcount(ahead()) == 1)
         leader = std::countr_zero(ring_.owners & ~ring_.next);
     nodes_[leader]->step_down();
     return leader;
 }
 
-/// The next owners; the present ones, if it is not the moment.
+/// Returns the next owners, or the current ones if it is not yet time for a move.
 Nodes World::move_narrowly(Nodes drawn) const {
     if (now_ - moved_at_ < 100) return ring_.owners;
     if (is(Focus::returns)) return ring_.owners ^ (bit(2) | bit(3));
     if (!is(Focus::fast_moves)) return drawn;
-    // Of five owners just the two stay that have missed the last write.
+    // Of five owners, only the two that missed the last write remain.
     if (std::popcount(ring_.owners) < 5) return 0b011111;
     const Nodes behind = ring_.owners & ~ahead();
     return std::popcount(behind) == 2 ? behind : ring_.owners;
 }
 
-/// Writes go on for a while after the next owners have compared what they hold.
+/// Whether to delay the switch, so that writes continue for a while after the next owners have compared their data.
 bool World::lingers() const {
     return (is(Focus::slow_moves) || is(Focus::returns)) && now_ - moved_at_ < 300;
 }

@@ -1,8 +1,8 @@
-// Runs the protocol from seeds.
+// Runs the model of the serial protocol from seeds.
 //
-//   serial_model 50000                so many seeds of the right protocol, then each planted mistake until it is found
-//   serial_model 20000 1 0            seeds 1 to 20,000 of the right protocol; instead of 0 the number of a mistake
-//   serial_model recorded 3000 1 0    first the seed that is known to find each mistake, with it and without
+//   serial_model 50000                runs that many seeds of the correct protocol, then finds each planted mistake
+//   serial_model 20000 1 0            runs seeds 1 to 20,000 with mistake 0, which is the correct protocol
+//   serial_model recorded 3000 1 0    first runs the recorded seed of each mistake, with and without the mistake
 #include <cstdio>
 #include <cstdlib>
 
@@ -11,7 +11,8 @@
 namespace winner {
 namespace {
 
-/// By mistake, from 1. After a change of the protocol or the world the first command above finds them again.
+/// The seed that finds each mistake, from mistake 1 on. After a change to the model, the first command above finds new
+/// ones.
 constexpr std::uint64_t finding_seeds[] = {115, 40814, 255, 303, 79,   4,    7,   3483, 109, 2503, 1,   967,
                                            543, 807,   439, 475, 1563, 3635, 111, 9,    223, 1182, 4288};
 static_assert(std::size(finding_seeds) + 1 == mistake_names.size());

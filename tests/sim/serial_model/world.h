@@ -1,5 +1,5 @@
-// The world of one seed: messages that are lost, doubled and overtaken, crashes, lost disks and rings that change.
-// It checks what clients were told.
+// The environment of one seed of the model: lost, duplicated and reordered messages, crashes, lost disks and ring
+// changes. It checks the answers that the clients get.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,8 @@ struct Sent {
     int not_before = 0;
 };
 
-/// Some rules matter only where several rare things meet, and no write heals it. Every fourth seed is about one such.
+/// Some rules matter only if several rare events coincide and no write repairs the result. Every fourth seed focuses on
+/// one such situation.
 enum class Focus { none, power, unfinished_writes, slow_moves, fast_moves, returns, disks, purges, count };
 
 Focus focus_of(std::uint64_t seed);
@@ -54,11 +55,13 @@ public:
             store.complete = ring_.owners & bit(i);
             nodes_.back()->begin(store);
         }
-        // Each kind of trouble is left out of some runs, because one that is always there hides what others do.
+        // Each kind of fault is omitted from some runs, because a fault that is always present hides the effects of
+        // others.
         for (int* level : {&loses_, &cuts_, &crashes_, &disks_, &moves_, &duels_, &copies_, &purges_, &expires_})
             *level = random_.percent(60) ? 1 + random_.below(3) : 0;
         syncs_ = 10 + random_.below(90);
-        // In some the owners stay, and two of them that do not hear of each other both try to lead, with slow disks.
+        // In some runs the owners never change, and two of them that cannot reach each other both try to lead, with
+        // slow disks.
         if (random_.percent(40)) {
             moves_ = 0;
             duels_ = cuts_ = 3;
@@ -71,7 +74,7 @@ public:
         if (focus_ != Focus::none) narrow();
     }
 
-    /// What is wrong; nullptr: nothing.
+    /// Runs the seed, and returns what went wrong or nullptr.
     const char* run() {
         for (int i = 0; i < 2000; ++i) step();
         calm_ = true;
@@ -98,9 +101,9 @@ public:
     long changes() const { return ring_.term; }
 
 private:
-    static constexpr int tick = 8;  ///< clocks and request ids count in eighths of a step
+    static constexpr int tick = 8;  ///< Clocks and request IDs count in eighths of a step.
 
-    // focus.cc
+    // Defined in focus.cc.
     void narrow();
     bool is(Focus focus) const { return focus_ == focus && !calm_; }
     bool is_narrow() const { return focus_ != Focus::none && !calm_; }
@@ -117,7 +120,7 @@ private:
         return !calm_ && level != 0 && random_.below(1000) < level * per_mille;
     }
     Node& any() { return *nodes_[random_.below(machines)]; }
-    /// It has another disk, and takes part again in a later term.
+    /// Whether the node's disk was replaced and it must wait for a later term before it takes part again.
     bool is_barred(int node) const { return nodes_[node]->disk().ring.term < barred_[node]; }
 
     void step() {
@@ -147,8 +150,8 @@ private:
         if (rarely(purges_, 60)) purge(random_.below(keys));
     }
 
-    /// Between two nodes, and between the clients and a node. Often just those who lead do not hear of each other, or
-    /// the owners hear of no newer ring.
+    /// Cuts links between nodes, and between the clients and a node. Often only the two leaders are separated, or the
+    /// owners learn of no newer ring.
     void cut_links() {
         const int percent = calm_ || random_.percent(75) ? 0 : random_.below(50);
         for (int a = 0; a < machines; ++a)
@@ -171,19 +174,19 @@ private:
         const Message m = wire_[i].message;
         if (wire_[i].not_before > now_ && !calm_) return;
         const bool from_client = m.kind == Message::Kind::request;
-        if (is_cut_[from_client ? m.to : m.from][m.to]) return;  // it arrives late
+        if (is_cut_[from_client ? m.to : m.from][m.to]) return;  // The message will arrive later.
         if (!from_client && rarely(loses_, 20)) {
-            wire_[i].not_before = now_ + random_.below(400);  // it comes again
+            wire_[i].not_before = now_ + random_.below(400);  // The message will be delivered again.
         } else {
             wire_[i] = wire_.back();
             wire_.pop_back();
         }
         if (rarely(loses_, 20)) return;
         if (m.kind == Message::Kind::answer && is(Focus::power) && random_.percent(30)) crash_all();
-        if (m.kind == Message::Kind::answer) return take_answer(m);
+        if (m.kind == Message::Kind::answer) return handle_answer(m);
         if (is_barred(m.to) || (!from_client && is_barred(m.from))) return;
-        nodes_[m.to]->hear(m);
-        // The worst moment is just after it has answered.
+        nodes_[m.to]->receive(m);
+        // The worst moment for a fault is just after the node has answered.
         if (rarely(crashes_, dies_after_answer_)) crash(m.to);
         if (rarely(disks_, dies_after_answer_)) replace_disk(m.to);
     }
@@ -227,8 +230,8 @@ private:
             client.request.value = random_.percent(is(Focus::purges) ? 60 : 30) ? 0 : ++values_;
         if (kind == Request::Kind::put_if) client.request.expected = random_.percent(50) ? 0 : shown_[key];
         if (client.request.value != 0 && rarely(expires_, 150)) {
-            client.request.lives = (20 + random_.below(300)) * tick;
-            // Its end is a change that nobody asked for, at any time.
+            client.request.ttl = (20 + random_.below(300)) * tick;
+            // The expiry is a change that no client requested, and may happen at any time.
             histories_[key].add({Call::Kind::write_if, now_, INT_MAX, 0, client.request.value});
         }
         original_[name] = client.request;
@@ -236,13 +239,13 @@ private:
     }
 
     void send(const Client& client) {
-        // Some ask another node than the others, and one that has not heard of a new ring.
+        // Clients may prefer different nodes, including a node that has not learned of a new ring.
         int& favourite = favourites_[duels_ > 0 ? client.request.client % 2 : 0];
         const bool serves = nodes_[favourite]->disk().ring.readers() & bit(favourite);
         if (!serves || rarely(duels_, 10) || random_.percent(client.request.attempt > 1 ? 30 : 1))
             favourite = random_.below(machines);
         if (is_narrow()) favourite = lead_narrowly(client);
-        if (calm_) favourite = first_reader();  // else several could keep each other from leading for ever
+        if (calm_) favourite = first_reader();  // Otherwise several nodes could keep each other from leading forever.
         Message m;
         m.to = favourite;
         m.key = client.key;
@@ -250,7 +253,7 @@ private:
         post(m);
     }
 
-    void take_answer(const Message& m) {
+    void handle_answer(const Message& m) {
         Client& client = clients_[m.request.client];
         if (!client.busy || client.request.id != m.request.id) return;
         using Kind = Answer::Kind;
@@ -264,7 +267,7 @@ private:
             call.expected = asked.expected;
             call.number = m.answer.number;
         } else if (!is_last) {
-            return;  // the last try may yet be done
+            return;  // The latest attempt may still be applied.
         }
         if (m.answer.kind == Kind::too_old && client.request.attempt > 0) return leave_open(client);
         if (m.answer.kind == Kind::value) shown_[client.key] = m.answer.value;
@@ -274,7 +277,7 @@ private:
         ++answers_;
     }
 
-    /// Nobody knows what became of it.
+    /// Ends the client's call with an unknown outcome.
     void leave_open(Client& client) {
         const Request& asked = original_[&client - clients_];
         const bool plain = asked.kind == Request::Kind::put;
@@ -284,7 +287,7 @@ private:
         client.busy = false;
     }
 
-    // The ring: what the consensus of all nodes decides, and when (kernel/core/balance/move_steps.h)
+    // The ring, as the consensus of all nodes would change it (kernel/core/balance/move_steps.h)
 
     void learn(int node) {
         if (!(deaf_ & bit(node)) && nodes_[node]->disk().ring.term < ring_.term) nodes_[node]->learn(ring_);
@@ -331,7 +334,7 @@ private:
                 if (mistake_ == Mistake::switched_before_the_copy) compared = 0;
                 if (all(compared, has_all)) {
                     ring_.stage = Ring::Stage::switched;
-                    // Some clients hear of the next owners at once, and some former owners late.
+                    // Some clients learn of the next owners at once, while some former owners learn of them late.
                     favourites_[1] = first_reader();
                     if (random_.percent(50)) deaf_ = ring_.owners;
                 } else if (random_.percent(5)) {
@@ -362,7 +365,7 @@ private:
     }
     void take_photo(int node) { photo_ = {node, nodes_[node]->disk()}; }
 
-    /// Only where the others have all: no majority loses its disks.
+    /// Replaces a disk only while all owners are complete, so that a majority never loses its data.
     void replace_disk(int node) {
         if (!all(ring_.readers(), [](const Store& disk) { return disk.complete; })) return;
         for (int i = 0; i < machines; ++i)
@@ -377,8 +380,9 @@ private:
         nodes_[node]->replace_disk(found);
     }
 
-    /// docs/internals/protocols.md, "Safe deletes": all owners hold the same tombstone, no other node holds anything,
-    /// and no older copy is on its way. The members agree on a later time first.
+    /// Purges a tombstone as docs/internals/protocols.md, "Safe deletes" describes. All owners must hold the same
+    /// tombstone, no other node may hold the key, and no older copy may be in flight. The members first agree on a
+    /// later purge time.
     void purge(int key) {
         const Entry held = nodes_[std::countr_zero(ring_.owners)]->disk().entries[key];
         if (ring_.stage != Ring::Stage::settled || held.value != 0 || held.number == 0) return;
@@ -413,11 +417,11 @@ private:
         int ref = 0;
         Nodes whom = 0;
     };
-    std::array<Shunning, machines> shunning_{};  ///< by leader
+    std::array<Shunning, machines> shunning_{};  ///< By leader.
     int now_ = 0;
-    bool calm_ = false;  ///< no more trouble: all must be served
+    bool calm_ = false;  ///< The faults have ended, and every request must be served.
     int loses_ = 0, cuts_ = 0, crashes_ = 0, disks_ = 0, moves_ = 0, duels_ = 0, copies_ = 0, purges_ = 0, expires_ = 0;
-    int syncs_ = 0, slow_disk_ = 0, learns_ = 0;  ///< how fast disks and news are
+    int syncs_ = 0, slow_disk_ = 0, learns_ = 0;  ///< How quickly disks sync and nodes learn of new rings.
     int dies_after_answer_ = 1;
     std::array<std::array<bool, machines>, machines> is_cut_{};
     Nodes deaf_ = 0;
