@@ -1,7 +1,7 @@
-// The hashes of kit/hash.h for long inputs: the same values, computed with AVX2 where the processor has it.
+// Computes the same hashes as kit/hash.h, but with AVX2 for long inputs if the processor supports it.
 //
-// For the kernel and the plugins of this repository, which link checksum_avx2.cc. It is not installed: plugins of
-// others need nothing but headers. Any thread.
+// Only the kernel and the bundled plugins use this header, because they link checksum_avx2.cc. It is not installed, so
+// that third-party plugins need nothing but headers. The functions are thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -22,19 +22,19 @@ inline bool is_for_avx2([[maybe_unused]] std::size_t bytes) {
 #endif
 }
 
-/// hash64().
+/// Returns the same value as hash64().
 inline std::uint64_t checksum(View bytes, std::uint64_t seed = 0) {
     return is_for_avx2(bytes.size()) ? avx2::hash64({bytes.data(), bytes.size()}, seed) : hash64(bytes, seed);
 }
 
-/// hash64() of both in a row, without joining them.
+/// Returns hash64() of `head` followed by `rest`, without concatenating them.
 inline std::uint64_t checksum(View head, View rest, std::uint64_t seed) {
     if (is_for_avx2(head.size() + rest.size()))
         return avx2::hash64({head.data(), head.size()}, {rest.data(), rest.size()}, seed);
     return Hasher(seed).add(head).add(rest).value();
 }
 
-/// hash128().
+/// Returns the same value as hash128().
 inline Hash128 checksum128(View bytes, std::uint64_t seed) {
     if (!is_for_avx2(bytes.size())) return hash128(bytes, seed);
     Hash128 out{};

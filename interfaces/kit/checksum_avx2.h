@@ -1,7 +1,7 @@
-// XXH3 compiled for AVX2. Call it through kit/checksum.h, which asks the processor first.
+// XXH3 compiled for AVX2. Call it through kit/checksum.h, which first checks that the processor supports AVX2.
 //
-// Plain types only: the linker keeps one copy of an inline function of the standard library for the whole program, and
-// might keep that with AVX2.
+// The interface uses only plain types. The linker keeps one copy of each inline function of the standard library for
+// the whole program, and might otherwise keep the copy that was compiled for AVX2.
 #pragma once
 
 #include <cstddef>

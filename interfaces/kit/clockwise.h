@@ -1,4 +1,5 @@
-// The members of a ring in the order in which a replicator asks them: clockwise from a token. Pure, any thread.
+// Lists the members of a ring clockwise from a token, which is the order in which a replicator considers them. The code
+// is pure, and may run on any thread.
 #pragma once
 
 #include <algorithm>
@@ -10,8 +11,8 @@
 
 namespace ashlar::kit {
 
-/// Finds members by their node. A walk looks up thousands of claims, and most of them are of nodes it has met: so the
-/// nodes stand here, too, close together.
+/// A hash table from node ID to member index. A walk looks up thousands of claims, so the slots hold the IDs
+/// themselves, which keeps a lookup within little memory.
 class MemberIndex {
 public:
     explicit MemberIndex(const std::vector<Member>& members)
@@ -19,7 +20,7 @@ public:
           slots_(std::bit_ceil(members.size() * 2 + 1), Slot{{}, none_}) {
         for (std::uint32_t i = 0; i < none_; ++i) slots_[slot_of(members[i].node)] = Slot{members[i].node, i};
     }
-    /// members.size() if it is none of them.
+    /// Returns the node's index, or members.size() if it is not a member.
     std::size_t of(NodeId node) const { return slots_[slot_of(node)].member; }
 
 private:
@@ -28,7 +29,7 @@ private:
         std::uint32_t member;
     };
 
-    /// The node's slot, or the free one where it would stand.
+    /// Returns the node's slot, or the free slot where it would be inserted.
     std::size_t slot_of(NodeId node) const {
         const std::size_t mask = slots_.size() - 1;
         std::size_t slot = (node.value ^ node.value >> 32) & mask;
@@ -40,8 +41,8 @@ private:
     std::vector<Slot> slots_;
 };
 
-/// A walk around the ring that can be continued. It meets each member that can hold data once, clockwise from a token,
-/// and those without a claim at the end.
+/// A resumable walk around the ring. It visits each member that can hold data once, clockwise from a token, and ends
+/// with the members that have no claim.
 class ClockwiseWalk {
 public:
     ClockwiseWalk(const Ring& ring, Token token)

@@ -1,5 +1,5 @@
-// All that can be set of a cluster as a whole, on which its members agree. A new setting is a member and a row here,
-// and the place where it acts.
+// The cluster-wide settings, on which all members agree. To add a setting, add a member and a row here, and enforce it
+// where it applies.
 #pragma once
 
 #include <iterator>
@@ -17,7 +17,7 @@ struct ClusterSettings {
     Names admin;
     bool named_only = false;
     bool tables_named_only = false;
-    Names revoked;  ///< kit/revocation.h
+    Names revoked;  ///< The entries are described in kit/revocation.h.
     bool operator==(const ClusterSettings&) const = default;
 };
 

@@ -1,7 +1,7 @@
-// What the number of a format says: the version that reads it. So an older program can name the version to use.
+// A format number identifies the first version that reads the format, so an older program can say which version to use.
 //
-// A new format of a file, or of a state that nodes agree on, is numbered after the version that first writes it:
-// major * 10,000 + minor * 100 + patch, so 300 for 0.3.0. Numbers below 100 are those of 0.1.0.
+// A new format of a file or of the cluster metadata is numbered after the version that first writes it: major * 10,000
+// + minor * 100 + patch, which is 300 for 0.3.0. Numbers below 100 belong to 0.1.0.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 
 namespace ashlar::kit {
 
-/// "0.3.0": the first release that reads it.
+/// Returns the first release that reads a format, such as "0.3.0".
 inline std::string release_of(std::uint64_t format) {
-    if (format == 500 || format == 700) format += 100;  // these versions were never released
+    if (format == 500 || format == 700) format += 100;  // These versions were never released.
     return text(format / 10'000, ".", format / 100 % 100, ".", format % 100);
 }
 
-/// Refuses `what`, whose format is newer than the newest that this program reads.
+/// Returns the error for `what`, whose format is newer than the newest that this program reads.
 inline Error newer_format(View what, std::uint64_t found, std::uint64_t newest) {
     const std::string reader =
         found < 100 ? std::string("a later version of Ashlar") : text("Ashlar ", release_of(found), " or later");

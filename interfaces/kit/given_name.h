@@ -1,5 +1,4 @@
-// The names that `ashlar cluster autoscale` gives to the nodes it asks for: "east-5" in the data centre east, or
-// "node-5".
+// The names that `ashlar cluster autoscale` gives to new nodes: "east-5" in the data centre east, or else "node-5".
 #pragma once
 
 #include <string>
@@ -7,12 +6,12 @@
 
 namespace ashlar::kit {
 
-/// What stands before the number. `datacentre`: empty where the cluster is not divided.
+/// Returns the part of such a name before its number. `datacentre` is empty if the cluster has no named data centres.
 inline std::string given_name_begins(std::string_view datacentre) {
     return std::string(datacentre.empty() ? "node" : datacentre) + "-";
 }
 
-/// Whether a node in this data centre has such a name.
+/// Whether autoscale could have given this name to a node in this data centre.
 inline bool is_given_name(std::string_view name, std::string_view datacentre) {
     for (const std::string& begins : {given_name_begins(datacentre), given_name_begins("")}) {
         if (!name.starts_with(begins)) continue;

@@ -1,4 +1,4 @@
-// Names in a sentence: joined({"n1", "n2"}) is "n1, n2".
+// Joins names with commas for a message: joined({"n1", "n2"}) is "n1, n2".
 #pragma once
 
 #include <string>

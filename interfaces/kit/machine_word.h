@@ -1,5 +1,5 @@
-// Where a plan takes the name of a node, "machine:NAME" stands for all nodes of that machine. A machine and its first
-// node often have the same name, so the name alone would not tell.
+// Wherever a plan accepts the name of a node, "machine:NAME" stands for all nodes of that machine. The prefix is needed
+// because a machine and its first node often have the same name.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ inline std::string machine_word(std::string_view machine) {
     return std::string(machine_word_begins).append(machine);
 }
 
-/// The machine that a word names; empty: none.
+/// Returns NAME for "machine:NAME", and an empty string for any other word.
 inline std::string_view machine_in(std::string_view word) {
     return word.starts_with(machine_word_begins) ? word.substr(machine_word_begins.size()) : std::string_view();
 }

@@ -1,5 +1,5 @@
 // Numbers the data centres, racks and machines of a ring's members, so that loops over all partitions compare integers
-// instead of names. Pure, any thread.
+// instead of names. The code is pure, and may run on any thread.
 #pragma once
 
 #include <bit>

@@ -8,7 +8,7 @@
 
 namespace ashlar::kit {
 
-/// The number of letters to insert, delete, replace or swap with a neighbour in order to turn `a` into `b`.
+/// Returns the number of letters to insert, delete, replace or swap with a neighbour in order to turn `a` into `b`.
 inline std::size_t edit_distance(std::string_view a, std::string_view b) {
     std::vector<std::vector<std::size_t>> far(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
     for (std::size_t i = 0; i <= a.size(); ++i) {
@@ -30,7 +30,7 @@ inline std::string nearest(std::string_view typed, const std::vector<std::string
     std::string out;
     std::size_t least = edits_max + 1;
     for (const std::string& word : known) {
-        if (typed.size() >= word.size() + least) continue;  // this bounds the cost of very long input
+        if (typed.size() >= word.size() + least) continue;  // This bounds the cost of very long input.
         if (const std::size_t far = edit_distance(typed, word); far < least) {
             least = far;
             out = word;

@@ -1,8 +1,8 @@
-// A map from node to a detector's record of it, stored as a sorted array.
+// A map from a node to a failure detector's record of it, stored as a sorted array.
 //
 // In a large cluster a detector hears of most peers every second, in ascending order. find() therefore tries the places
 // just after the last one that it found before it searches. Adding or removing a peer takes linear time and invalidates
-// all iterators. Event loop only.
+// all iterators. Use the table only on the event loop.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,7 @@ public:
     const Row* end() const { return rows_.data() + rows_.size(); }
     std::size_t size() const { return rows_.size(); }
 
-    /// end() if the node is not in the table.
+    /// Returns end() if the node is not in the table.
     Row* find(NodeId node) { return begin() + index_of(node); }
     const Row* find(NodeId node) const { return begin() + index_of(node); }
 
@@ -61,7 +61,7 @@ private:
         return place < count && nodes_[place] == node ? last_found_ = place : count;
     }
 
-    std::vector<NodeId> nodes_;  ///< the nodes of `rows_` again, so that a search touches little memory
+    std::vector<NodeId> nodes_;  ///< A copy of the node IDs in `rows_`, so that a search touches little memory.
     std::vector<Row> rows_;
     mutable std::size_t last_found_ = 0;
 };

@@ -1,4 +1,4 @@
-// Numbers with units as people type them: "10", "500ms", "1h30m", "4 MiB". Pure.
+// Parses and formats numbers with units as users type them: "10", "500ms", "1h30m" or "4 MiB".
 #pragma once
 
 #include <algorithm>
@@ -17,18 +17,18 @@ struct Unit {
     std::int64_t size;
 };
 
-/// In milliseconds.
+/// The units of time, in milliseconds.
 inline constexpr Unit time_units[] = {{"ms", 1},        {"s", 1000},       {"min", 60'000},   {"m", 60'000},
                                       {"h", 3'600'000}, {"d", 86'400'000}, {"w", 604'800'000}};
 
-/// In bytes.
+/// The units of size, in bytes.
 inline constexpr Unit size_units[] = {{"B", 1},          {"k", 1 << 10},    {"K", 1 << 10},   {"KB", 1 << 10},
                                       {"KiB", 1 << 10},  {"M", 1 << 20},    {"MB", 1 << 20},  {"MiB", 1 << 20},
                                       {"G", 1 << 30},    {"GB", 1 << 30},   {"GiB", 1 << 30}, {"T", 1LL << 40},
                                       {"TB", 1LL << 40}, {"TiB", 1LL << 40}};
 
-/// One number, or several with units that get smaller, as in 1h30m. `bare`: the size of a number without a unit.
-/// Nothing for anything else, and for what does not fit.
+/// Parses one number, or several with decreasing units as in 1h30m. `bare` is the unit size of a number that has no
+/// unit. Returns nothing if the text is malformed or the result overflows.
 inline std::optional<std::int64_t> read_quantity(std::string_view text, std::span<const Unit> units,
                                                  std::int64_t bare) {
     constexpr std::int64_t none = std::numeric_limits<std::int64_t>::max();
@@ -54,14 +54,14 @@ inline std::optional<std::int64_t> read_quantity(std::string_view text, std::spa
     return sum;
 }
 
-/// A bare number is seconds. A part of a second is refused, not rounded.
+/// Parses a duration, in which a number without a unit means seconds. A fraction of a second is rejected, not rounded.
 inline std::optional<std::int64_t> read_seconds(std::string_view text) {
     const auto ms = read_quantity(text, time_units, 1000);
     if (!ms || *ms % 1000 != 0) return std::nullopt;
     return *ms / 1000;
 }
 
-/// 5400 as "1h30m".
+/// Formats a number of seconds, for example 5400 as "1h30m".
 inline std::string written_seconds(std::int64_t seconds) {
     std::string out;
     for (const auto& [name, size] : {Unit{"d", 86'400}, Unit{"h", 3600}, Unit{"m", 60}, Unit{"s", 1}}) {

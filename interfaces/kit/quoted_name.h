@@ -1,4 +1,4 @@
-// Names from certificates and requests, written so that they cannot alter the sentence or the terminal that shows them.
+// Quotes names from certificates and requests, so that they cannot alter the message or the terminal that shows them.
 #pragma once
 
 #include <charconv>
@@ -10,11 +10,11 @@ namespace ashlar::kit {
 
 struct InvisibleControl {
     std::uint32_t point = 0;
-    std::size_t bytes = 0;  ///< in UTF-8; 0: there is none
+    std::size_t bytes = 0;  ///< The length in UTF-8, or 0 if there is no such character.
 };
 
-/// The character at the start of `text`, if it is a control beyond ASCII: C1 controls, line and paragraph separators,
-/// bidirectional controls and zero-width spaces. Joiners are not among them, because ordinary text needs them.
+/// Returns the first character of `text` if it is an invisible control beyond ASCII: a C1 control, a line or paragraph
+/// separator, a bidirectional control or a zero-width space. Joiners are excluded, because ordinary text needs them.
 inline InvisibleControl invisible_control(std::string_view text) {
     const auto byte = [text](std::size_t at) -> std::uint32_t {
         return at < text.size() ? static_cast<unsigned char>(text[at]) : 0;
@@ -33,7 +33,7 @@ inline InvisibleControl invisible_control(std::string_view text) {
     return is_control ? out : InvisibleControl{};
 }
 
-/// Writes those characters as \uXXXX. Applied to serialized JSON, it does not change the data.
+/// Replaces invisible controls with \uXXXX. Applied to serialised JSON, this does not change the data.
 inline std::string escape_invisible(std::string_view text) {
     std::string out;
     out.reserve(text.size());
@@ -50,7 +50,7 @@ inline std::string escape_invisible(std::string_view text) {
     return out;
 }
 
-/// In single quotes, with a backslash before each quote and backslash, and with invisible controls escaped.
+/// Returns the name in single quotes, with quotes, backslashes and invisible controls escaped.
 inline std::string quoted_name(std::string_view name) {
     std::string out = "'";
     for (const char c : name) {
@@ -60,8 +60,9 @@ inline std::string quoted_name(std::string_view name) {
     return escape_invisible(out + "'");
 }
 
-/// The name between the first and the last quote of a text such as "node 'n1' from 10.0.0.4"; empty if there is none.
-/// It reverses quoted_name(), and also reads the unescaped names that earlier releases wrote into the history.
+/// Returns the name between the first and the last quote of a text such as "node 'n1' from 10.0.0.4", or an empty
+/// string if there is none. It reverses quoted_name(), and also reads the unescaped names that earlier releases wrote
+/// into the history.
 inline std::string unquoted_name(std::string_view text) {
     const std::size_t first = text.find('\''), last = text.rfind('\'');
     if (first == last) return {};

@@ -6,7 +6,7 @@
 
 namespace ashlar::kit {
 
-/// The text as one word of a shell command, in quotes only if it needs them.
+/// Returns the text as one word of a shell command, in quotes only if it needs them.
 inline std::string quoted_word(std::string_view text) {
     constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./:@%,";
     if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos) return std::string(text);

@@ -1,9 +1,10 @@
-// Certificates that are refused though they have not ended, as texts in a list of names.
+// Revoked certificates, which are refused although they have not expired. Each revocation is a string in a list:
 //
-//   name:USER                  each certificate of this name, whoever issues it
-//   serial:HEX                 the one with this serial number
-//   serial:HEX:ENDS            the same; it ends then (seconds since 1970, 0: not known), and the entry may go
-//   serial:HEX:ENDS:ISSUER     only if its issuer's name has this hash: two authorities may give the same numbers
+//   name:USER                  Every certificate with this name, from any issuer.
+//   serial:HEX                 The certificate with this serial number.
+//   serial:HEX:ENDS            The same, with its expiry in seconds since 1970 (0 if unknown), after which the entry
+//                              may be dropped.
+//   serial:HEX:ENDS:ISSUER     The same, but only if the issuer's name has this hash. Two CAs may use the same serials.
 //
 // An entry that matches a CA certificate refuses every certificate below that CA.
 #pragma once
@@ -27,24 +28,26 @@ struct SigningCa {
     std::string name;
     std::string serial;
     std::string issuer;
-    /// An entry without an issuer does not match. CAs that number their certificates from 1 give a client the same
-    /// serial number as their own certificate has, and revoking that client must not shut out the whole cluster.
+    /// If true, an entry without an issuer does not match this CA. CAs that number their certificates from 1 give a
+    /// client the same serial number as their own certificate has, and revoking that client must not shut out the whole
+    /// cluster.
     bool needs_issuer = false;
     bool operator==(const SigningCa&) const = default;
 };
 
-/// By what a certificate can be revoked. All empty: there is none.
+/// The attributes by which a certificate can be revoked. All are empty if there is no certificate.
 struct CertificateId {
     std::string name;
-    std::string serial;  ///< hex
-    std::string issuer;  ///< as issuer_key() in host/security/certificate.h gives it
-    /// The first of several common names. Earlier releases took it for the user, and their revocations stay in force.
+    std::string serial;  ///< In hexadecimal.
+    std::string issuer;  ///< In the form of issuer_key() in host/security/certificate.h.
+    /// The first of several common names. Earlier releases used it as the user name, and their revocations stay in
+    /// force.
     std::string first_name{};
-    std::vector<SigningCa> chain{};  ///< from its issuer towards the root
+    std::vector<SigningCa> chain{};  ///< The CAs from the certificate's issuer towards the root.
     bool operator==(const CertificateId&) const = default;
 };
 
-/// In capitals, without colons and zeros in front. Empty: it is no serial number.
+/// Returns a serial number in upper case, without colons and leading zeros, or an empty string if it is not valid.
 inline std::string plain_serial(View text) {
     constexpr std::size_t digits_max = 80;
     std::string out;
@@ -58,13 +61,13 @@ inline std::string plain_serial(View text) {
 }
 
 struct Revocation {
-    std::string name;    ///< either this
-    std::string serial;  ///< or this, as plain_serial() gives it
+    std::string name;    ///< Exactly one of `name` and `serial` is set.
+    std::string serial;  ///< In the form of plain_serial().
     std::int64_t ends_s = 0;
-    std::string issuer_hash;  ///< empty: of any issuer
+    std::string issuer_hash;  ///< Empty if the entry applies to any issuer.
 
     static std::string hash_of(View issuer) { return issuer.empty() ? std::string() : hex16(hash64(issuer)); }
-    /// Nothing: it is none.
+    /// Parses an entry, and returns nothing if it is malformed.
     static std::optional<Revocation> read(View entry) {
         const auto next = [&entry] {
             const View part = entry.substr(0, entry.find(':'));
@@ -78,7 +81,7 @@ struct Revocation {
         const View ends = next();
         const auto [end, bad] = std::from_chars(ends.data(), ends.data() + ends.size(), out.ends_s);
         out.issuer_hash = entry;
-        // A serial number with colons must not pass for one with an end.
+        // The groups of a serial number that is written with colons must not be mistaken for an expiry time.
         const bool has_end = bad == std::errc{} && end == ends.data() + ends.size() && (ends == "0" || ends.size() > 8);
         const bool is_good = kind == "serial" && !out.serial.empty() && (ends.empty() || has_end) &&
                              (entry.empty() || entry.size() == 16);
@@ -91,12 +94,12 @@ struct Revocation {
     }
 };
 
-/// Lists of them, to look certificates up in.
+/// A set of revocations in which certificates can be looked up.
 class Revocations {
 public:
     Revocations() = default;
     explicit Revocations(const Names& entries) { add(entries); }
-    /// Passes over what is no entry.
+    /// Adds the entries, and ignores malformed ones.
     void add(const Names& entries) {
         for (const std::string& entry : entries) {
             const auto one = Revocation::read(entry);
@@ -109,13 +112,13 @@ public:
         return names_.contains(certificate.name) || names_.contains(certificate.first_name) ||
                has_serial(certificate.serial, certificate.issuer, false) || revoked_ca(certificate) != nullptr;
     }
-    /// nullptr: no CA on its chain is revoked.
+    /// Returns the first revoked CA in the certificate's chain, or nullptr if there is none.
     const SigningCa* revoked_ca(const CertificateId& certificate) const {
         for (const SigningCa& ca : certificate.chain)
             if (names_.contains(ca.name) || has_serial(ca.serial, ca.issuer, ca.needs_issuer)) return &ca;
         return nullptr;
     }
-    /// What its holder is told.
+    /// Returns the error message for the holder of a revoked certificate.
     std::string sentence(const CertificateId& certificate) const {
         for (const std::string* name : {&certificate.name, &certificate.first_name})
             if (names_.contains(*name))
@@ -139,7 +142,7 @@ private:
     }
 
     std::set<std::string> names_;
-    std::set<std::pair<std::string, std::string>> serials_;  ///< with the hash of the issuer
+    std::set<std::pair<std::string, std::string>> serials_;  ///< Pairs of a serial number and the hash of its issuer.
 };
 
 }  // namespace ashlar::kit

@@ -1,4 +1,4 @@
-// What a user can be allowed, and which settings name those who are.
+// The permissions that a user can be granted, and the settings that list the users who have each one.
 #pragma once
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 
 namespace ashlar::kit {
 
-/// Some of the bits of `right`.
+/// A set of permissions, made of the bits in the namespace `right`.
 using Rights = std::uint8_t;
 
 namespace right {
@@ -19,9 +19,9 @@ struct NamedRight {
     View name;
     Rights bit;
     Rights includes;
-    View setting;  ///< the row that lists who has it, of the cluster and of a table
+    View setting;  ///< The name of the cluster or table setting that lists the users with this permission.
     Names ClusterSettings::*in_cluster;
-    Names TableSettings::*in_table = nullptr;  ///< nullptr: it is a right to the cluster alone
+    Names TableSettings::*in_table = nullptr;  ///< nullptr if the permission applies only to the cluster.
 };
 
 inline constexpr NamedRight named_rights[] = {
@@ -33,7 +33,7 @@ inline constexpr NamedRight named_rights[] = {
     {"admin", right::admin, right::all, "administrators", &ClusterSettings::admin},
 };
 
-/// "read,write"
+/// Formats a set of permissions, for example as "read,write".
 inline std::string rights_text(Rights rights) {
     std::string out;
     for (const NamedRight& one : named_rights)
@@ -41,7 +41,8 @@ inline std::string rights_text(Rights rights) {
     return out;
 }
 
-/// "ashlar table grant carts web read", as a shell takes it. `table`: empty for the cluster.
+/// Returns the shell command that grants the permissions, such as "ashlar table grant carts web read". `table` is empty
+/// for a grant on the cluster.
 inline std::string grant_command(View user, Rights rights, View table) {
     const auto is_plain = [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||

@@ -1,13 +1,13 @@
-// The entry of a serial table, as the leader of its key makes it and the resolver `serial` joins it.
+// The stored entry of a key in a serial table. The key's leader creates entries, and the resolver `serial` joins them.
 //
-// It is an entry (kit/entry.h) with one version, a value or a tombstone. Its time rises with every change of the key.
-// Its dot has that time as counter, and as node a hash of the request that wrote it: two leaders that give one time to
-// different values name them differently. `extra` has:
+// It is an ordinary entry (kit/entry.h) with a single version, which is a value or a tombstone. The version's time
+// rises with every change of the key. Its dot has that time as its counter and a hash of the writing request as its
+// node, so two leaders that give the same time to different values still create different dots. `extra` contains:
 //
 //   varint term, varint round, u64 node (the ballot), varint step, i64 forgotten, i64 forgotten_repeat, the records:
 //   16 bytes request id, i64 time of its write, u32 fingerprint, u8 flags (bits 0-1 the outcome, 4 repeated, 8 timed)
 //
-// Plain values, any thread.
+// The types are plain values, and may be used on any thread.
 #pragma once
 
 #include <algorithm>
@@ -21,35 +21,36 @@ namespace ashlar::kit {
 inline constexpr View serial_name = "serial";
 inline constexpr EntryHead serial_head{0xd5449cb9, 1};
 
-/// The right to order the keys of one partition. Owners that have promised one take nothing under a lower one.
+/// A leader's right to order the writes of one partition. An owner that has promised a ballot accepts nothing under a
+/// lower one.
 struct SerialBallot {
-    Epoch term;  ///< of the agreed state
+    Epoch term;  ///< The epoch of the cluster metadata.
     std::uint64_t round = 0;
     NodeId node;
     auto operator<=>(const SerialBallot&) const = default;
 };
 
-/// When a request id says that it was made: its first six bytes are milliseconds, as in a UUID of version 7.
+/// Returns the creation time that a request ID claims. Its first six bytes are milliseconds, as in a version 7 UUID.
 inline WallTime time_of(const RequestId& id) {
     std::int64_t ms = 0;
     for (std::size_t i = 0; i < 6; ++i) ms = ms << 8 | id.bytes[i];
     return WallTime{ms * 1000};
 }
 
-/// What became of one request.
+/// The outcome of one request, which lets the leader recognise a retry.
 struct SerialRecord {
     static constexpr std::size_t bytes = 29;
     enum class Outcome : std::uint8_t {
-        refused,   ///< it was not made, and never will be
-        made,      ///< where the key had no value
-        replaced,  ///< made, where it had one
+        refused,   ///< The request was not applied, and never will be.
+        made,      ///< The request was applied, and the key had no value before.
+        replaced,  ///< The request was applied, and the key had a value before.
     };
     RequestId id;
-    WallTime time;                  ///< of the version that it made
-    std::uint32_t fingerprint = 0;  ///< of what it writes; 0: not known
+    WallTime time;                  ///< The time of the version that the request created.
+    std::uint32_t fingerprint = 0;  ///< A hash of what the request writes, or 0 if that is unknown.
     Outcome outcome = Outcome::refused;
-    bool repeated = false;  ///< an earlier try may still be on its way
-    bool timed = false;     ///< time_of(id) can be believed
+    bool repeated = false;  ///< The request was a retry, so an earlier attempt may still be in flight.
+    bool timed = false;     ///< Whether time_of(id) is a real creation time.
 };
 
 inline SerialRecord serial_record(View records, std::size_t index) {
@@ -74,27 +75,27 @@ inline void append_serial_record(Bytes& records, const SerialRecord& record) {
                                      (record.timed ? 8u : 0u)));
 }
 
-/// Views into the bytes that it was opened from. A default one stands for a key that holds nothing.
+/// A decoded entry, whose views point into the encoded bytes. A default value stands for a key without an entry.
 struct SerialEntry {
-    /// Far above any clock, and far below an overflow.
+    /// The limit for times, rounds and steps. It is far above any clock, and far below an overflow.
     static constexpr std::int64_t number_max = std::int64_t{1} << 62;
 
-    SerialBallot ballot;     ///< under which it was stored
-    std::uint64_t step = 0;  ///< orders the entries of one ballot
+    SerialBallot ballot;     ///< The ballot under which the entry was stored.
+    std::uint64_t step = 0;  ///< Orders the entries of one ballot.
     bool has_value = false;
     View value;
     WallTime time{0};
     WallTime expires{0};
-    std::uint64_t writer = 0;      ///< the node of its dot
-    WallTime forgotten{0};         ///< of the latest request id whose record is gone
-    WallTime forgotten_repeat{0};  ///< the same of records that were `repeated`
+    std::uint64_t writer = 0;      ///< The node field of the version's dot.
+    WallTime forgotten{0};         ///< The time of the latest request ID whose record has been dropped.
+    WallTime forgotten_repeat{0};  ///< Like `forgotten`, but only for records that were `repeated`.
     View records;
 
     std::size_t record_count() const { return records.size() / SerialRecord::bytes; }
     Dot dot() const { return Dot{Actor{NodeId{writer}, 0, 0}, static_cast<std::uint64_t>(time.us)}; }
-    /// Whether it shows nothing by then, or never did.
+    /// Whether the entry is a tombstone or has expired by `now`.
     bool is_over(WallTime now) const { return !has_value || (expires.us != 0 && expires <= now); }
-    /// The latest time that it speaks of. Once it is over, a purge up to a later one loses nothing.
+    /// Returns the latest time that the entry mentions. Once is_over() holds, a purge up to a later time loses nothing.
     WallTime last_time() const {
         WallTime out = std::max({time, expires, forgotten});
         for (std::size_t i = 0; i < record_count(); ++i)
@@ -104,7 +105,7 @@ struct SerialEntry {
     }
 };
 
-/// Nothing if the bytes are not exactly what write_serial() makes.
+/// Decodes an entry. Returns nothing unless the bytes are exactly what write_serial() produces.
 inline std::optional<SerialEntry> open_serial(View entry) {
     EntryWalk walk(entry);
     StoredVersion version;
@@ -138,7 +139,7 @@ inline std::optional<SerialEntry> open_serial(View entry) {
     return out;
 }
 
-/// Its time is above 1 and its writer not 0.
+/// Encodes an entry, whose `time` must be above 1 and whose `writer` must not be 0.
 inline Bytes write_serial(const SerialEntry& entry) {
     Bytes extra;
     extra.reserve(54 + entry.records.size());
@@ -162,7 +163,7 @@ inline Bytes write_serial(const SerialEntry& entry) {
     return write_single(serial_head, version);
 }
 
-/// Whether `a` gives way to `b`.
+/// Whether `b` supersedes `a`.
 inline bool is_earlier(const SerialEntry& a, const SerialEntry& b) {
     return std::tie(a.ballot, a.step) < std::tie(b.ballot, b.step);
 }

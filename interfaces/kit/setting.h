@@ -1,8 +1,9 @@
-// What people can set of a table or a cluster, described once: a row names a member, says since when it is there, and
-// what it is for.
+// Describes each setting of a table or cluster in one place. A row gives the setting's name, its member, the release
+// that introduced it and its help text.
 //
-// From the rows follow the options of the command line and their help, what calls, exports and the agreed state carry,
-// JSON and the manual (setting_text.h). A new setting is a member and a row; a new type of setting is a Form.
+// The command-line options and their help, the fields of calls, exports and the cluster metadata, the JSON and the
+// manual are all derived from the rows (setting_text.h). A new setting needs a member and a row, and a new type of
+// setting needs a Form.
 #pragma once
 
 #include <cstdint>
@@ -17,21 +18,21 @@
 
 namespace ashlar::kit {
 
-/// Sorted, each once.
+/// A sorted list of unique names.
 using Names = std::vector<std::string>;
-/// A size, which people write with a unit: 20GiB.
+/// A size, which users write with a unit, such as 20GiB.
 using ByteCount = std::uint64_t;
-/// Values of settings as people type them, by the names of their rows.
+/// The values of settings as users type them, by setting name.
 using SettingTexts = std::map<std::string, std::string>;
 
-/// Settings of later releases are stored and sent as texts by name; these and older ones have fields of their own.
+/// Settings up to this release have fields of their own. Later ones are stored and sent as pairs of name and text.
 inline constexpr std::uint32_t last_with_fields = 300;
 
-/// When a setting may be said, and where it goes along.
+/// When a setting may be set, and whether exports include it.
 enum class Use : std::uint8_t {
     any,
-    fixed,    ///< only when the table is made
-    local,    ///< it means nothing in another cluster, so no export has it
+    fixed,    ///< It can be set only when the table is created.
+    local,    ///< It has no meaning in another cluster, so exports omit it.
     derived,  ///< The cluster maintains it. Users neither set nor see it.
     obsolete  ///< It has no effect, and is accepted and stored only for the sake of earlier releases.
 };
@@ -40,18 +41,19 @@ template <class Owner>
 struct Setting {
     using Member = std::variant<bool Owner::*, std::uint32_t Owner::*, ByteCount Owner::*, std::string Owner::*,
                                 Duration Owner::*, Consistency Owner::*, Replication Owner::*, Names Owner::*>;
-    View name;            ///< as on a command line: "blind-puts"
-    Member member;        ///< its default is the member's
-    std::uint32_t since;  ///< the release that came with it: 300 is 0.3.0
+    View name;            ///< The name on the command line, such as "blind-puts".
+    Member member;        ///< The member's initial value is the setting's default.
+    std::uint32_t since;  ///< The release that introduced the setting; 300 is 0.3.0.
     View about;
-    std::uint32_t most = std::numeric_limits<std::uint32_t>::max();  ///< of a number: itself; of a list: how many
+    /// The maximum value of a number, or the maximum length of a list.
+    std::uint32_t most = std::numeric_limits<std::uint32_t>::max();
     Use use = Use::any;
 
     bool is_switch() const { return std::holds_alternative<bool Owner::*>(member); }
     bool is_list() const { return std::holds_alternative<Names Owner::*>(member); }
     bool is_fixed() const { return use == Use::fixed || use == Use::obsolete || use == Use::derived; }
     bool is_local() const { return use == Use::local || use == Use::obsolete || use == Use::derived; }
-    /// Calls act(value) with what it is in `owner`.
+    /// Calls act(value) with the setting's value in `owner`.
     auto with(auto& owner, auto act) const {
         return std::visit([&](auto at) { return act(owner.*at); }, member);
     }
@@ -61,14 +63,14 @@ struct Setting {
     }
 };
 
-/// Takes the place of any value.
+/// Converts to any type, so that member_count() can initialise any member.
 struct Anything {
     template <class T>
     constexpr operator T() const noexcept {  // NOLINT(google-explicit-constructor)
         return T();
     }
 };
-/// To see that each member has a row.
+/// Counts the members of a struct, so that a static_assert can check that each has a row.
 template <class Owner, class... Some>
 consteval std::size_t member_count() {
     if constexpr (requires { Owner{Some{}..., Anything{}}; })

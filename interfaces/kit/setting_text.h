@@ -1,6 +1,7 @@
-// The values of settings as texts and as JSON. Every value has one text, which reads back as the same.
+// Converts the values of settings to and from text, and to JSON. Every value has one canonical text, which parses back
+// to the same value.
 //
-// The agreed state has these texts, so they are a format: whoever changes how a value is written changes bytes.
+// The cluster metadata stores these texts, so a change to how a value is written is a change of the stored format.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +24,7 @@ inline bool read_count(View text, std::uint32_t most, std::uint32_t& out) {
     return bad == std::errc{} && end == text.data() + text.size() && out <= most;
 }
 
-/// What stands between the commas, without spaces around it. None of an empty text.
+/// Splits a text at its commas, and trims the spaces around each part. An empty text has no parts.
 inline std::vector<View> comma_parts(View text) {
     std::vector<View> out;
     for (std::size_t at = 0; !text.empty() && at <= text.size();) {
@@ -39,14 +40,15 @@ inline std::vector<View> comma_parts(View text) {
 /// X.509 allows 64 characters in a common name, each of up to four bytes.
 inline constexpr std::size_t name_bytes_max = 256;
 
-/// Whether it can stand in a list of names.
+/// Whether the name is valid in a list of names.
 inline bool is_name(View name) {
     const auto is_odd = [](char c) { return c == ',' || static_cast<unsigned char>(c) < ' ' || c == '\x7f'; };
     return !name.empty() && name.size() <= name_bytes_max && name.find_first_of("+- ") != 0 && !name.ends_with(' ') &&
            std::ranges::none_of(name, is_odd);
 }
 
-/// How a type is written and read. When read() fails, `out` may be anything, and wrong() ends the sentence about it.
+/// Parses and formats one type of setting. If read() fails, `out` is unspecified, and wrong() returns the end of the
+/// error message.
 template <class T>
 struct Form;
 
@@ -88,7 +90,7 @@ struct Form<std::string> {
 };
 template <>
 struct Form<Duration> {
-    /// A hundred years: far from an overflow in microseconds.
+    /// About a hundred years, which is far from an overflow in microseconds.
     static constexpr std::int64_t most_s = 3'200'000'000;
     static bool read(View text, std::uint32_t, Duration& out) {
         const auto whole = read_seconds(text);
@@ -149,7 +151,7 @@ struct Form<Replication> {
         return "is not a replica count of at most 1000, or a list of counts such as east=3,west=2";
     }
 };
-/// "ann,bob" is the whole list. "+ann,-bob" changes it, so that two who do so at once do not undo each other.
+/// "ann,bob" replaces the whole list. "+ann,-bob" edits it, so that concurrent changes do not undo each other.
 template <>
 struct Form<Names> {
     static bool read(View text, std::uint32_t most, Names& out) {
@@ -179,7 +181,7 @@ struct Form<Names> {
     }
 };
 
-/// nullptr: this version has none of that name.
+/// Returns nullptr if this version has no setting of that name.
 template <class Owner, std::size_t count>
 const Setting<Owner>* setting_named(const Setting<Owner> (&rows)[count], View name) {
     const auto* found = std::ranges::find(rows, name, &Setting<Owner>::name);
@@ -191,7 +193,7 @@ std::string text_of(const Setting<Owner>& row, const std::type_identity_t<Owner>
     return row.with(owner, []<class T>(const T& value) { return Form<T>::write(value); });
 }
 
-/// Of the settings that came after the release `after` and are not as usual.
+/// Returns the texts of the settings that are newer than the release `after` and differ from their defaults.
 template <class Owner, std::size_t count>
 SettingTexts texts_of(const Setting<Owner> (&rows)[count], const std::type_identity_t<Owner>& owner,
                       std::uint32_t after = last_with_fields) {
@@ -201,7 +203,7 @@ SettingTexts texts_of(const Setting<Owner> (&rows)[count], const std::type_ident
     return out;
 }
 
-/// The release that came with the newest setting that is not as usual; 0: there is none.
+/// Returns the release of the newest setting that differs from its default, or 0 if none does.
 template <class Owner, std::size_t count>
 std::uint32_t newest_setting(const Setting<Owner> (&rows)[count], const std::type_identity_t<Owner>& owner) {
     std::uint32_t out = 0;
@@ -210,7 +212,8 @@ std::uint32_t newest_setting(const Setting<Owner> (&rows)[count], const std::typ
     return out;
 }
 
-/// When it fails, `owner` may have some of them. `sign`: what stands before a name in the sentence about a mistake.
+/// Parses the texts into `owner`, which may be partly changed after a failure. `sign` precedes the setting's name in an
+/// error message.
 template <class Owner, std::size_t count>
 Result<void> apply_texts(const Setting<Owner> (&rows)[count], const SettingTexts& texts,
                          std::type_identity_t<Owner>& owner, View sign = {}) {
@@ -229,7 +232,7 @@ Result<void> apply_texts(const Setting<Owner> (&rows)[count], const SettingTexts
     return {};
 }
 
-/// "readers +web, ttl 1h", for people.
+/// Formats settings for a message, for example as "readers +web, ttl 1h".
 inline std::string listed(const SettingTexts& texts) {
     std::string out;
     for (const auto& [name, value] : texts)
@@ -237,7 +240,8 @@ inline std::string listed(const SettingTexts& texts) {
     return out;
 }
 
-/// Calls put(name, value) for each of its members in JSON: a bool, a number, a text, a list, or numbers by name.
+/// Calls put(name, value) for each JSON member of the setting. A value is a bool, a number, a string, a list or a map
+/// of numbers.
 template <class Owner, class Put>
 void json_of(const Setting<Owner>& row, const std::type_identity_t<Owner>& owner, Put put) {
     std::string name(row.name);

@@ -1,8 +1,8 @@
-// Walks that stop as soon as the beginning of a preference list is certain, instead of meeting every member.
+// Ring walks that stop as soon as the beginning of a preference list is certain, instead of visiting every member.
 //
-// The node reorders each data centre's part of a list so that machines take turns: the first node of each machine, then
-// the second of each, and so on. These walks go far enough that the replicas and the first fallback nodes are then the
-// same as after a complete walk. Pure, any thread.
+// The kernel reorders each data centre's part of a list so that machines take turns: the first node of each machine,
+// then the second of each, and so on. These walks go far enough that the replicas and the first fallback nodes are then
+// the same as after a complete walk. The code is pure, and may run on any thread.
 #pragma once
 
 #include <algorithm>
@@ -15,13 +15,14 @@
 
 namespace ashlar::kit {
 
-/// The node keeps at most this many fallback nodes of each data centre in a preference list.
+/// The kernel keeps at most this many fallback nodes of each data centre in a preference list.
 inline constexpr std::size_t fallback_nodes = 16;
 
 /// Indices into Ring::members.
 using MemberOrder = std::vector<std::size_t>;
 
-/// Lets the racks or the machines of each data centre take turns. It counts the members that can hold data.
+/// Orders the members of a data centre so that its racks or its machines take turns. Only members that can hold data
+/// count.
 class Turns {
 public:
     /// `group` has the number of each member's rack or machine, and `groups` is the count of those numbers.
@@ -33,8 +34,8 @@ public:
         }
     }
 
-    /// Takes the beginning of an order of one data centre's members, which must not be empty, and sorts it by turns.
-    /// Leaves out the members that a later one could still precede.
+    /// Sorts the members of one data centre that a walk has met so far by turns. `met` must not be empty. The result
+    /// leaves out the members that one met later could still precede.
     MemberOrder certain(const MemberOrder& met) const {
         std::vector<std::uint32_t> seen(groups_.size());
         std::vector<std::pair<std::uint32_t, std::size_t>> turns;
@@ -63,9 +64,9 @@ private:
     std::vector<Group> groups_;
 };
 
-/// Continues `walk` until the first `length` members of each data centre are certain, or all that it has. Returns the
-/// members of each data centre, with the data centres in the order in which they were met. With `by_racks`, the racks
-/// of a data centre take turns; otherwise its members are in clockwise order.
+/// Continues `walk` until the first `length` members of each data centre are certain, or all of them if it has fewer.
+/// Returns the members of each data centre, with the data centres in the order in which they were met. With `by_racks`,
+/// the racks of a data centre take turns; otherwise its members are in clockwise order.
 inline std::vector<MemberOrder> walk_datacentres(const Ring& ring, ClockwiseWalk& walk, std::size_t length,
                                                  bool by_racks) {
     const MemberSites sites(ring.members);
@@ -101,7 +102,7 @@ inline MemberOrder short_clockwise(const Ring& ring, Token token, std::uint32_t 
     ClockwiseWalk walk(ring, token);
     walk.extend(replicas + fallback_nodes);
     if (walk.is_complete()) return walk.met();
-    // If no machine occurs twice, the node will not reorder these members.
+    // If no machine occurs twice, the kernel will not reorder these members.
     std::vector<std::uint32_t> machines;
     for (const std::size_t member : walk.met())
         if (ring.members[member].machine != 0) machines.push_back(ring.members[member].machine);

@@ -1,8 +1,8 @@
-// The usual entry, read in one pass: one version, and a context that is a short version vector.
+// A fast parser for the most common entry, which has one version and a short version vector as its context.
 //
-// A replica looks at each write five times, and EntryWalk (kit/entry.h), which knows every entry, takes three times as
-// long. What is accepted here is canonical, and EntryWalk would read the same. Of all other bytes this says nothing:
-// ask EntryWalk then. Plain values, any thread.
+// A replica parses each write five times, and the general EntryWalk (kit/entry.h) takes three times as long. An entry
+// that this parser accepts is canonical, and EntryWalk would read it in the same way. A rejected entry may still be
+// valid, so fall back to EntryWalk. The class may be used on any thread.
 #pragma once
 
 #include <cstddef>
@@ -18,13 +18,14 @@ public:
         ok_ = read_head() && read_context() && read_version();
     }
 
-    /// Nothing below may be asked without it.
+    /// Whether the entry was accepted. The other methods may be called only if it was.
     bool ok() const { return ok_; }
     const EntryHead& head() const { return head_; }
     bool is_value() const { return (flags_ & 3) == static_cast<unsigned>(VersionKind::value); }
     bool names_request() const { return (flags_ & has_request) != 0; }
 
-    /// Whether this has seen all that `older` has, which has not seen this version. Then it is their join.
+    /// Whether this entry has seen everything in `older`, and `older` has not seen this version. This entry is then
+    /// their join.
     bool succeeds(const SingleVersion& older) const {
         std::size_t mine = 0;
         for (std::size_t theirs = 0; theirs < older.actors_; ++theirs, ++mine) {
@@ -40,7 +41,7 @@ private:
     static constexpr std::size_t actors_max = 8;
     static constexpr unsigned has_expiry = 4, has_request = 8;
     struct Seen {
-        std::uint64_t node, life;  ///< life: the incarnation, then the slice
+        std::uint64_t node, life;  ///< `life` holds the incarnation in its high half and the slice in its low half.
         std::uint64_t base;
         bool is_before(const Seen& other) const { return node != other.node ? node < other.node : life < other.life; }
     };
@@ -53,7 +54,7 @@ private:
         at_ += sizeof out;
         return true;
     }
-    /// In its shortest form, and of at most nine bytes: so it is no more than counter_max.
+    /// Reads a varint that is in its shortest form and has at most nine bytes, so that it cannot exceed counter_max.
     [[gnu::always_inline]] bool varint(std::uint64_t& out) {
         std::uint64_t value = 0;
         const char* at = at_;
@@ -70,7 +71,8 @@ private:
     bool byte_is(std::uint8_t expected) { return at_ != end_ && static_cast<std::uint8_t>(*at_++) == expected; }
 
     bool read_head() { return byte_is(entry_format) && fixed(head_.tag) && head_.tag != 0 && fixed(head_.format); }
-    /// No dots above a base, and no past, whose actor has node 0.
+    /// Accepts only a plain version vector, without dots above a base and without the node 0 that summarises retired
+    /// actors.
     bool read_context() {
         if (!fixed(actors_) || actors_ > actors_max) return false;
         for (std::size_t i = 0; i < actors_; ++i) {
@@ -84,7 +86,7 @@ private:
         }
         return true;
     }
-    /// A value or a removal, without `extra`.
+    /// Accepts only a single value or tombstone without `extra`.
     bool read_version() {
         if (!byte_is(1) || !fixed(writer_) || writer_ >= actors_) return false;
         if (!varint(counter_) || counter_ == 0 || counter_ > seen_[writer_].base) return false;
@@ -105,7 +107,7 @@ private:
     Seen seen_[actors_max];
     std::uint64_t counter_ = 0;
     std::uint8_t actors_ = 0;
-    std::uint8_t writer_ = 0;  ///< index in seen_
+    std::uint8_t writer_ = 0;  ///< An index into seen_.
     std::uint8_t flags_ = 0;
     bool ok_ = false;
 };

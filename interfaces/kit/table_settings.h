@@ -1,4 +1,4 @@
-// All that can be set of a table. A new setting is a member and a row here, and the place where it acts.
+// The settings of a table. To add a setting, add a member and a row here, and enforce it where it applies.
 #pragma once
 
 #include <iterator>
@@ -33,7 +33,7 @@ struct TableSettings {
     bool operator==(const TableSettings&) const = default;
 };
 
-/// The bytes of 100 and 300 are in the order of the rows (docs/internals/disk.md).
+/// The settings of formats 100 and 300 are stored in the order of these rows (docs/internals/disk.md).
 inline constexpr Setting<TableSettings> table_settings[] = {
     {"replicas", &TableSettings::replication, 100,
      "Replication factor: a number, or one per data centre (east=3,west=2). Changing it moves data"},
@@ -79,7 +79,8 @@ inline constexpr View mirror_records_table = "ashlar-mirrors";
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");
 
-/// What is not said of a new table: the node that makes it fills in its defaults.
+/// Returns the settings of a new table for which nothing was specified. The node that creates it fills in its own
+/// defaults.
 inline TableSettings unsaid_table() {
     TableSettings out;
     out.replication.replicas = 0;

@@ -1,6 +1,6 @@
-// A failure detector with fixed time-outs: a node that is not heard for a while is suspect, then down.
+// A failure detector with fixed time-outs. A node that stays silent becomes suspect, and later down.
 //
-// The contract is ashlar/failure_detector.h; kit/watched.h keeps what is known of each node.
+// The contract is ashlar/failure_detector.h, and kit/watched.h tracks what is known about each node.
 #include <algorithm>
 #include <array>
 #include <map>
@@ -68,7 +68,7 @@ private:
     static constexpr Duration slow_after = seconds(1);
     static constexpr Duration probe_every = seconds(1);
 
-    /// When the silence, or a connection that keeps failing, makes this peer suspect.
+    /// Returns the time at which silence, or a connection that keeps failing, makes this peer suspect.
     Instant suspect_from(const kit::Watched& peer, Instant now) const {
         const Instant silent = peer.said.heard() + suspect_after_;
         return std::min(silent, peer.said.shut(suspect_after_, now).value_or(silent));

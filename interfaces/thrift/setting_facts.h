@@ -1,4 +1,4 @@
-// Settings as texts (kit/setting_text.h) to and from the lists that the admin API has for them.
+// Converts the texts of settings (kit/setting_text.h) to and from the lists of the admin API.
 #pragma once
 
 #include <vector>

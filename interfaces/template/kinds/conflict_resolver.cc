@@ -1,10 +1,11 @@
-// A conflict resolver that shows the greatest of concurrent values: for bids, scores and the latest dates.
+// A conflict resolver that shows the greatest of concurrent values. It suits bids, scores and latest dates.
 //
-// Concurrent writes are kept beside each other, and a reader sees the one whose bytes are the greatest. A put with the
-// context of a read replaces what was there, whether it was shown or not. So numbers need one length: "0980" and
-// "1250".
+// Concurrent writes are all kept, and a reader sees the one whose bytes compare greatest. A put with the context of a
+// read replaces all of them, including the hidden ones. Values are compared as bytes, so numbers must have the same
+// length, as in "0980" and "1250".
 //
-// The contract is ashlar/conflict_resolver.h. kit/resolve.h keeps its laws here; this file only chooses what is shown.
+// The contract is ashlar/conflict_resolver.h. kit/resolve.h implements its rules, and this file only chooses what is
+// shown.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -55,7 +56,7 @@ private:
         reading.values = 1;
     }
 
-    /// Stands before every entry. Raise the number when you change what is stored.
+    /// The header of every entry. Raise the format number when you change what is stored.
     kit::EntryHead head_{kit::resolver_tag(name), 1};
 };
 

@@ -1,8 +1,8 @@
-// A partitioner that keeps keys with one prefix together: what stands before the first ':' decides where a key lies.
+// A partitioner that keeps keys with one prefix together. The part before the first ':' decides where a key is stored.
 //
-// So "shop-7:cart" and "shop-7:address" have the same owners and lie side by side in a scan. A key without a ':' counts
-// as a whole. Each node has 128 places on the ring for each unit of its capacity, and owns what lies from there up to
-// the next place: a node that joins or leaves moves its own share only.
+// "shop-7:cart" and "shop-7:address" therefore have the same replicas, and are adjacent in a scan. A key without a ':'
+// is hashed as a whole. Each node has 128 virtual nodes on the ring for each unit of its capacity, and owns the tokens
+// from each of them up to the next. A node that joins or leaves moves only its own share of the data.
 //
 // The contract is ashlar/partitioner.h.
 #include <algorithm>
@@ -45,7 +45,7 @@ public:
         });
         const auto same_place = [](const Claim& a, const Claim& b) { return a.first == b.first; };
         ring.claims.erase(std::unique(ring.claims.begin(), ring.claims.end(), same_place), ring.claims.end());
-        // The circle is covered from 0: the last place goes round to the first.
+        // The claims must begin at token 0, so the last virtual node's range wraps around to the first.
         if (ring.claims.front().first != 0) ring.claims.insert(ring.claims.begin(), {0, ring.claims.back().owner});
         return ring;
     }

@@ -1,8 +1,8 @@
 // A replicator that puts the replicas of a key on different racks, wherever the partitioner has placed the claims.
 //
-// From the claim of the key it goes round the ring: first to a node of each rack, then to the others. So a key is lost
-// with a rack only if there are fewer racks than replicas. It takes one number of replicas, for all data centres
-// together.
+// It walks clockwise from the key's claim, and chooses one node of each rack before any others. The loss of a rack
+// therefore takes two replicas of a key only if there are fewer racks than replicas. It accepts a single replica count,
+// for all data centres together.
 //
 // The contract is ashlar/replicator.h.
 #include <algorithm>

@@ -1,10 +1,11 @@
-// A storage engine that keeps a sorted map in memory: for small tables that another node can fill again.
+// A storage engine that keeps a sorted map in memory. It suits small tables that other nodes can rebuild.
 //
-// Everything happens on the loop, so nothing needs a lock. A snapshot shares the map; the first write behind it copies
-// the map, so this is for some ten thousand entries. Nothing is on the disk, and a start begins with nothing.
+// All changes happen on the event loop, so nothing needs a lock. A snapshot shares the map, and the first write after
+// it copies the map, which limits this engine to some ten thousand entries. Nothing is stored on disk, so the engine is
+// empty after every start.
 //
-// The contract is ashlar/storage_engine.h. An engine that writes files does so through host.disk(), in the run() of its
-// works, and says `persistent`: then the suite also cuts the power at each call.
+// The contract is ashlar/storage_engine.h. An engine that writes files does so through host.disk(), in Work::run(), and
+// declares the capability `persistent`. The contract suite then also cuts the power at every disk call.
 #include <array>
 #include <atomic>
 #include <map>
@@ -97,7 +98,7 @@ public:
     SortedMap(Host& host, std::uint64_t capacity_bytes) : joiner_(host.joiner()), capacity_bytes_(capacity_bytes) {}
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
-        Entries made;  // all of the batch, or nothing
+        Entries made;  // The batch is applied completely or not at all.
         std::uint64_t more = 0;
         for (const Write& write : batch) {
             const auto again = made.find(write.key);
@@ -122,7 +123,7 @@ public:
         return std::make_shared<MapSnapshot>(entries_, alive_);
     }
 
-    /// Each permission to forget is followed by one walk over all entries; without one, expired values stay.
+    /// Scans all entries once after each purge permit. Without a permit, expired values stay.
     std::unique_ptr<Work> maintain(std::uint64_t, WallTime now) noexcept override {
         if (allowed_.empty() || alive_.use_count() > 1) return nullptr;
         return std::make_unique<CleanUp>(*this, now);
@@ -152,7 +153,7 @@ public:
     }
 
 private:
-    /// run() is called on another thread, so the map is walked in finish().
+    /// run() is called on another thread, so the map is scanned in finish().
     class CleanUp final : public Work {
     public:
         CleanUp(SortedMap& engine, WallTime now) : engine_(engine), now_(now) {}
@@ -172,10 +173,11 @@ private:
         Result<void> finish() noexcept override { return {}; }
     };
 
-    /// An empty entry takes the key away.
+    /// Stores an entry. An empty entry removes the key.
     void put(const Key& key, Bytes entry) {
         if (entries_.use_count() > 1) entries_ = std::make_shared<Entries>(*entries_);
-        std::atomic_thread_fence(std::memory_order_acquire);  // whoever let go of a snapshot has read before
+        // Orders this write after the reads of any thread that has released a snapshot.
+        std::atomic_thread_fence(std::memory_order_acquire);
         const auto held = entries_->find(key);
         if (held != entries_->end()) {
             bytes_ -= key.key.size() + held->second.size();
@@ -191,7 +193,7 @@ private:
     }
 
     Result<void> clean_up(WallTime now) {
-        if (alive_.use_count() > 1) return {};  // a snapshot was taken meanwhile: later
+        if (alive_.use_count() > 1) return {};  // A snapshot was taken meanwhile, so try again later.
         const std::vector<Retirement> allowed = std::move(allowed_);
         allowed_.clear();
         std::vector<std::pair<Key, Bytes>> changed;
@@ -210,8 +212,8 @@ private:
     const Joiner& joiner_;
     std::uint64_t capacity_bytes_;
     std::shared_ptr<Entries> entries_ = std::make_shared<Entries>();
-    std::shared_ptr<const void> alive_ = std::make_shared<char>();  ///< held by each snapshot
-    std::vector<Retirement> allowed_;                               ///< which tombstones may leave
+    std::shared_ptr<const void> alive_ = std::make_shared<char>();  ///< Each snapshot holds a reference.
+    std::vector<Retirement> allowed_;                               ///< The permits to purge tombstones.
     std::uint64_t bytes_ = 0;
     Sequence applied_ = 0;
 };

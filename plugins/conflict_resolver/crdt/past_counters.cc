@@ -9,13 +9,14 @@
 namespace ashlar::crdt {
 namespace {
 
-/// A map keeps its counters apart from one that is the whole value. No node has the id 0.
+/// The dot includes the facet, because the counters in a map are separate from a counter that is the whole value. No
+/// real node has the ID 0.
 Dot dot_of_sum(Facet facet, std::uint64_t epoch) {
     return Dot{Actor{NodeId{0}, static_cast<std::uint32_t>(facet), static_cast<std::uint32_t>(epoch - 1)}, 1};
 }
 
 struct Sum {
-    std::map<View, std::int64_t> amounts;  ///< by path
+    std::map<View, std::int64_t> amounts;  ///< By path.
     WallTime wall{0};
 };
 

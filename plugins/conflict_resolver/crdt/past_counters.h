@@ -1,18 +1,18 @@
-// One amount for all that nodes added to a counter before an epoch, so that a counter does not grow with every node
-// that comes and goes.
+// Folds the amounts that nodes added to a counter before an epoch into one sum, so that a counter does not grow with
+// every node that joins and leaves.
 //
-// The sum is a version of its own, by an actor that no node is, of the last epoch that it sums up. The context beside
-// it has seen all versions of these epochs (kit/context.h). So the sum replaces the amounts that it was made of,
-// wherever they meet, and a later sum replaces it. Every owner makes the same version, since all hold the same past
-// amounts. The join needs no rule for it. Pure.
+// The sum is a version of its own. Its actor belongs to no node, and names the last epoch that it covers. The entry's
+// context has seen all versions of those epochs (kit/context.h), so the sum supersedes the amounts that it was made of
+// in any join, and a later sum supersedes it. Every replica creates the same version, because all of them hold the same
+// past amounts. The join therefore needs no special rule.
 #pragma once
 
 #include "state.h"
 
 namespace ashlar::crdt {
 
-/// Puts past amounts together. False, and nothing changed, where a sum would leave the range of 64 bits: then the
-/// context must not say either that the past is seen.
+/// Replaces the amounts from before `epoch` with their sums. Returns false, and changes nothing, if a sum would
+/// overflow 64 bits. The context must then not mark those epochs as seen either.
 bool sum_past(State& state, std::uint64_t epoch);
 
 }  // namespace ashlar::crdt

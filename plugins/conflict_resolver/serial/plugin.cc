@@ -16,8 +16,8 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 }  // namespace
 
-// Not cluster_affecting: nodes of 0.6.0 accept only nodes that name the same such plugins as they do. No table has this
-// resolver until all members have it.
+// The plugin is not cluster_affecting, because nodes of 0.6.0 accept only peers with the same set of such plugins. No
+// table can use this resolver until all members have it.
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "serial", "1.0.0",
               "Makes a table linearizable and supports compare-and-set. Requires a majority of the replicas.",
               ashlar::deterministic, settings, make)

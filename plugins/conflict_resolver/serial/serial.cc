@@ -29,7 +29,8 @@ Result<Bytes> Serial::join(View a, View b) const noexcept {
     if (!right) return refuse(b);
     if (kit::is_earlier(*left, *right)) return Bytes(b);
     if (kit::is_earlier(*right, *left)) return Bytes(a);
-    // One leader makes one entry in a step. With bytes of a broken peer the outcome is at least the same everywhere.
+    // A leader creates only one entry for each step. If a faulty peer sends another, all replicas still choose the same
+    // one.
     return Bytes(std::max(a, b));
 }
 

@@ -1,9 +1,10 @@
-// One version per key, in the order that the key's leader has given: of two entries the one with the higher ballot
-// stays, and under one ballot the later step.
+// Keeps one version per key, in the order that the key's leader has assigned. A join keeps the entry with the higher
+// ballot, and within one ballot the entry with the later step.
 //
-// The nodes do the rest (kernel/core/request/serial): they make the entries, and end values whose time is up by a
-// write. So settle() never turns a value into a tombstone, as other resolvers do: a replica with a fast clock would
-// then hold something that no majority has stored. Pure, any thread, no state.
+// The kernel does the rest (kernel/core/request/serial). It creates the entries, and expires a value by writing a
+// tombstone. Unlike in other resolvers, settle() therefore never turns a value into a tombstone, because a replica with
+// a fast clock would then hold something that no majority has stored. The class has no state, and may be used on any
+// thread.
 #pragma once
 
 #include "ashlar/conflict_resolver.h"
@@ -13,8 +14,8 @@ namespace ashlar::serial {
 class Serial final : public ConflictResolver {
 public:
     bool needs_held(const Change&) const noexcept override { return true; }
-    /// Only a leader may change an entry, and it needs no resolver for that. So this fails, but for a remove of
-    /// nothing, by which nodes learn the format.
+    /// Always fails, because only a leader may change an entry and it needs no resolver for that. The exception is a
+    /// remove of an absent key, from which a node learns the format of the entries.
     Result<Bytes> update(View held, const Change& change) const noexcept override;
     Result<Bytes> join(View a, View b) const noexcept override;
     Result<void> read(View entry, WallTime now, Reading& reading) const noexcept override;

@@ -13,7 +13,8 @@ namespace {
 constexpr std::uint64_t whole = 1u << 20;
 constexpr std::size_t exchange_reach = 8;
 
-/// What each claim carries, requests and bytes alike, in units that sum up to about a million.
+/// Returns the weight of each claim. Requests and bytes count equally, and each is scaled to a total of at most about a
+/// million.
 std::vector<std::uint64_t> weights_of(std::span<const ClaimLoad> loads) {
     std::uint64_t requests = 0, bytes = 0;
     for (const ClaimLoad& load : loads) {
@@ -54,10 +55,11 @@ public:
 
 private:
     struct Step {
-        std::size_t claim = 0;  ///< of who gives
-        std::size_t back = 0;   ///< the taker's, for it; the same claim: none
+        std::size_t claim = 0;  ///< The claim that the busiest member gives away.
+        std::size_t back = 0;   ///< The claim that the taker gives in return, or `claim` if there is none.
         std::uint32_t taker = nobody;
-        std::uint64_t busier = 0;  ///< of the two, in thousandths of its share
+        /// The load of the busier of the two members afterwards, in thousandths of its share.
+        std::uint64_t busier = 0;
     };
 
     std::uint64_t busy(std::uint32_t member, std::uint64_t load) const { return load * 1000 / (share_[member] + 1); }
@@ -79,7 +81,7 @@ private:
         return true;
     }
 
-    /// With a near claim: where a window takes up most members, only neighbours can change places.
+    /// Looks for an exchange with a nearby claim. If a window includes most members, only neighbours can change places.
     void find_exchange(std::size_t claim, Step& best) {
         const std::size_t most = std::min<std::size_t>(exchange_reach, (owners_.size() - 1) / 2);
         for (std::size_t d = 1; d <= most; ++d) {
@@ -108,11 +110,12 @@ private:
         return is_good(before, after, weights_[claim]);
     }
 
-    /// How an owner stands among its neighbours.
+    /// How well the owner of a claim fits among the neighbouring claims.
     struct Fit {
         std::uint64_t misfit = 0;
-        std::uint64_t crowded = 0;  ///< neighbours in the same rack that are other nodes
-        /// The most that the partitions carry in which it stands twice: there the load is another's.
+        std::uint64_t crowded = 0;  ///< The neighbours that are other nodes in the same rack.
+        /// An upper bound on the load of the partitions in whose window the owner appears twice. That load goes to
+        /// another node.
         std::uint64_t shared = 0;
         Fit operator+(const Fit& other) const {
             return {misfit + other.misfit, crowded + other.crowded, shared + other.shared};
@@ -158,13 +161,13 @@ private:
 
     Owners& owners_;
     Neighbours near_;
-    bool may_repeat_ = false;                     ///< nothing else helps any more
-    std::vector<std::uint64_t> weights_;          ///< per claim
-    std::vector<std::vector<std::size_t>> held_;  ///< per member: its claims
-    std::vector<std::uint64_t> load_;             ///< per member
-    std::vector<std::uint64_t> share_;            ///< per member: what it should carry
-    std::vector<std::uint32_t> quota_;            ///< per member: claims by capacity alone
-    std::size_t tries_ = std::size_t{1} << 26;    ///< bounds the search: about a second in the worst case
+    bool may_repeat_ = false;                     ///< Set once nothing else helps.
+    std::vector<std::uint64_t> weights_;          ///< By claim.
+    std::vector<std::vector<std::size_t>> held_;  ///< The claims of each member.
+    std::vector<std::uint64_t> load_;             ///< By member.
+    std::vector<std::uint64_t> share_;            ///< The load that each member should carry.
+    std::vector<std::uint32_t> quota_;            ///< The number of claims that each member's capacity entitles it to.
+    std::size_t tries_ = std::size_t{1} << 26;    ///< Bounds the search to about a second in the worst case.
 };
 
 }  // namespace

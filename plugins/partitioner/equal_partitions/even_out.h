@@ -1,10 +1,10 @@
-// Moves claims off members that are busier than their share of the capacity, by measured loads.
+// Moves claims away from members whose measured load exceeds their share of the capacity.
 //
-// The busiest member gives a claim, or exchanges it for a near one, each time so that the busier of the two has least;
-// so a few hot claims move rather than many cold ones. It ends when nobody has more than a twentieth above its share.
-// Cold claims hold as much data as hot ones, so nobody gets further than a quarter from the number that its capacity
-// entitles it to. Racks are no worse apart. A node repeats within the window only if nothing else helps, and where
-// little load is. Pure.
+// The busiest member repeatedly gives away a claim, or exchanges it for a nearby one. Each step minimises the load of
+// the busier of the two members, so a few hot claims move rather than many cold ones. The search ends when no member is
+// more than 5% above its share. Cold claims hold as much data as hot ones, so every member stays within 25% of the
+// number of claims that its capacity entitles it to. The spread over racks never gets worse. A node appears twice
+// within the window only if nothing else helps, and only where the load is low.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace ashlar::equal_partitions {
 
-/// `loads`: one for each claim.
+/// `loads` has one element for each claim.
 void even_out(Owners& owners, std::span<const ClaimLoad> loads, std::span<const Member> members, std::uint32_t window);
 
 }  // namespace ashlar::equal_partitions

@@ -52,7 +52,7 @@ void Holdings::count_in(Effect& effect, const Replicas& replicas, std::int64_t p
     }
 }
 
-/// Goes backwards from the end of the handover until it makes no difference any more.
+/// Walks backwards from the end of the handover until the replicas before and after it are the same.
 Effect Holdings::effect_of(const Handover& handover) const {
     Effect out;
     Replicas before = replicas_of(handover.end, {}), after = replicas_of(handover.end, handover);

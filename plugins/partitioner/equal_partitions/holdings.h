@@ -1,5 +1,5 @@
 // Counts the replicas that each member holds if a partition is stored on the next distinct owners clockwise, and
-// predicts how the counts change when some claims get another owner. Pure.
+// predicts how the counts change when some claims get another owner.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,8 @@ struct Handover {
 };
 
 struct Effect {
-    std::vector<std::pair<std::uint32_t, std::int64_t>> changes;  ///< members, with the replicas that each gains
+    /// Pairs of a member and the number of replicas that it gains.
+    std::vector<std::pair<std::uint32_t, std::int64_t>> changes;
     /// How many more pairs of replicas share a rack, and how many more share a data centre.
     std::int64_t same_rack = 0, same_datacentre = 0;
 

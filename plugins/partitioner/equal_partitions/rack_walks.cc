@@ -25,14 +25,15 @@ public:
         std::vector<std::size_t> poor;
         for (std::size_t p = 0; p < owners_.size(); ++p)
             if (racks_from(p) < best) poor.push_back(p);
-        // More are no matter of the wrap: racks of unequal size cannot all take part in every walk.
+        // So many poorly spread partitions are not caused by the wrap-around, but by racks of unequal size, which no
+        // exchange can fix.
         if (poor.size() > 4 * replicas_) return;
         for (const std::size_t p : poor)
-            if (racks_from(p) < best) mend(p);
+            if (racks_from(p) < best) improve(p);
     }
 
 private:
-    /// Where the first partitions of the next different nodes are.
+    /// Returns the first partition of each of the next distinct owners, one for each replica.
     std::vector<std::size_t> walk(std::size_t partition) const {
         std::vector<std::size_t> out;
         for (std::size_t d = 0; d < owners_.size() && out.size() < replicas_; ++d) {
@@ -47,7 +48,7 @@ private:
         for (const std::size_t at : walk(partition)) met.insert(rack_[owners_[at]]);
         return met.size();
     }
-    /// Of all walks that may come by here.
+    /// Returns the total number of racks in all walks that may pass this partition.
     std::size_t racks_around(std::size_t partition) const {
         const std::size_t reach = std::min<std::size_t>(std::size_t{3} * replicas_, owners_.size());
         std::size_t out = 0;
@@ -55,7 +56,7 @@ private:
         return out;
     }
 
-    void mend(std::size_t partition) {
+    void improve(std::size_t partition) {
         const std::vector<std::size_t> met = walk(partition);
         for (const bool may_move_more : {false, true})
             for (const std::size_t first : met)
@@ -65,7 +66,7 @@ private:
                         return;
     }
 
-    /// Gives the partition to another node of the same rack, for one of that node's.
+    /// Gives the partition to another node of the same rack, in exchange for one of that node's partitions.
     bool exchange(std::size_t partition, std::uint32_t taker, bool may_move_more) {
         for (std::size_t i = 1; i < owners_.size() && tries_ > 0; ++i) {
             const std::size_t other = (partition + i) % owners_.size();
@@ -88,9 +89,10 @@ private:
     Owners& owners_;
     const Owners& before_;
     std::size_t replicas_;
-    std::vector<std::uint32_t> rack_;           ///< racks_of the members
-    std::size_t racks_ = 0;                     ///< that can hold data
-    std::size_t tries_ = std::size_t{1} << 16;  ///< where nothing helps, as with one rack that is much larger
+    std::vector<std::uint32_t> rack_;  ///< The rack of each member.
+    std::size_t racks_ = 0;            ///< The number of racks that can hold data.
+    /// Bounds the search if nothing helps, as with one rack that is much larger than the others.
+    std::size_t tries_ = std::size_t{1} << 16;
 };
 
 }  // namespace

@@ -1,10 +1,11 @@
-// Spreads the replicas of each partition over racks where the racks do not divide the number of partitions.
+// Spreads the replicas of each partition over racks if the number of racks does not divide the number of partitions.
 //
-// Replicas are on the next different nodes clockwise. Three racks in turn leave two neighbours of one rack in a ring of
-// 1024 partitions. If these are two nodes, the loss of that rack takes two of three replicas; if both are the same
-// node, the next ones stand in the other racks. So nodes of one rack exchange partitions there.
+// Replicas are on the next distinct nodes clockwise. If three racks take turns in a ring of 1,024 partitions, two
+// neighbouring partitions end up in the same rack. If they belong to two nodes, the loss of that rack takes two of
+// three replicas. If they belong to one node, the following replicas are in the other racks. Nodes of the same rack
+// therefore exchange partitions at that place.
 //
-// Pure.
+// The code is pure.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,8 @@
 
 namespace ashlar::equal_partitions {
 
-/// `before`: who owned the partitions, or empty; an exchange that moves no more than without it is preferred.
+/// `before` has the previous owners of the partitions, or is empty. Exchanges that move no additional partition are
+/// preferred.
 void spread_walks(Owners& owners, const Owners& before, std::span<const Member> members, std::uint32_t replicas);
 
 }  // namespace ashlar::equal_partitions

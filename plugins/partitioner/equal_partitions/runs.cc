@@ -16,10 +16,10 @@ namespace {
 constexpr std::int64_t fraction = 16;
 /// A growing node considers the runs of the fullest owners among this many randomly drawn partitions.
 constexpr std::size_t partitions_drawn = 256, runs_considered = 32;
-/// A run that must move is offered to this many of the emptiest nodes, and as many in the rack of its owner.
+/// A run that must move is offered to this many of the emptiest nodes, and to as many in the rack of its owner.
 constexpr std::size_t takers_considered = 8;
 
-/// The members of the next ring, followed by those that leave, which have no capacity.
+/// Returns the members of the next ring, followed by the departing members with a capacity of 0.
 std::vector<Member> with_departed(const PlanRequest& request) {
     std::vector<Member> out(request.members.begin(), request.members.end());
     for (const Member& member : request.current->members) {
@@ -77,11 +77,11 @@ public:
 
 private:
     const Owners& owners() const { return holdings_.owners(); }
-    /// What a member holds, in thousandths of its fair share.
+    /// Returns what a member holds, in thousandths of its fair share.
     std::int64_t fullness(std::uint32_t member, std::int64_t gain = 0) const {
         return (holdings_.held(member) + gain) * fraction * 1000 / fair_[member];
     }
-    /// How much an effect adds to the squared deviations from the fair shares.
+    /// Returns how much an effect adds to the squared deviations from the fair shares.
     std::int64_t imbalance(const Effect& effect) const {
         std::int64_t sum = 0;
         for (const auto& [member, gain] : effect.changes)
@@ -90,7 +90,8 @@ private:
     }
 
     /// Returns for each member whether its capacity has grown (1) or shrunk (-1) relative to that of most others. Only
-    /// those take or give more than they must, so that a plan does not undo an earlier one that balanced the load.
+    /// such members take or give more than they must, so that a plan does not undo an earlier one that balanced the
+    /// load.
     std::vector<int> trends() const {
         std::vector<std::uint64_t> ratio(members_.size()), known;
         for (const std::uint32_t i : able_) {
@@ -188,7 +189,7 @@ private:
         return true;
     }
 
-    /// Lower scores are better. Returns nothing for a handover that must not be made.
+    /// Scores a handover, where lower is better. Returns nothing for a handover that must not be made.
     std::optional<std::pair<bool, std::int64_t>> judge(const Handover& handover, bool splits) const {
         const Effect effect = holdings_.effect_of(handover);
         const std::uint32_t taker = handover.taker;
@@ -208,11 +209,11 @@ private:
     const Ring& current_;
     const std::vector<Member> members_;
     Holdings holdings_;
-    std::vector<std::int64_t> fair_;  ///< by member
+    std::vector<std::int64_t> fair_;  ///< The fair share of each member.
     std::vector<std::uint32_t> able_;
     /// Whether a rack held data before this plan.
     std::vector<bool> old_racks_ = std::vector<bool>(members_.size());
-    /// Where the handovers of this plan ended, by taker.
+    /// For each member, the end of every range of partitions that this plan has handed to it.
     std::vector<std::vector<std::size_t>> ends_ = std::vector<std::vector<std::size_t>>(members_.size());
     std::uint64_t draws_ = 0;
 };

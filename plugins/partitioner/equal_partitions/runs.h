@@ -3,7 +3,7 @@
 // Doubling leaves runs of neighbouring partitions with one owner. A preference list skips the rest of a run, so the
 // data of a node is no longer proportional to its claims: the first claim of a run attracts far more than the others.
 // This planner therefore counts the replicas that each node holds, and hands over whole runs or parts of them until the
-// counts follow the capacities. Pure.
+// counts follow the capacities.
 #pragma once
 
 #include <cstdint>

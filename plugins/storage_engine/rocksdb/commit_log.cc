@@ -56,7 +56,8 @@ std::uint64_t CommitLog::bytes() const {
 Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
     const std::lock_guard file_lock(file_mutex_);
     if (!failure_) return failure_.error();
-    // A postponed change of the manifest may be all that stands for a log file that is gone from segments_.
+    // A log file that is gone from segments_ may be covered only by a postponed change of the manifest, so write those
+    // first.
     if (auto caught_up = metadata_.catch_up(); !caught_up) return caught_up.error();
     std::vector<std::shared_ptr<Segment>> segments;
     {
@@ -80,7 +81,7 @@ Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
         if (auto synced = segment->file->sync(); !synced)
             return (failure_ = fail(Code::io, synced.error().detail)).error();
         segment->is_synced = true;
-        (void)segment->file->seal();  // If this fails, the previous seal is still true.
+        (void)segment->file->seal();  // If this fails, the previous seal is still valid.
     }
     return extents;
 }

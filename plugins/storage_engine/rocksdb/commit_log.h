@@ -18,7 +18,7 @@
 
 namespace ashlar::rocks {
 
-/// The number of a log file, or 0 if the name is not that of a log file.
+/// Returns the number of a log file, or 0 if the name is not that of a log file.
 std::uint64_t log_number(const std::string& name);
 
 class CommitLog {
@@ -30,7 +30,7 @@ public:
 
     CommitLog(Disk& disk, DeferredDisk& metadata) : disk_(disk), metadata_(metadata) {}
 
-    /// Makes no file call.
+    /// Begins a log file in memory, without any call to the disk.
     std::unique_ptr<rocksdb::FSWritableFile> create(const std::string& name);
     std::uint64_t bytes() const;
 
@@ -42,9 +42,9 @@ public:
 private:
     struct Segment {
         std::string name;
-        Bytes buffer;                      ///< guarded by buffer_mutex_
-        std::uint64_t bytes = 0;           ///< guarded by buffer_mutex_
-        std::unique_ptr<SealedFile> file;  ///< this and the following members are guarded by file_mutex_
+        Bytes buffer;                      ///< Guarded by buffer_mutex_.
+        std::uint64_t bytes = 0;           ///< Guarded by buffer_mutex_.
+        std::unique_ptr<SealedFile> file;  ///< This and the following members are guarded by file_mutex_.
         Bytes unwritten;
         bool is_synced = true;
     };
@@ -54,8 +54,8 @@ private:
 
     Disk& disk_;
     DeferredDisk& metadata_;
-    std::mutex file_mutex_;            ///< held across file calls, so the event loop never takes it
-    mutable std::mutex buffer_mutex_;  ///< never held across a file call
+    std::mutex file_mutex_;            ///< Held across file calls, so the event loop never takes it.
+    mutable std::mutex buffer_mutex_;  ///< Never held across a file call.
     std::map<std::uint64_t, std::shared_ptr<Segment>> segments_;
     Result<void> failure_;
 };

@@ -194,7 +194,7 @@ Result<Found> Database::get(View stored_key, const rocksdb::Snapshot* snapshot, 
     options.snapshot = snapshot;
     Found found;
     JoinOperator::joined_parts = 0;
-    options.verify_checksums = false;  // The scope verifies them.
+    options.verify_checksums = false;  // The ReadScope verifies the checksums instead.
     ReadScope scope(reads_left);
     const rocksdb::Status status = scope.outcome(db_->Get(options, stored_key, &found.owned));
     if (status.IsNotFound()) return Found{};

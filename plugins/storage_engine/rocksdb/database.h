@@ -26,7 +26,8 @@ struct JobCounts {
 
 class Database {
 public:
-    /// Replays the commit log. On a full disk it succeeds with changes that are postponed (see DeferredDisk).
+    /// Opens the database and replays the commit log. On a full disk it still succeeds, and postpones its changes (see
+    /// DeferredDisk).
     static Result<std::shared_ptr<Database>> open(Host& host, const Tuning& tuning);
     explicit Database(Host& host);
     ~Database();
@@ -47,12 +48,12 @@ public:
 
     /// Reads the current state if `snapshot` is null. With `reads_left`, it never blocks (see ReadScope).
     Result<Found> get(View stored_key, const rocksdb::Snapshot* snapshot, int* reads_left = nullptr);
-    /// Converts a failure, and remembers the SSTable that it names if that is corrupt.
+    /// Converts a RocksDB failure to an Error, and remembers the SSTable that it names if that file is corrupt.
     Error note_failure(const rocksdb::Status& status);
     void note_damage(const std::string& file);
     std::uint64_t damaged_files() const;
 
-    // These methods belong to the maintain Work, of which there is one at a time.
+    // Only the Work that maintain() returns calls these methods, and one such Work runs at a time.
 
     Result<void> run_job(JobQueue::Priority priority);
     /// Compacts a file into the next level that is in use, or rewrites it if it is in the last level.
@@ -84,7 +85,7 @@ private:
     Result<void> job_outcome_;
     bool is_compacting_ = false;
 
-    mutable std::mutex mutex_;  ///< guards the members below, and is never held across a file call
+    mutable std::mutex mutex_;  ///< Guards the members below, and is never held across a file call.
     std::shared_ptr<const FileSummary> summary_ = std::make_shared<FileSummary>();
     std::set<std::string> damaged_;
 };

@@ -21,11 +21,11 @@ struct DeferredDisk::File {
     std::uint64_t size = 0;
     bool is_read = false, has_reached_disk = false;
 
-    std::mutex mutex;  ///< guards the members below, and is never held across a file call
+    std::mutex mutex;  ///< Guards the members below, and is never held across a file call.
     /// The bytes from `offset` to `size`. All bytes are kept until the disk has first caught up with the file.
     Bytes bytes;
     std::uint64_t offset = 0;
-    std::shared_ptr<ReadFile> input;  ///< replaces `bytes` for readers
+    std::shared_ptr<ReadFile> input;  ///< Once this is set, readers use it instead of `bytes`.
 };
 
 class DeferredDisk::Writer final : public AppendFile {

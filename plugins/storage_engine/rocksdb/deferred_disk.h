@@ -5,7 +5,7 @@
 // is kept, the real disk is always in a state that a crash could have produced. Nothing is durable until catch_up() has
 // succeeded. Any other failure is permanent and fails all later changes.
 //
-// The directory is flat. Worker threads only, except for reads of open files.
+// The directory is flat. Only worker threads may use this class, except for reads of open files.
 #pragma once
 
 #include <deque>
@@ -48,7 +48,7 @@ private:
     Result<void> apply_changes();
 
     Disk& disk_;
-    std::mutex mutex_;  ///< held across file calls, so the event loop never takes it
+    std::mutex mutex_;  ///< Held across file calls, so the event loop never takes it.
     bool is_holding_ = true;
     std::deque<Change> changes_;
     /// The names that the postponed changes create, or remove (nullptr).

@@ -63,7 +63,7 @@ private:
     CommitLog log_;
     std::function<void()> on_table_write_;
     bool is_recovering_ = true;
-    Bytes options_file_;  ///< exists only in memory, and only while the database is being opened
+    Bytes options_file_;  ///< This file exists only in memory, and only while the database is being opened.
     std::atomic<std::uint64_t> block_reads_ = 0;
 };
 

@@ -9,7 +9,7 @@
 namespace ashlar::rocks {
 namespace {
 
-/// The key prefix, the sequence number, the lengths and the links of the skip list.
+/// The overhead of each entry: the key prefix, the sequence number, the lengths and the links of the skip list.
 constexpr std::uint64_t record_overhead_bytes = 40;
 constexpr std::uint8_t writes_between_joins = 16;
 

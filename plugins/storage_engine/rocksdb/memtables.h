@@ -36,7 +36,7 @@ private:
     struct Memtable {
         Usage usage;
         std::uint64_t bytes = 0;
-        Sequence after = 0;  ///< all of its writes have higher sequence numbers
+        Sequence after = 0;  ///< All writes in the memtable have higher sequence numbers than this.
     };
     /// The latest write of any key with this hash.
     struct RecentWrite {

@@ -25,7 +25,7 @@ public:
     /// Reads one block with its trailer.
     rocksdb::IOStatus read_block(const ReadFile& file, const std::string& path, std::uint64_t offset,
                                  std::size_t length, Bytes& out);
-    /// The first failure in this scope if there was one, and otherwise what RocksDB has reported.
+    /// Returns the first failure in this scope if there was one, and otherwise the status that RocksDB has reported.
     rocksdb::Status outcome(const rocksdb::Status& reported) const { return failure_.ok() ? reported : failure_; }
 
 private:

@@ -23,7 +23,7 @@ public:
 
 private:
     void change(TokenRange tokens, WallTime before, bool only_raises);
-    std::map<Token, WallTime> steps_{{0, WallTime{0}}};  ///< each time holds up to the next token in the map
+    std::map<Token, WallTime> steps_{{0, WallTime{0}}};  ///< Each time applies up to the next token in the map.
 };
 
 class Retirements {
@@ -31,8 +31,9 @@ public:
     struct Deletion {
         TableId table;
         TokenRange tokens;
-        std::uint64_t era = 0;      ///< the last one whose snapshots can see the deleted entries
-        bool is_rewritten = false;  ///< the range has new entries, so its files must not be removed unread
+        std::uint64_t era = 0;  ///< The last era whose snapshots can see the deleted entries.
+        /// Set if the range has new entries, so that its files must not be removed without being read.
+        bool is_rewritten = false;
     };
 
     /// Each snapshot holds the era in which it was taken.
@@ -55,7 +56,7 @@ private:
 
     std::shared_ptr<const void> era_ = std::make_shared<char>();
     std::deque<std::weak_ptr<const void>> ended_eras_;
-    std::uint64_t released_eras_ = 0;  ///< the number of the first era in ended_eras_
+    std::uint64_t released_eras_ = 0;  ///< The number of the first era in ended_eras_.
     std::deque<std::pair<std::uint64_t, Retirement>> waiting_permits_;
     std::map<TableId, PurgePermits> permits_;
     std::deque<Deletion> deletions_;

@@ -13,7 +13,7 @@ class Database;
 /// Finds the damage that RocksDB's own checksums cannot: in the logs, the manifest, and CURRENT, which names it.
 Result<std::vector<BadBlock>> verify_sealed_files(Disk& disk, std::uint64_t& bytes_read);
 
-/// It reports whole SSTables, because RocksDB does not say which keys a damaged block contained.
+/// The scrub reports whole SSTables, because RocksDB does not say which keys a damaged block contained.
 std::unique_ptr<ScrubWork> make_scrub(std::shared_ptr<Database> database);
 
 }  // namespace ashlar::rocks

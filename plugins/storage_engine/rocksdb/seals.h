@@ -18,8 +18,8 @@ namespace ashlar::rocks {
 struct Seal {
     std::string file;
     std::uint64_t bytes = 0;
-    /// 0 for a manifest, whose records are verified instead. It contains random IDs, and the simulator needs file names
-    /// that are the same in every run.
+    /// The hash is 0 for a manifest, whose records are verified instead. A manifest contains random IDs, and the
+    /// simulator needs file names that are the same in every run.
     std::uint64_t hash = 0;
 
     /// Returns nothing if the name is not that of a seal.
@@ -29,7 +29,8 @@ struct Seal {
     Result<void> verify(Disk& disk) const;
 };
 
-/// The seals of one file, or of all files if `file` is empty. A crash can leave several for a file, and all are true.
+/// Lists the seals of one file, or of all files if `file` is empty. A crash can leave a file with several seals, all
+/// valid.
 Result<std::vector<Seal>> list_seals(Disk& disk, const std::string& file = {});
 
 /// Removes a file and its seals in such an order that a crash cannot leave a seal without its file.

@@ -12,7 +12,7 @@ namespace {
 constexpr int max_loop_entries = 256;
 constexpr std::size_t max_loop_tables = 8;
 
-/// Without a snapshot, the cursor is one for the event loop.
+/// A cursor without a snapshot is meant for use on the event loop.
 class TableCursor final : public Cursor {
 public:
     TableCursor(Database& database, const rocksdb::Snapshot* snapshot, std::shared_ptr<const void> owner, KeyRange keys,
@@ -29,7 +29,7 @@ public:
         rocksdb::ReadOptions options;
         options.snapshot = snapshot;
         options.fill_cache = is_on_loop_;
-        options.verify_checksums = false;  // ReadScope verifies them.
+        options.verify_checksums = false;  // ReadScope verifies the checksums instead.
         options.iterate_lower_bound = &first_;
         options.iterate_upper_bound = &end_;
         if (is_on_loop_) options.max_skippable_internal_keys = max_loop_entries;

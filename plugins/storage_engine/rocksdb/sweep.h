@@ -20,7 +20,7 @@ struct Sweep {
     struct Change {
         Token token;
         Bytes key;
-        Bytes entry;  ///< empty if the key is purged
+        Bytes entry;  ///< Empty if the key is to be purged.
     };
 
     /// Reads the next slice into `changes`, on a worker thread.
@@ -38,7 +38,7 @@ class SweepSchedule {
 public:
     explicit SweepSchedule(Duration interval) : interval_(interval) {}
 
-    /// A table that is due, if any. It is not due again until its next interval has passed.
+    /// Returns a table that is due for a sweep, if any. That table is not due again until its next interval has passed.
     std::optional<TableId> take_due(const Usage& usage, WallTime now);
     /// A sweep that has saved less than 1% of the bytes that it read doubles the interval of its table.
     void record(const Sweep& sweep);

@@ -13,14 +13,14 @@ namespace ashlar::rocks {
 
 enum class Lifetime : std::uint8_t {
     unlimited,
-    limited,  ///< the entry has a value, and also a TTL or a tombstone
-    ended,    ///< the entry has only tombstones and expired values
+    limited,  ///< The entry has a value, and also a TTL or a tombstone.
+    ended,    ///< The entry has only tombstones and expired values.
 };
 Lifetime lifetime_of(const Joiner& joiner, TableId table, View entry, WallTime now);
 
 struct TableUsage {
     TableSize size;
-    std::uint64_t sweepable = 0;  ///< entries that a sweep may shrink or purge some day
+    std::uint64_t sweepable = 0;  ///< The number of entries that a sweep may eventually shrink or purge.
 };
 /// A table is listed if any of its keys is present, even if all counts are zero.
 using Usage = std::map<TableId, TableUsage>;

@@ -9,7 +9,7 @@ namespace ashlar::rocks {
 
 /// The state of the disk at the end of a Work.
 struct DiskReport {
-    Result<void> outcome;  ///< of writing the commit log and the postponed changes
+    Result<void> outcome;  ///< The result of writing the commit log and the postponed changes.
     Result<std::uint64_t> free_bytes = std::uint64_t{0};
 };
 
@@ -36,7 +36,7 @@ public:
 
 private:
     Log& log_;
-    const Meter::Counter& disk_bytes_;  ///< the size of the file system as the host measures it, or 0
+    const Meter::Counter& disk_bytes_;  ///< The size of the file system as the host measures it, or 0 if it is unknown.
     const std::uint64_t reserve_bytes_;
     std::optional<std::uint64_t> free_bytes_;
     std::optional<Error> stopped_, blocked_;
