@@ -19,7 +19,7 @@ ROOT = passed.ROOT
 PURE = ["interfaces", "plugins", "tests/contract", "tests/sim/faulty_disk.cc"]
 KERNEL = ["kernel/core", "server/planning", "server/inspect", "server/backup", "server/modules", "interfaces", "plugins"]
 DAEMON = ["kernel", "server", "interfaces", "plugins", "tests/process"]
-# Minutes of two cores without ccache, and what it depends on.
+# For each check, its duration in minutes on two cores without ccache, and the paths that it depends on.
 SHARES = {
     "asan-plugins": (4, PURE + ["tests/unit/plugins"]),
     "asan-kernel": (5, [*KERNEL, "tests/unit"]),
@@ -35,7 +35,7 @@ SHARES = {
     "packages": (6, ["packaging", "clients/cpp", "server/main", "tools/package", "tests/process/cases_packages.py"]),
     "lint": (4, ["kernel", "server", "clients", "plugins", "interfaces"]),
 }
-# Their outcome does not depend on the sources alone, so they are always due, and CI never takes them in turn.
+# The results of these checks do not depend on the sources alone, so they are always due, and are not part of CI's rotation.
 ON_REQUEST = {"seeds": 25, "frameworks": 8}
 
 
@@ -44,7 +44,7 @@ def git(*words: str) -> str:
 
 
 def key(name: str) -> str:
-    """Of the files as they are now, committed or not."""
+    """Returns the cache key of a check, computed from the working tree, including uncommitted changes."""
     tracked = git("ls-files", "--cached", "--others", "--exclude-standard", "meson.build", *SHARES[name][1]).splitlines()
     return passed.key_of("share", name, *(passed.tree_bytes(ROOT / one) for one in sorted(set(tracked)) if (ROOT / one).is_file()))
 

@@ -1,9 +1,9 @@
-// ashlar-plugin-test: runs the contract suite of a plugin's kind on the plugin, wherever it was built.
+// ashlar-plugin-test runs the contract suite for a plugin's kind on that plugin, which may have been built anywhere.
 //
-// First the module passes the checks with which ashlard loads it. Then this process becomes the suite, which gets
-// module, settings and promises in its environment (outside_plugin.h).
+// It first loads the module with the same checks as ashlard. It then executes the suite's program, and passes the
+// module's path, the settings and the promises in environment variables (see outside_plugin.h).
 //
-// Exit status: that of the suite (0: passed), or 2 if it could not be run.
+// The exit status is that of the suite (0 if it passed), or 2 if the suite could not be run.
 #include <unistd.h>
 
 #include <algorithm>
@@ -62,8 +62,8 @@ const std::vector<Suite> suites = {
     std::exit(2);
 }
 
-/// Where the suites lie from here: in a build directory, in an installation that may have been moved, or where they
-/// were to be installed.
+/// Finds the program of a suite. It looks relative to this executable first, as laid out in a build directory or in a
+/// relocated installation, and then falls back to the configured installation directory.
 std::string find_program(const Suite& suite) {
     const std::filesystem::path installed = ASHLAR_SUITE_DIRECTORY;
     std::error_code unknown;
@@ -75,12 +75,13 @@ std::string find_program(const Suite& suite) {
     return installed / name;
 }
 
-struct Given {
-    std::vector<std::string> settings, promises, rest;  ///< rest: the module, then the options of the suite
+struct Arguments {
+    /// `rest` holds the module, followed by the options for the suite.
+    std::vector<std::string> settings, promises, rest;
 };
 
-Given read_words(int count, char** words) {
-    Given out;
+Arguments parse_arguments(int count, char** words) {
+    Arguments out;
     for (int i = 1; i < count; ++i) {
         const std::string_view word = words[i];
         const bool is_setting = word == "--set";
@@ -131,7 +132,7 @@ std::string lines(const std::vector<std::string>& items) {
 }  // namespace
 
 int main(int count, char** words) {
-    Given given = read_words(count, words);
+    Arguments given = parse_arguments(count, words);
     const auto file = contract::open_plugin(given.rest.front(), given.settings);
     if (!file) give_up(file.error().detail);
     const auto suite = std::ranges::find(suites, file->plugin->kind, &Suite::kind);
@@ -142,7 +143,7 @@ int main(int count, char** words) {
     ::setenv("ASHLAR_PLUGIN_SETTINGS", lines(given.settings).c_str(), 1);
     ::setenv("ASHLAR_PLUGIN_PROMISES", lines(given.promises).c_str(), 1);
     const std::string program = find_program(*suite);
-    // Each case carries the name of its plugin. The suites also have cases about themselves.
+    // The name of each test case ends with the name of its plugin. The filter skips the suite's self-tests.
     std::vector<std::string> all = {program, std::string("--gtest_filter=*/") + file->plugin->name};
     all.insert(all.end(), given.rest.begin() + 1, given.rest.end());
     std::vector<char*> arguments;

@@ -1,5 +1,6 @@
-// Runs a contract suite. On somebody else's plugin it speaks to the author: a failure says what the plugin did and
-// which header has the rule, and names no file that the package lacks.
+// The main function of the contract suites. With a third-party plugin, the output is written for the plugin's author: a
+// failure describes what the plugin did and names the header with the rule, but no source file of the suite, because
+// those are not installed.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -15,14 +16,14 @@
 
 namespace {
 
-/// The usual output, but for where in the suite a test failed.
+/// Prints GoogleTest's usual output, without the source locations of failures.
 class ForAuthors final : public testing::TestEventListener {
 public:
     ForAuthors(testing::TestEventListener* usual, std::string header) : usual_(usual), header_(std::move(header)) {}
 
     void OnTestPartResult(const testing::TestPartResult& result) override {
         if (result.passed()) return;
-        std::printf("%s: %s\n", result.skipped() ? "Skipped" : "Failure", without_places(result.message()).c_str());
+        std::printf("%s: %s\n", result.skipped() ? "Skipped" : "Failure", without_locations(result.message()).c_str());
         std::fflush(stdout);
     }
     void OnTestProgramEnd(const testing::UnitTest& all) override {
@@ -45,8 +46,9 @@ public:
     void OnTestIterationEnd(const testing::UnitTest& all, int n) override { usual_->OnTestIterationEnd(all, n); }
 
 private:
-    /// Behind a message stand the traces that led there, each as "FILE:LINE: WORDS".
-    static std::string without_places(std::string message) {
+    /// Removes the locations from the scoped traces that follow a message, each of which has the form "FILE:LINE:
+    /// TEXT".
+    static std::string without_locations(std::string message) {
         static constexpr std::string_view heading = "Google Test trace:\n";
         std::size_t at = message.find(heading);
         if (at == std::string::npos) return message;
@@ -64,8 +66,8 @@ private:
     std::string header_;
 };
 
-/// A plugin that ends the process fails the test that ran.
-void tell_crash(int signal) {
+/// Reports a crash of the plugin as a failure of the test that was running.
+void report_crash(int signal) {
     const testing::TestInfo* test = testing::UnitTest::GetInstance()->current_test_info();
     std::array<char, 400> line{};
     std::snprintf(line.data(), line.size(), "\nFailure: the plugin crashed the process: %s\n[  FAILED  ] %s.%s\n",
@@ -90,6 +92,6 @@ int main(int count, char** words) {
     testing::TestEventListeners& listeners = testing::UnitTest::GetInstance()->listeners();
     listeners.Append(new ForAuthors(listeners.Release(listeners.default_result_printer()),
                                     std::string("ashlar/") + header_of(plugin->kind)));
-    for (int signal : {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT}) std::signal(signal, tell_crash);
+    for (int signal : {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT}) std::signal(signal, report_crash);
     return RUN_ALL_TESTS();
 }

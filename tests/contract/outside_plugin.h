@@ -1,7 +1,8 @@
-// The plugin of somebody else that ashlar-plugin-test runs a suite on, instead of on ours.
+// Gives a contract suite access to the third-party plugin that ashlar-plugin-test runs it on, instead of the bundled
+// ones.
 //
-// It hands over the module, its settings and what its author promises in the environment, after the loader of ashlard
-// has accepted the module. Static initialisers may ask for it. One thread.
+// ashlar-plugin-test checks the module with ashlard's loader, and then passes its path, its settings and its author's
+// promises in environment variables. These functions may be called from static initialisers, but are not thread-safe.
 #pragma once
 
 #include <dlfcn.h>
@@ -19,7 +20,7 @@
 
 namespace ashlar::contract {
 
-/// Lines NAME=VALUE of a variable.
+/// Parses an environment variable that consists of NAME=VALUE lines.
 inline std::map<std::string, std::string> named_values(const char* variable) {
     std::map<std::string, std::string> out;
     const char* given = std::getenv(variable);
@@ -37,7 +38,7 @@ inline std::map<std::string, std::string> outside_settings() {
     return named_values("ASHLAR_PLUGIN_SETTINGS");
 }
 
-/// What the author promises, as a whole number; `usual` if nothing was said.
+/// Returns the number that was given with --promise NAME=NUMBER, or `usual` if there was none.
 inline std::uint64_t outside_promise(const std::string& name, std::uint64_t usual) {
     const auto promises = named_values("ASHLAR_PLUGIN_PROMISES");
     const auto found = promises.find(name);

@@ -1,4 +1,4 @@
-// The file of somebody's plugin, as the programs for authors take it: ashlar-plugin-test and ashlar-sim. One thread.
+// Loads a third-party plugin file for ashlar-plugin-test and ashlar-sim. Not thread-safe.
 #pragma once
 
 #include <string>
@@ -10,12 +10,12 @@
 namespace ashlar::contract {
 
 struct PluginFile {
-    std::string path;  ///< absolute
+    std::string path;  ///< An absolute path.
     const Descriptor* plugin = nullptr;
 };
 
-/// Loads KIND_NAME.so with the checks of ashlard. `settings`: NAME=VALUE each; the plugin must have them and take the
-/// values.
+/// Loads KIND_NAME.so with the same checks as ashlard. Each of `settings` has the form NAME=VALUE, and must be a valid
+/// value for a setting that the plugin declares.
 Result<PluginFile> open_plugin(const std::string& path, const std::vector<std::string>& settings);
 
 }  // namespace ashlar::contract

@@ -1,4 +1,4 @@
-// How GoogleTest prints the values of the contracts: in their words, where it would say "1-byte object <06>".
+// Makes GoogleTest print the types of the plugin interfaces readably, rather than as "1-byte object <06>".
 #pragma once
 
 #include <ostream>
@@ -11,7 +11,7 @@
 
 namespace ashlar {
 
-/// The word for a value whose enumeration begins with `first`.
+/// Prints the name of an enumerator. `first` is the numeric value of words[0].
 inline void print_word(std::ostream* out, unsigned value, unsigned first, std::span<const char* const> words) {
     if (value >= first && value - first < words.size())
         *out << words[value - first];

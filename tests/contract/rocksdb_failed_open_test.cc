@@ -49,7 +49,7 @@ rocksdb::Status with_database(const std::shared_ptr<rocksdb::FileSystem>& files,
 
 int main(int count, char** words) {
     if (count != 2) return 2;
-    ::alarm(300);  // ends the process if an open hangs
+    ::alarm(300);  // SIGALRM ends the process if an open hangs.
     const auto usual = rocksdb::FileSystem::Default();
     std::string value;
     const auto put = [](rocksdb::DB& db) { return db.Put({}, "key", "value"); };

@@ -1,9 +1,9 @@
-"""The packages can be built anew from their own lists: debian/control and the .spec name all that tools/setup installs to build.
+"""Checks that debian/control and the RPM spec list every build dependency that tools/setup installs.
 
 usage: build_lists.py SOURCE_ROOT
 
-CI builds with the list of tools/setup on a bare Debian, so that list is complete. What the .spec calls a library follows from
-the pkg-config file of Debian's package, so the check needs the packages installed.
+CI builds on a bare Debian with only the packages of tools/setup, so that list is known to be complete. A library's name in the
+spec is derived from the pkg-config file in its Debian package, so the packages must be installed.
 """
 import pathlib
 import re
@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import sys
 
-# What Debian's build-essential and meson bring, and what only tests run by hand or in tools/test need.
+# Packages that need not be listed: build-essential or meson depends on them, or only tests use them.
 ASSUMED = {"g++", "dpkg-dev", "ninja-build", "python3-thrift", "python3-six", "iproute2", "valgrind", "redis-tools", "ccache",
            "sslscan", "cmake", "openssl", "git"}
 
@@ -25,12 +25,12 @@ def installed_by_setup(root: pathlib.Path) -> set[str]:
 def named_by_control(root: pathlib.Path) -> set[str]:
     listed = re.search(r"^Build-Depends:(.*?)^\S", (root / "packaging/debian/control").read_text(), re.M | re.S)
     assert listed is not None
-    return {entry.split()[0] for entry in listed.group(1).split(",")}  # of alternatives, the first
+    return {entry.split()[0] for entry in listed.group(1).split(",")}  # Of several alternatives, only the first counts.
 
 
 def names_in_spec(package: str) -> set[str]:
-    """Any of these stands for a library of Debian's: pkgconfig(liblz4), or cppzmq-devel."""
-    # Boost may be installed under a name with its version. It has no pkg-config file.
+    """Returns the names by which the spec may refer to a Debian library package, such as pkgconfig(liblz4) or cppzmq-devel."""
+    # Boost has no pkg-config file, and the name of its package may contain a version.
     files = subprocess.run(["dpkg", "-L", package], capture_output=True, text=True, check=False).stdout.split()
     modules = {pathlib.Path(file).stem for file in files if file.endswith(".pc")}
     family = re.sub(r"^lib|[-\d.].*$", "", package)

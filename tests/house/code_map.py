@@ -1,9 +1,9 @@
-"""Checks the code map: each function named in a table of docs/internals/code.md is in the file beside it.
+"""Checks that each function in a table of docs/internals/code.md is in the file that the same row names.
 
 usage: code_map.py SOURCE_ROOT
 
-Looks at every table with the columns `File` (relative to kernel/, unless it is in server/) and `Function` (one or more of `function` and
-`Class::function`). Prints each miss and exits 1 if there is one, or no such table.
+Every table with the columns `File` (relative to kernel/, unless it is in server/) and `Function` (one or more of `function` and
+`Class::function`) is checked. Prints each mismatch, and exits with 1 if there is any, or if there is no such table.
 """
 import pathlib
 import re
@@ -11,7 +11,7 @@ import sys
 from collections.abc import Iterator
 
 PAGE = "docs/internals/code.md"
-# Comments and literals, which may hold braces and names.
+# Matches comments, literals and preprocessor lines, whose braces and names must be ignored.
 NOT_CODE = re.compile(
     r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+'|^[ \t]*\#(?:[^\n]*\\\n)*[^\n]*""", re.S | re.M
 )
@@ -20,9 +20,10 @@ FUNCTION = re.compile(r"([A-Za-z_]\w*(?:::~?\w+)*)\s*\(")
 
 
 def functions(source: str) -> set[str]:
-    """All functions that a C++ file declares or defines, with their classes: not those that it only calls."""
+    """Returns the functions that a C++ file declares or defines, qualified with their classes. Mere calls are not included."""
     found: set[str] = set()
-    scopes: list[str | None] = []  # the class around, "" in a namespace; None in a function's body or a value
+    # For each open brace: the name of the class, "" for a namespace, or None for a function body or an initialiser.
+    scopes: list[str | None] = []
     statement = ""
     for piece in re.split(r"([{};])", NOT_CODE.sub(" ", source)):
         if piece not in ("{", "}", ";"):
@@ -41,7 +42,7 @@ def functions(source: str) -> set[str]:
 
 
 def rows(page: str) -> Iterator[tuple[int, str, list[str]]]:
-    """Line, file and functions of each row of the code map."""
+    """Yields the line number, the file and the functions of each row of the code map."""
     columns: list[str] = []
     for number, line in enumerate(page.splitlines(), 1):
         cells = [cell.strip() for cell in line.strip().strip("|").split("|")] if line.startswith("|") else []

@@ -1,12 +1,13 @@
-"""Checks that the files and functions which comments name exist.
+"""Checks that the files and functions mentioned in comments exist.
 
 usage: comment_names.py SOURCE_ROOT
 
-Reads the comments of C++, Thrift, Go and JavaScript, and those of Python with its docstrings. It looks up names of source
-files, calls without arguments, and members with their class. A name exists if code has it, outside of comments.
+It reads the comments in C++, Thrift, Go, JavaScript and Python, including docstrings, and looks up source file names, calls
+without arguments, and qualified member names. A name exists if it occurs in code outside of comments.
 
-Files in comment_names_excused.txt are passed over while they are as a release had them: whoever changes one mends its
-comments. So the check needs no history. Prints each miss and exits 1 if there is one, or nothing to check.
+A file in comment_names_excused.txt is exempt only while its digest matches, so anyone who changes the file must also fix its
+comments. The digests let the check work without the Git history. Prints each unknown name, and exits with 1 if there is any, or
+if there is nothing to check.
 """
 import collections
 import hashlib
@@ -18,7 +19,7 @@ from collections.abc import Iterator
 from links import line, texts
 
 EXCUSED = "tests/house/comment_names_excused.txt"
-# Literals are matched, too, since they may hold what looks like a comment.
+# String literals are matched too, because they may contain text that looks like a comment.
 LIKE_C = re.compile(
     r"""(?P<comment>//[^\n]*|/\*.*?\*/)|R"(\w*)\(.*?\)\2"|"(?:\\.|[^"\\\n])*"|(?<!\w)'(?:\\.|[^'\\\n])*'|`[^`]*`""", re.S
 )
@@ -29,7 +30,7 @@ SYNTAX = {".h": LIKE_C, ".cc": LIKE_C, ".thrift": LIKE_C, ".go": LIKE_C, ".js": 
 FILE = re.compile(r"(?<![\w/*.<-])(?:[\w-]+/)*[a-z][\w-]*(?:\.[a-z]+)?\.(?:h|cc|py|go|js|thrift)\b(?![.(]\w)")
 FUNCTION = re.compile(r"(?<![\w:])(?:(?:\w+::)+\w+|[A-Za-z_]\w*(?=\(\)))")
 WORD = re.compile(r"\w+")
-# Those of libraries, and those that stand for any.
+# Prefixes of library names and of placeholders, which are not looked up.
 NOT_OURS = ("std::", "boost::", "Class::", "folder/")
 
 
@@ -37,8 +38,9 @@ class Sources:
     """The files of the repository, the words of their code, and their comments."""
 
     def __init__(self, root: pathlib.Path) -> None:
-        self.files: set[str] = set()  # by the ends of their paths
-        self.places: dict[str, set[str]] = collections.defaultdict(set)  # of each word: its files, without the suffix
+        self.files: set[str] = set()  # Every suffix of every path, so that partial paths are found.
+        # For each word, the files that contain it, without their extensions.
+        self.places: dict[str, set[str]] = collections.defaultdict(set)
         self.comments: list[tuple[str, str, re.Match[str]]] = []
         for path, text in texts(root):
             self.add(path.relative_to(root), text)
@@ -52,11 +54,11 @@ class Sources:
         code = syntax.sub(lambda one: " " if one["comment"] else one[0], text)
         for word in set(WORD.findall(code)):
             self.places[word].add(str(path.with_suffix("")))
-        # What the build makes.
+        # Generated files count as existing too.
         self.files.update(re.findall(r"output: *'([^']+)'", code) if path.suffix == ".build" else ())
 
     def has_function(self, name: str) -> bool:
-        """A class and its member must meet in one source or its header."""
+        """For a qualified name, the class and the member must both occur in the same source file or its header."""
         return bool(set.intersection(*(self.places[word] for word in name.split("::")[-2:])))
 
 

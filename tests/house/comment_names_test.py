@@ -1,4 +1,4 @@
-"""comment_names.py finds what it is for, and nothing else."""
+"""Tests that comment_names.py reports names that do not exist, and nothing else."""
 import pathlib
 import tempfile
 import unittest
@@ -17,7 +17,7 @@ FILES = {
 
 
 class CommentNames(unittest.TestCase):
-    def test_what_is_gone_is_named_with_its_line(self) -> None:
+    def test_unknown_names_are_reported_with_their_lines(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
             for name, text in FILES.items():
                 path = pathlib.Path(folder, name)

@@ -1,4 +1,4 @@
-"""The pages of the console are small, load nothing from elsewhere, and take no text for markup.
+"""Checks that the console's pages are small, load nothing from other sites, and never interpret text as markup.
 
 usage: console_pages.py SOURCE_ROOT
 """
@@ -7,7 +7,7 @@ import re
 import sys
 
 BYTES_MAX = 128_000
-# Names that no browser asks for.
+# This URL is only an XML namespace, which browsers do not fetch.
 NAMESPACE = "http://www.w3.org/2000/svg"
 ELSEWHERE = re.compile(r"""["'`(=](?:\w+:)?//[^\s"'`)]+""")
 MARKUP = re.compile(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|DOMParser|createContextualFragment|\beval\(|srcdoc")

@@ -2,8 +2,8 @@
 
 usage: include_cycles.py SOURCE_ROOT
 
-Every directory counts by itself, so a directory and its subdirectory must not include each other either. Prints each cycle
-with one include for every step of it, and exits with 1 if there is any.
+Each directory is a separate node of the graph, so a directory and its subdirectory must not include each other either. Prints
+each cycle with an example include for every step, and exits with 1 if there is any.
 """
 import graphlib
 import os
@@ -19,7 +19,8 @@ Graph = dict[str, dict[str, str]]
 
 
 def resolve(name: str, source: str, files: set[str], by_name: dict[str, list[str]]) -> str | None:
-    """Returns the file that `source` means by `name`. Of several whose paths end with it, that is the nearest."""
+    """Returns the file that `source` includes as `name`. If several paths end with `name`, the one nearest to `source` is
+    chosen."""
     beside = os.path.normpath(os.path.join(os.path.dirname(source), name))
     if beside in files:
         return beside

@@ -42,13 +42,13 @@ WORLD = re.compile(
     r"|zmq.*|spdlog/.*|yaml-cpp/.*|uuid.*)>"
 )
 PLUGIN_LIBRARIES = {"storage_engine/lsm": r"<lz4\w*\.h>"}
-# Short locks around a map; the reason stands in the file.
+# Exceptions to WORLD. Most are short-lived locks, for which the file itself gives the reason.
 ALLOWED_WORLD = {
     "plugins/storage_engine/lsm/block_cache.h": {"<mutex>"},
     "plugins/storage_engine/lsm/block_cache.cc": {"<mutex>"},
-    # RocksDB calls these from whichever thread uses it.
+    # RocksDB calls these classes from whichever thread is using the database.
     **{f"plugins/storage_engine/rocksdb/{name}.h": {"<mutex>"} for name in ("commit_log", "database", "deferred_disk", "job_queue")},
-    "interfaces/kit/invariant.h": {"<cstdio>"},  # prints the name of a failed check before the process stops
+    "interfaces/kit/invariant.h": {"<cstdio>"},  # It prints the name of a failed check before the process stops.
 }
 FORBIDDEN_SYMBOLS = re.compile(
     r"std::chrono::|std::thread|std::random_device|std::filesystem|std::basic_[io]?fstream|std::condition_variable"

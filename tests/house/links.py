@@ -1,10 +1,10 @@
-"""Checks that what documents refer to exists: pages with their headings, files of this repository, and tests by name.
+"""Checks that the pages, headings, files and tests which the documentation refers to exist.
 
 usage: links.py SOURCE_ROOT
 
-Reads all Markdown files: links, and in backticks `kernel/FILE`, `folder/source.h` below any folder, and `Suite.Test`.
-Other files may say docs/PAGE.md, or docs/PAGE.md, "Heading". Prints each miss and exits 1 if there is one, or nothing to
-check.
+In Markdown files it checks links, and these forms in backticks: `kernel/FILE`, `folder/source.h` below any folder, and
+`Suite.Test`. In other files it checks mentions of the form docs/PAGE.md or docs/PAGE.md, "Heading". Prints each broken reference,
+and exits with 1 if there is any, or if there is nothing to check.
 """
 import os
 import pathlib
@@ -12,13 +12,13 @@ import re
 import sys
 from collections.abc import Iterator
 
-# Made by builds and package managers.
+# Directories that builds and package managers create, and hidden ones. They are skipped.
 MADE = re.compile(r"build.*|node_modules|target|vendor|__pycache__|\..+")
 FENCED = re.compile(r"^( *)(```+).*?^ *\2`* *$", re.S | re.M)
 CODE = re.compile(r"(?<!`)(`+)(?!`).+?(?<!`)\1(?!`)", re.S)
 LINK = re.compile(r"\]\(<?([^)\s>]*)>?(?: \"[^\"]*\")?\)")
 MENTION = re.compile(r"\b(docs/[a-z0-9_/-]+\.md)(?:, \"([^\"\n]+)\")?")
-# Neither KIND/NAME, which stands for many, nor the tag of a release.
+# Matches a path in backticks, unless it contains a placeholder such as KIND/NAME or is a release tag.
 FILE = re.compile(
     r"`((?:clients|configs|docs|interfaces|kernel|packaging|plugins|server|tests|tools)/(?!\S*(?:[A-Z]{3}|/v\d))[\w./-]+)`"
 )
@@ -36,13 +36,13 @@ def line(text: str, position: int) -> int:
 
 
 def slug(heading: str) -> str:
-    """The anchor that GitHub gives to it."""
+    """Returns the anchor that GitHub generates for a heading."""
     words = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading).lower()
     return re.sub(r"[^\w\- ]", "", words).replace(" ", "-")
 
 
 def anchors(page: str) -> set[str]:
-    """Those of headings, and those that the page names itself."""
+    """Returns the anchors of the page's headings, and its explicit HTML anchors."""
     text = FENCED.sub(blank, page)
     found = set(re.findall(r"<a (?:id|name)=\"([^\"]+)\"", text))
     for heading in re.findall(r"^#{1,6} +(.+?) *#*$", text, re.M):
@@ -61,11 +61,11 @@ def texts(root: pathlib.Path) -> Iterator[tuple[pathlib.Path, str]]:
             try:
                 yield path, path.read_text()
             except (UnicodeDecodeError, OSError):
-                continue  # no text, or a link to nowhere
+                continue  # This is a binary file or a dangling symbolic link.
 
 
 def references(path: pathlib.Path, root: pathlib.Path, text: str) -> Iterator[tuple[int, pathlib.Path, str]]:
-    """Position, file and anchor of each."""
+    """Yields the position, the target file and the anchor of each reference in the text."""
     if path.suffix != ".md":
         for mention in MENTION.finditer(text):
             yield mention.start(), root / mention[1], slug(mention[2] or "")
@@ -81,7 +81,7 @@ def references(path: pathlib.Path, root: pathlib.Path, text: str) -> Iterator[tu
 
 def misses(root: pathlib.Path) -> Iterator[str]:
     known: dict[pathlib.Path, set[str]] = {}
-    there: set[str] = set()  # tests, and files by the ends of their paths
+    there: set[str] = set()  # The names of all tests, and every suffix of every path.
     named: list[tuple[str, str]] = []
     checked = 0
     for path, text in texts(root):

@@ -1,8 +1,8 @@
-"""A plugin that needs a library which a server without it does not need is a package of its own.
+"""Checks that every plugin which needs an additional library is packaged separately from the server.
 
 usage: plugin_packages.py PLUGINS_TXT DAEMON MODULE...
 
-What comes with the server is the daemon, its plugins and their libraries. The default storage engine counts as the daemon.
+A library is additional if neither the daemon nor the default storage engine links against it.
 """
 import pathlib
 import subprocess
@@ -19,7 +19,7 @@ def main() -> int:
     own = {line.split()[0].replace("/", "_") for line in listed.splitlines() if line.strip() and not line.startswith("#")}
     names = {pathlib.Path(module).stem: module for module in modules}
     usual = needed(daemon) | needed(names["storage_engine_lsm"])
-    # Such a plugin is built only if its library is installed, so it is looked for among the sources.
+    # A separately packaged plugin is built only if its library is installed, so look for it among the sources.
     sources = {f"{path.parent.name}_{path.name}" for path in pathlib.Path(sys.argv[1]).resolve().parents[1].glob("plugins/*/*")}
     bad = [f"packaging/plugins.txt names {name}, which is no plugin" for name in sorted(own - sources)]
     for name in sorted(own & set(names)):

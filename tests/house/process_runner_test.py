@@ -49,7 +49,7 @@ class Hanging(unittest.TestCase):
 
 class ProcessRunner(unittest.TestCase):
     def setUp(self) -> None:
-        """A copy of the runner with the cases above, an empty build and the empty cache of a new machine."""
+        """Creates a copy of the runner with the cases above, a dummy build directory, and an empty cache of passed tests."""
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.folder = self.root / "tests/process"
         self.folder.mkdir(parents=True)

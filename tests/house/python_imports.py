@@ -31,7 +31,7 @@ def imports_of(name: str, path: pathlib.Path, modules: Collection[str]) -> Itera
 
 
 def find_cycle(package: pathlib.Path) -> list[str]:
-    """Modules of which each imports the next, ending with the first again. The list is empty if there is no cycle."""
+    """Returns modules that each import the next, with the first repeated at the end, or an empty list if there is no cycle."""
     modules = modules_of(package)
     if not modules:
         raise FileNotFoundError(f"{package} contains no Python modules")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The kernel asks a replicator for a preference list only through ring::place_replicas, which keeps machines apart: with a list
-from elsewhere one part of a node would take other nodes for the owners of a key than the rest.
+"""Checks that the kernel gets preference lists only through ring::place_replicas, which puts replicas on different machines. Code
+that called the replicator directly would disagree with the rest of the node about the owners of a key.
 
     replica_lists.py ROOT
 """
@@ -8,7 +8,8 @@ import pathlib
 import re
 import sys
 
-# The second describes clusters without machines, and wraps the replicator itself. The third only passes calls on.
+# ring_simulation.cc models clusters without machines and wraps the replicator itself. serialised_replicator.h only forwards
+# calls.
 EXCUSED = {"kernel/core/ring/machines.cc", "server/planning/ring_simulation.cc", "kernel/host/plugins/serialised_replicator.h"}
 
 root = pathlib.Path(sys.argv[1])

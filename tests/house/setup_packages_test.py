@@ -1,6 +1,6 @@
-"""tools/setup chooses its packages by what apt offers, and packaging/code_layout.py finds the BOLT that it has chosen.
+"""Tests that tools/setup chooses among the packages that apt offers, and that packaging/code_layout.py finds the chosen BOLT.
 
-The real apt runs on a package list that each case makes up, in a directory of its own, and only simulates the installation.
+Each case runs the real apt on a made-up package list in a temporary directory. The installation is only simulated.
 """
 import os
 import pathlib
@@ -31,7 +31,7 @@ DEBIAN_13 = {*default_boost("1.83"), *boost("1.88"), "bolt-17", "bolt-19", "bolt
 
 
 def stanzas(packages: set[str], more: str) -> str:
-    """A package is NAME or NAME=VERSION."""
+    """Formats packages, each given as NAME or NAME=VERSION, as the stanzas of an apt package list."""
     return "".join(f"Package: {name}\nVersion: {version or 1}\nArchitecture: all\nMaintainer: m\nDescription: d\n{more}\n\n"
                    for name, _, version in (one.partition("=") for one in sorted(packages)))
 

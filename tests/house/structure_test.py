@@ -37,7 +37,7 @@ class Structure(unittest.TestCase):
         self.write("kernel/host/os/clock.h", '"host/top.h"')
         self.assertEqual(len(self.found()), 1)
 
-    def test_the_nearest_of_two_headers_with_one_name_is_meant(self) -> None:
+    def test_an_ambiguous_include_resolves_to_the_nearest_header(self) -> None:
         self.write("server/backup/store.h", '"commands/list.h"')
         self.write("clients/cli/backup/store.h")
         self.write("clients/cli/commands/list.h", '"backup/store.h"')

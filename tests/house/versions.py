@@ -16,7 +16,7 @@ from links import MADE, line
 
 Version = tuple[int, ...]
 
-# The newest node protocol of each release that is out. A later protocol needs a later version.
+# The newest node protocol of each published release. A later protocol requires a later version.
 RELEASED_PROTOCOLS: dict[Version, int] = {(0, 4, 0): 6, (0, 6, 0): 8, (0, 8, 0): 11, (0, 9, 0): 12, (0, 9, 1): 12, (0, 9, 2): 12,
                                           (0, 10, 0): 13, (0, 11, 0): 14, (0, 12, 0): 15}
 
@@ -27,9 +27,9 @@ OURS_IF_NEAR = re.compile(r"(?i)\b(version|before|since|(nodes?|members?|librar(
 OR_LATER = re.compile(r"\s+(or|and)\s+(later|newer)\b")
 # Software whose version numbers resemble ours. Name it directly before the number, as in "Thrift 0.17.0".
 FOREIGN = re.compile(r"(?i)(\b(thrift|xxhash|yaml-cpp|uvloop|uvicorn|cachelib|esbuild|meson|boost|go|lz4|spdlog|zlib|zstd)[\s|`]+(>= ?)?|\w(@|==))$")
-EXCUSED = {("interfaces/kit/hash.h", "0.8.1")}  # of xxHash
+EXCUSED = {("interfaces/kit/hash.h", "0.8.1")}  # This is a version of xxHash.
 
-# "format 800", "numbered 800", "format_with_rounds = 800", "format_of(next) >= 800"
+# Matches disk format numbers, as in "format 800", "numbered 800", "format_with_rounds = 800" or "format_of(next) >= 800".
 FORMAT = re.compile(r"(?i)\b(?:formats?:?|numbered|(?!\w*(?:bytes|max)\b)\w*format\w*(?:\(\w*\))? ?[<>=]=?)\s+(\d[\d']{2,})\b")
 FORMAT_TABLE = re.compile(r"\bformats\[\] = \{.*?\};", re.S)
 

@@ -1,4 +1,4 @@
-"""versions.py fails for each way in which a version can be wrong, and for nothing else."""
+"""Tests that versions.py reports each way in which a version can be wrong, and nothing else."""
 import pathlib
 import runpy
 import shutil
@@ -76,7 +76,7 @@ class Tree(unittest.TestCase):
         self.change("kernel/core/wire/roster_entry.h", "protocol_max = ", "protocol_max = 1")
         self.assertIn("docs/internals/wire.md", self.blamed())
 
-    def test_a_message_in_a_new_file_is_read(self) -> None:
+    def test_a_message_in_a_new_file_is_checked(self) -> None:
         (self.root / "kernel/new.cc").write_text('auto advice = "use Ashlar 77.1.0";\nconstexpr int format = 770100;\n')
         self.assertEqual([problem.split(": ")[0] for problem in problems(self.root)], ["kernel/new.cc:1", "kernel/new.cc:2"])
 

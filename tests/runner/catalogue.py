@@ -28,7 +28,7 @@ class UnknownName(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class Test:
-    """A test as Meson knows it, which is usually a program with many cases."""
+    """A test as Meson defines it, which is usually a program with many cases."""
 
     name: str
     suites: frozenset[str]
@@ -163,7 +163,7 @@ class Catalogue:
         return found
 
     def by_case(self, name: str) -> Selection:
-        """A name may be that of a case, or of its class or module. Whatever has that name is chosen."""
+        """Selects everything that has this name, which may be that of a case, a class or a module."""
         # GoogleTest reports a parameterised case as Prefix/Suite.Case/1, and Meson puts a space in place of the dot.
         plain_name = re.sub(r"^(?:\w+/)?(\w+)[. ](\w+)(?:/\w+)?$", r"\1.\2", name)
 

@@ -10,7 +10,7 @@ CATALOGUE = Catalogue(pathlib.Path(sys.argv.pop(1)).resolve(), lambda targets: N
 
 
 class Names(unittest.TestCase):
-    def test_a_suite_selects_its_tests_whole(self) -> None:
+    def test_a_suite_selects_all_cases_of_its_tests(self) -> None:
         selection = CATALOGUE.select(["contract"])
         self.assertIn("contract engine", selection)
         self.assertNotIn("unit kernel", selection)
@@ -30,11 +30,11 @@ class Names(unittest.TestCase):
     def test_a_script_selects_the_test_that_runs_it(self) -> None:
         self.assertEqual(CATALOGUE.select(["tests/house/links.py"]), {"house links": None})
 
-    def test_a_class_does_not_select_one_whose_name_begins_alike(self) -> None:
+    def test_a_class_does_not_select_another_whose_name_it_is_a_prefix_of(self) -> None:
         cases = CATALOGUE.select(["cases_restarts.UnderLoad"])["process"] or ()
         self.assertEqual({case.rpartition(".")[0] for case in cases}, {"cases_restarts.UnderLoad"})
 
-    def test_a_process_test_builds_more_than_the_programs_only_if_it_needs_to(self) -> None:
+    def test_a_process_test_builds_extra_targets_only_if_it_needs_them(self) -> None:
         for name, targets in ("cases_calls", []), ("tests/process/cases_libraries_feed.py", ["daemons"]), ("cases_prefix", ["package"]):
             self.assertEqual(declared_targets(CATALOGUE.select([name])["process"] or set()), targets)
 
@@ -42,7 +42,7 @@ class Names(unittest.TestCase):
         case = CATALOGUE.client_cases[0]
         self.assertEqual(CATALOGUE.select([case]), dict.fromkeys(["python", "python asyncio", "go", "node", "cpp"], {case}))
 
-    def test_a_whole_test_absorbs_some_of_its_cases(self) -> None:
+    def test_selecting_a_whole_test_overrides_a_selection_of_its_cases(self) -> None:
         for names in ["Watermarks", "unit kernel"], ["unit kernel", "Watermarks"]:
             self.assertEqual(CATALOGUE.select(names), {"unit kernel": None})
 
@@ -53,7 +53,7 @@ class Names(unittest.TestCase):
     def test_a_file_in_a_library_selects_the_program_beside_it(self) -> None:
         self.assertTrue(CATALOGUE.select(["tests/unit/plugins/conflict_resolver/allocations_test.cc"])["unit resolvers"])
 
-    def test_what_belongs_to_an_extended_check_selects_nothing(self) -> None:
+    def test_a_test_of_an_extended_check_cannot_be_selected(self) -> None:
         for name in "tests/process/cases_rocksdb.py", "cases_mixed", "packages":
             with self.subTest(name), self.assertRaisesRegex(UnknownName, "extended check"):
                 CATALOGUE.select([name])

@@ -12,7 +12,7 @@ SKIP_REASONS = 10
 
 
 def reason(suite: tree.Element, case: tree.Element) -> list[str]:
-    """The comments that follow a failed case in a suite's TAP output, or else the last lines of the test's own standard error."""
+    """Returns the comments that follow a failed case in a suite's TAP output, or else the last lines of its standard error."""
     number = case.get("name", "").partition(" ")[0]
     found = re.search(rf"^not ok {re.escape(number)} .*\n((?:#  .*\n?)+)", suite.findtext("system-out") or "", re.MULTILINE)
     lines = found[1].splitlines() if found else (case.findtext("system-err") or "").splitlines()[-REASON_LINES:]
@@ -29,7 +29,7 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
         if os.path.getmtime(name) < os.path.getmtime(begun):
             continue
         results = tree.parse(name)
-        # Where cases run beside each other their output is long, and ends with this.
+        # When cases run in parallel, their output is long and ends with this summary.
         for said in results.iter("system-err"):
             text = said.text or ""
             if "What failed:" in text:
@@ -52,7 +52,7 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
     for line in failures:
         print(line)
     if broken and not failed:
-        failed = 1  # a suite ended badly without naming a case
+        failed = 1  # A suite has failed without reporting a failed case.
     if failed_tests:
         print("Tests that failed:", ", ".join(failed_tests))
     if skipped:

@@ -91,7 +91,7 @@ class Run:
             raise BuildFailed
 
     def test(self, catalogue: Catalogue, selection: Selection, prefix: list[str], jobs: int) -> None:
-        """Meson runs whole tests in parallel. One that is limited to some cases needs arguments, and therefore a call of its own."""
+        """Meson runs whole tests in parallel. A test that is limited to some cases needs arguments, and so a separate call."""
         whole = [name for name, cases in selection.items() if cases is None]
         calls: list[tuple[list[str], dict[str, str]]] = [(whole, {})] if whole else []
         for name, cases in selection.items():
@@ -102,7 +102,7 @@ class Run:
                 calls.append(([name, "--test-args=" + shlex.join(words)], {}))
         for words, environment in calls:
             log = LOGS / f"{words[0].replace(' ', '-')}.log"
-            # Time limits only end what hangs, so a slow machine that also compiles gets three times as long.
+            # The time limits exist only to stop hung tests, so they are tripled for slow machines that are also compiling.
             command = ["meson", "test", "-t", "3", "-C", str(BUILD), "--logbase", log.stem, "--print-errorlogs", "--no-rebuild",
                        "--num-processes", str(jobs),
                        "--wrapper", shlex.quote(str(ROOT / "tests/passed.py")), *words]
@@ -111,7 +111,7 @@ class Run:
                 self.failed_logs.append(log)
 
     def run_tests(self, catalogue: Catalogue, selection: Selection, first_targets: list[str], later_targets: list[str]) -> None:
-        """The process tests start once `first_targets` are built, and wait themselves for what they need of `later_targets`."""
+        """The process tests start once `first_targets` are built. A test that needs one of `later_targets` waits for it."""
         def in_suites(*suites: str) -> Selection:
             return {name: cases for name, cases in selection.items() if catalogue.tests[name].suites.intersection(suites)}
 
@@ -133,7 +133,7 @@ class Run:
         prefix = ["nice"] if nodes or clients else []
         try:
             self.make("compiling the tests", catalogue.targets(others) + later_targets, prefix)
-            self.test(catalogue, others, prefix, CORES + 1)  # Some of these tests wait too.
+            self.test(catalogue, others, prefix, CORES + 1)  # One extra job, because some of these tests also mostly wait.
         finally:
             waiting.join()
             self.progress.read_parts()

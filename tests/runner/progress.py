@@ -27,7 +27,8 @@ class Progress:
     def __init__(self, parts_file: pathlib.Path, seconds_before: float) -> None:
         self.begun = time.monotonic() - seconds_before
         self.total = 0
-        self.name_of: Callable[[list[str]], str | None] = " ".join  # None hides a part that consists of other parts.
+        # Names a part, or returns None to hide a part that consists of other parts.
+        self.name_of: Callable[[list[str]], str | None] = " ".join
         self.cpu_seconds: dict[str, float] = {}
         self.builds: dict[str, pathlib.Path] = {}  # The logs of the builds that are running.
         self.highest_load = 0.0

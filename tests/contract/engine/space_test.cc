@@ -1,4 +1,4 @@
-// Disk space: what an engine reports about it, and that a full disk is a passing condition.
+// Tests of disk space: what an engine reports about it, and how the engine recovers from a full disk.
 #include "engine_test.h"
 
 namespace ashlar::contract {

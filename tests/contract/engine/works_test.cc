@@ -1,7 +1,8 @@
-// What a worker thread reads while the loop writes. A Work shares with the loop only what nobody changes any more.
+// Checks that a Work, which runs on a worker thread, reads only data that the event loop no longer changes.
 //
-// Its run() is stopped wherever it asks for a join or writes to a file, and the loop writes every key anew before it
-// goes on. So a mistake shows each time. What run() reads between two such calls is tried on threads that run freely.
+// The worker is paused whenever run() calls the joiner or appends to a file, and the event loop rewrites every key
+// before the worker resumes. This makes a data race show deterministically. Races between two such calls are tested
+// with threads that are not paused.
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -16,10 +17,11 @@ namespace {
 ON_EVERY_ENGINE(EngineWorks);
 ON_PERSISTENT_ENGINES(EngineStores);
 
-/// Where the worker waits until the loop has written.
+/// A rendezvous at which the worker waits until the event loop has written.
 class Crossing {
 public:
-    /// On the worker; elsewhere it does nothing. `bytes` must be the same afterwards; gives them as they were.
+    /// Pauses the worker and checks that `bytes` has not changed meanwhile; other threads are not paused. Returns a
+    /// copy of the original bytes.
     Bytes pass(View bytes) {
         Bytes before(bytes);
         if (wait() && bytes != before) changed_ = true;
@@ -27,7 +29,8 @@ public:
     }
     bool has_seen_change() const { return changed_; }
 
-    /// On the loop: runs the work on a worker, and `write` at each of its first stops.
+    /// Called on the event loop. Runs `work` on a worker thread, and calls `write` during each of its first `stops`
+    /// pauses.
     template <class Write>
     void run(Work& work, int stops, Write write) {
         std::thread worker([&] {
@@ -62,7 +65,8 @@ private:
         --stops_;
         is_waiting_ = true;
         moved_.notify_all();
-        // It goes on by itself if the loop, against the contract, waits for a lock that the worker has.
+        // The timeout prevents a deadlock if the event loop, against the contract, waits for a lock that the worker
+        // holds.
         moved_.wait_for(lock, std::chrono::seconds(10), [this] { return !is_waiting_; });
         is_waiting_ = false;
         return true;
@@ -147,7 +151,7 @@ TEST_P(EngineWorks, ReadNothingThatTheLoopChanges) {
     };
     for (int round = 0; round < 20; ++round) {
         write_all();
-        // Nothing is as old, but the engine must look.
+        // No tombstone is old enough to be purged, but the engine has to read its data to find that out.
         ASSERT_OK(rig->retire({TokenRange{}, TableId{1}, false, WallTime{1}}));
         for (const bool syncs : {true, false}) {
             std::unique_ptr<Work> work = syncs ? rig->sync(SyncDepth::synced) : rig->maintain(64 << 10, WallTime{1});
@@ -171,7 +175,7 @@ TEST_P(EngineStores, OnlyInsideItsWork) {
     auto is_running = std::make_shared<std::atomic<bool>>(false);
     disk_->judge([=, loop = std::this_thread::get_id()](const sim::Call& call) -> std::optional<Code> {
         const bool is_loop = std::this_thread::get_id() == loop;
-        // The judge cannot tell read() from read_now().
+        // This hook cannot distinguish the blocking read() from read_now().
         const bool may_block = call.kind != sim::CallKind::free_bytes && call.kind != sim::CallKind::read;
         if (is_loop ? may_block && !*is_running : !has_threads)
             *misplaced = kit::text(sim::name_of(call.kind), " ", call.path,

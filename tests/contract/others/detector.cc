@@ -1,5 +1,6 @@
-// Detectors as other people write them, to test the suite of detectors with: without a flaw this one keeps
-// ashlar/failure_detector.h, though it knows neither slow nor suspect nodes; each flaw breaks it.
+// A failure detector in the style of a third-party plugin, for testing the contract suite itself. It meets the contract
+// in ashlar/failure_detector.h, although it never reports a node as slow or suspect. Each value of the setting `flaw`
+// makes it break one rule.
 #include <algorithm>
 #include <array>
 #include <map>
@@ -14,7 +15,7 @@ namespace {
 
 using namespace ashlar;
 
-/// Down after a long silence in which probes failed, and alive after some heartbeats.
+/// Marks a peer as down after a long silence, and as alive again after a number of heartbeats.
 class Other final : public FailureDetector {
 public:
     Other(Duration patience, std::int64_t heartbeats, std::string flaw)
@@ -84,7 +85,7 @@ private:
         Instant heard, since;
         std::uint64_t heartbeat = 0;
         bool down = false;
-        std::int64_t signs = 0;  ///< of life, while it is down
+        std::int64_t signs = 0;  ///< The signs of life since the peer was marked as down.
         Instant probed = {};
     };
     Duration patience_;

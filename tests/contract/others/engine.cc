@@ -1,7 +1,7 @@
-// An engine as other people write it, to test the suite of engines with: the one that stores on disk, with nothing of
-// what ashlar/storage_engine.h does not ask for. It names no bad blocks and gives none up, and knows no sizes of
-// tables. Its setting `flaw` plants a mistake: reads_live_map keeps a map of all entries, which the loop changes, and
-// walks it on a worker thread.
+// A storage engine in the style of a third-party plugin, for testing the contract suite itself. It wraps the lsm
+// engine, but offers only what ashlar/storage_engine.h requires: it neither reports nor discards bad blocks, and does
+// not know the sizes of tables. With flaw=reads_live_map, a worker thread iterates over a map of all entries while the
+// event loop changes that map.
 #include <algorithm>
 #include <array>
 #include <map>

@@ -1,5 +1,5 @@
-// An engine that writes known keys over their former entries: each sync puts a new file with all entries in the place
-// of the one before. So its disk grows with its keys and not with its writes, and it has nothing to clean up.
+// A storage engine that overwrites entries: each sync replaces its only file with a new one that holds all entries. Its
+// disk usage therefore grows with the number of keys rather than writes, and it needs no compaction.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -47,7 +47,7 @@ Result<void> write_whole(Disk& disk, const std::string& directory, const Snapsho
     Bytes all;
     kit::Writer(all).u64(kit::hash64(body));
     all += body;
-    (void)disk.remove(directory + next_name).has_value();  // of a sync that was cut off
+    (void)disk.remove(directory + next_name).has_value();  // An interrupted sync may have left this file behind.
     auto file = disk.create(directory + next_name);
     if (!file) return file.error();
     if (auto done = (*file)->append(all); !done) return done;
@@ -86,7 +86,7 @@ public:
         }
         before_ = applied - entries_.applied();
         synced_ = applied;
-        return disk_.sync_directory("");  // a crash may have come before it
+        return disk_.sync_directory("");  // The previous process may have crashed before it synced the directory.
     }
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
@@ -182,14 +182,15 @@ private:
 
     Disk& disk_;
     memory::MemoryEngine entries_;
-    Sequence before_ = 0;  ///< applied in earlier lives, less what the start applied anew
+    /// The offset from the sequence numbers of entries_, which restart at 0, to those of this engine.
+    Sequence before_ = 0;
     Sequence synced_ = 0;
     std::uint64_t changes_ = 0, written_ = 0;
     std::optional<Error> stopped_;
     bool lacks_room_ = false, is_retrying_ = false;
 };
 
-/// Names as our engines have them, with other meanings and bounds.
+/// These settings have the same names as those of the bundled engines, but different meanings and bounds.
 constexpr std::array settings{
     SettingSpec{"capacity_bytes", SettingType::bytes, "1GiB", 1 << 30, std::int64_t{1} << 40, nullptr,
                 "It is not used."},

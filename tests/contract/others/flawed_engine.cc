@@ -1,4 +1,5 @@
-// The engine lsm with one broken rule of the contract, which the setting `flaw` selects. The suite must notice each.
+// The lsm engine, made to break the rule of the contract that the setting `flaw` selects. The suite must detect each
+// flaw.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -16,7 +17,7 @@ namespace {
 
 using namespace ashlar;
 
-/// Takes the checkpoint only when it is run.
+/// Takes the checkpoint when the Work runs, rather than when it is created.
 class LateCheckpoint final : public Work {
 public:
     LateCheckpoint(StorageEngine& engine, Disk& disk, std::string directory, std::string subdirectory)
@@ -42,7 +43,7 @@ class NoCheckpoint final : public Work {
     Result<void> finish() noexcept override { return fail(Code::unsupported, "this engine has no checkpoints"); }
 };
 
-/// What the inner engine needs for as long as it exists.
+/// The inner engine, together with the objects that must outlive it.
 struct Surroundings {
     explicit Surroundings(Host& host) : elsewhere(private_disk, host.joiner()) {}
     sim::FaultyDisk private_disk;

@@ -1,4 +1,5 @@
-# The suites, tested: plugins as other people write them, and the examples of the template, go through ashlar-plugin-test.
+# Tests of the contract suites themselves: ashlar-plugin-test is run on plugins written as a third party might write them, and on
+# the examples from the template.
 template = '..' / '..' / '..' / 'interfaces' / 'template'
 others = {}
 foreach other : [

@@ -1,5 +1,5 @@
-// Partitioners as other people write them, to test the suite of partitioners with: each way to make a ring keeps
-// ashlar/partitioner.h and what it promises, each flaw breaks it.
+// A partitioner in the style of a third-party plugin, for testing the contract suite itself. Every value of the setting
+// `deals` meets the contract in ashlar/partitioner.h, and each value of `flaw` breaks one rule.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -37,7 +37,7 @@ public:
     }
 
 private:
-    /// The simplest there is: whoever comes or goes moves nearly everything.
+    /// Assigns the partitions round-robin, so any join or leave moves nearly all data.
     static Result<Ring> in_turn(const PlanRequest& request) {
         Ring ring;
         ring.epoch.value = request.current != nullptr ? request.current->epoch.value + 1 : 1;

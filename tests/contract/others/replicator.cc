@@ -1,5 +1,5 @@
-// Replicators as other people write them, to test the suite of replicators with: each way to place replicas keeps
-// ashlar/replicator.h, each flaw breaks it.
+// A replicator in the style of a third-party plugin, for testing the contract suite itself. Every value of the setting
+// `places` meets the contract in ashlar/replicator.h, and each value of `flaw` breaks one rule.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -49,7 +49,7 @@ public:
         if (consistency.level == Level::one) count = 1;
         if (consistency.level == Level::quorum) count = owners / 2 + (flaw_ == "quorums_that_miss" ? 0 : 1);
         if (consistency.level == Level::all) count = owners;
-        // Where all nodes are in the one data centre that there is.
+        // The levels that depend on the data centre are supported only if all nodes are in the same one.
         if (places_ == "knows_one_site" && std::count_if(ring.members.begin(), ring.members.end(), in) == able) {
             if (consistency.level == Level::each_quorum || consistency.level == Level::local_quorum)
                 count = owners / 2 + 1;

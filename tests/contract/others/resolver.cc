@@ -1,5 +1,5 @@
-// Resolvers as other people write them, to test the suite of resolvers with: each way to show concurrent values keeps
-// the laws of ashlar/conflict_resolver.h, each flaw breaks one.
+// A conflict resolver in the style of a third-party plugin, for testing the contract suite itself. Every value of the
+// setting `shows` obeys the laws in ashlar/conflict_resolver.h, and each value of `flaw` breaks one law.
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -12,7 +12,7 @@
 #include "ashlar/plugin.h"
 #include "kit/resolve.h"
 
-#ifdef OTHER_MERGES  // a put without a context replaces what is held
+#ifdef OTHER_MERGES  // In this variant, a put without a context replaces the stored values.
 #define OTHER_NAME "replacing"
 #define OTHER_CAPABILITIES ashlar::merges_blind_writes
 #else
@@ -104,7 +104,7 @@ public:
 private:
     static bool is_number(View value) { return !value.empty() && value.find_first_not_of("0123456789") == View::npos; }
 
-    /// Keeps the greatest value alone, though its context goes on covering the others.
+    /// Keeps only the greatest value, although the entry's context still covers the others.
     Result<Bytes> drop_hidden(View entry) const {
         kit::EntryParts parts = *kit::open_entry(entry);
         const auto less = [](const auto& a, const auto& b) { return a.value < b.value; };
@@ -113,7 +113,7 @@ private:
         return kit::write_entry(parts.head, parts.context, parts.versions);
     }
 
-    /// As if whoever knows a write of an actor knew all before it.
+    /// Joins as if a context that covers one write of an actor also covered all of that actor's earlier writes.
     Result<Bytes> join_by_counters(View a, View b) const {
         if (!check(a) || !check(b) || a == b) return kit::join_entries(a, b, head_, name);
         kit::EntryParts one = *kit::open_entry(a), two = *kit::open_entry(b);
@@ -129,7 +129,7 @@ private:
 
     std::string shows_, flaw_;
     kit::EntryHead head_{kit::resolver_tag(name), 1};
-    mutable std::string joined_;  // the suite has one thread
+    mutable std::string joined_;  // This needs no lock, because the suite is single-threaded.
 };
 
 constexpr std::array settings{

@@ -1,6 +1,6 @@
-"""The contract suites, tested: each plugin that keeps its contract passes, whatever it does otherwise, and each flaw is found.
+"""Tests the contract suites themselves: every plugin that meets its contract must pass, and every planted flaw must be found.
 
-The examples of the template pass as well. A resolver also runs in the simulator.
+The examples from the template must pass as well. One resolver is also run in the simulator.
 
 usage: suites.py KIND ASHLAR_PLUGIN_TEST MODULE...     (KIND as in CASES)
        suites.py simulated ASHLAR_SIM MODULE...
@@ -12,9 +12,9 @@ import re
 import subprocess
 import sys
 
-# Module, options, and a test that must fail (of the simulator: what it must complain of); None: all pass.
+# A case is a module, its options, and the test that must fail (for the simulator, the expected error), or None if all must pass.
 Case = tuple[str, str, str | None]
-# So that an engine as ours writes, merges and cleans up files within a test.
+# These settings make an engine based on lsm flush, compact and delete files even within a short test.
 SMALL = " ".join("--set " + one for one in (
     "memtable_bytes=64KiB", "log_segment_bytes=16KiB", "log_reserve_bytes=4KiB", "block_bytes=512", "block_cache_bytes=16KiB",
     "table_bytes=16KiB", "l0_compact_tables=2", "l0_stop_tables=6", "level_base_bytes=64KiB", "level_ratio=2", "disk_reserve_bytes=0",
@@ -120,14 +120,14 @@ CASES: dict[str, list[Case]] = {
 
 
 def run(program: str, module: str, options: str, found: str | None) -> str:
-    """What is wrong with the suite's verdict; empty if nothing is."""
-    # A flaw is looked for with the one test that must find it.
+    """Runs the suite, and describes what is wrong with its result. Returns an empty string if the result is as expected."""
+    # For a flawed plugin, run only the test that must detect the flaw.
     only = [] if found is None else [f"--gtest_filter=*.{found}/*"]
     done = subprocess.run([program, module, *options.split(), "--gtest_brief=1", *only], stdin=subprocess.DEVNULL, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600, check=False,
                           env={**os.environ, "ASHLAR_BRIEF": "1"})
     wanted = "[  FAILED  ] " if found else "[  PASSED  ] "
-    # What only who has this tree can make something of.
+    # The output must contain no source locations or raw object dumps, which would mean nothing to a plugin's author.
     unclear = re.search(r"\S+\.(cc|h):\d+|\d-byte object <.*", done.stdout)
     if unclear:
         return f"{done.stdout}\n{module} {options}: the author of the plugin is told {unclear[0]}"
@@ -138,7 +138,7 @@ def run(program: str, module: str, options: str, found: str | None) -> str:
 
 
 def simulate(program: str, module: str, options: str, found: str | None) -> str:
-    """The same of the simulator."""
+    """Like run(), but runs the simulator instead of a contract suite."""
     done = subprocess.run([program, "--plugin", module, "--jobs", "2", *options.split()], stdin=subprocess.DEVNULL, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600, check=False)
     if done.returncode in ((1, 2) if found else (0,)) and (found or " 0 failed; ") in done.stdout:

@@ -1,5 +1,5 @@
-// A write that two nodes made is one write, with every resolver as the kernel uses it
-// (tables/deduplicating_resolver.h).
+// When two coordinators both apply the same request, the two copies must count as one write. This is tested with each
+// resolver, wrapped as in the kernel (see tables/deduplicating_resolver.h).
 #include "cases.h"
 #include "kit/entry.h"
 #include "random.h"
@@ -18,17 +18,18 @@ protected:
             GTEST_SKIP() << "timestamps decide when blind puts replace each other";
     }
 
-    /// The entry after a change with this request id. As in the kernel, there are no records where stamps decide.
+    /// Returns the entry after a change with this request ID. As in the kernel, requests are not recorded if timestamps
+    /// decide between writes.
     Bytes made(View held, Change change, std::uint8_t id, WallTime horizon = WallTime{0}) const {
         change.request.bytes[0] = id;
         const Result<Bytes> entry = used_.update(held, change, {!GetParam().merges(), false, change.wall, horizon});
         EXPECT_TRUE(entry && used_.check(*entry));
         if (entry && !held.empty()) {
-            EXPECT_EQ(met(held, *entry), *entry);
+            EXPECT_EQ(joined(held, *entry), *entry);
         }
         return entry ? *entry : Bytes();
     }
-    Bytes met(View a, View b) const {
+    Bytes joined(View a, View b) const {
         const Result<Bytes> entry = used_.join(a, b);
         EXPECT_TRUE(entry && used_.check(*entry));
         return entry ? *entry : Bytes();
@@ -62,57 +63,57 @@ protected:
     Bytes second_ = made("", put("twice", {actor(2), 1}), 1);
 };
 
-TEST_P(Duplicates, DoNotComeBackWhicheverOfThemIsLate) {
+TEST_P(Duplicates, ALateCopyDoesNotBringBackAReplacedValue) {
     for (const auto& [seen, late] : {std::pair{first_, second_}, std::pair{second_, first_}}) {
-        EXPECT_EQ(names(met(removed(seen, {actor(3), 1}, 2), late)), Names{});
+        EXPECT_EQ(names(joined(removed(seen, {actor(3), 1}, 2), late)), Names{});
         const Bytes newer = replaced(seen, "newer", {actor(3), 1}, 2);
-        EXPECT_EQ(names(met(late, newer)), Names{"newer"});
-        EXPECT_EQ(names(met(late, replaced(newer, "newest", {actor(3), 2}, 3))), Names{"newest"});
+        EXPECT_EQ(names(joined(late, newer)), Names{"newer"});
+        EXPECT_EQ(names(joined(late, replaced(newer, "newest", {actor(3), 2}, 3))), Names{"newest"});
     }
 }
 
-TEST_P(Duplicates, GoTogetherWhenAWriterHasSeenOneOfThem) {
-    const Bytes both = met(first_, second_);
+TEST_P(Duplicates, ReplacingOneCopyReplacesBoth) {
+    const Bytes both = joined(first_, second_);
     EXPECT_EQ(names(both), Names{"twice"});
     EXPECT_EQ(names(made(both, put("newer", {actor(3), 1}, opened(first_).context), 2)), Names{"newer"});
     const Bytes elsewhere = made("", put("newer", {actor(3), 1}, opened(second_).context), 2);
-    EXPECT_EQ(names(met(both, elsewhere)), Names{"newer"})
+    EXPECT_EQ(names(joined(both, elsewhere)), Names{"newer"})
         << "both copies must be replaced, even if the coordinator held neither";
 }
 
-TEST_P(Duplicates, StayAwayWhenTheirRecordsAreGone) {
-    const Bytes hidden = met(replaced(second_, "newer", {actor(3), 1}, 2), first_);
+TEST_P(Duplicates, ACopyStaysHiddenAfterTheRequestRecordsAreDropped) {
+    const Bytes hidden = joined(replaced(second_, "newer", {actor(3), 1}, 2), first_);
     const WallTime horizon{wall_ + 10'000'000};
     const Bytes written = made(hidden, put("newest", {actor(3), 2}, opened(hidden).context), 3, horizon);
-    EXPECT_EQ(names(met(written, first_)), Names{"newest"});
+    EXPECT_EQ(names(joined(written, first_)), Names{"newest"});
     const Bytes plain(kit::without_records(settled(hidden)));
-    EXPECT_EQ(names(met(plain, kit::without_records(first_))), Names{"newer"})
+    EXPECT_EQ(names(joined(plain, kit::without_records(first_))), Names{"newer"})
         << "settle() must turn the hidden duplicate into a tombstone";
 }
 
-TEST_P(Duplicates, DoNotKeepARemovedKeyFromBeingPurged) {
-    const Bytes hidden = met(removed(second_, {actor(3), 1}, 2), first_);
+TEST_P(Duplicates, AHiddenCopyDoesNotPreventThePurgeOfARemovedKey) {
+    const Bytes hidden = joined(removed(second_, {actor(3), 1}, 2), first_);
     EXPECT_FALSE(kit::has_value(settled(hidden)));
     EXPECT_EQ(settled(hidden, WallTime{wall_ + 1}), "");
 }
 
-TEST_P(Duplicates, AreNotOtherWrites) {
+TEST_P(Duplicates, AWriteWithAnotherIdOrValueIsNotADuplicate) {
     const Bytes gone = removed(second_, {actor(3), 1}, 2);
-    EXPECT_EQ(names(met(gone, made("", put("twice", {actor(4), 1}), 3))), Names{"twice"})
+    EXPECT_EQ(names(joined(gone, made("", put("twice", {actor(4), 1}), 3))), Names{"twice"})
         << "a write with another request ID is not a duplicate";
-    EXPECT_EQ(names(met(gone, made("", put("other", {actor(4), 1}), 1))), Names{"other"})
+    EXPECT_EQ(names(joined(gone, made("", put("other", {actor(4), 1}), 1))), Names{"other"})
         << "a write with another value is not a duplicate";
     const Bytes concurrent = made("", put("beside", {actor(4), 1}), 3);
-    EXPECT_EQ(names(met(met(gone, first_), concurrent)), Names{"beside"});
+    EXPECT_EQ(names(joined(joined(gone, first_), concurrent)), Names{"beside"});
 }
 
-TEST_P(Duplicates, ThatHaveReplacedEachOtherLeaveAValue) {
+TEST_P(Duplicates, ARetryThatReplacesALaterWriteLeavesAValue) {
     const Bytes other = replaced(first_, "other", {actor(3), 1}, 2);
     const Bytes again = made("", put("twice", {actor(4), 1}, opened(other).context), 1);
-    EXPECT_EQ(names(met(other, again)), Names{"twice"});
+    EXPECT_EQ(names(joined(other, again)), Names{"twice"});
 }
 
-TEST_P(Duplicates, LeaveTheJoinCommutativeAssociativeAndIdempotent) {
+TEST_P(Duplicates, JoinStaysCommutativeAssociativeAndIdempotent) {
     for (std::uint64_t seed = 1; seed <= rounds(5, 200); ++seed) {
         sim::SeededRandom random(seed);
         std::vector<Bytes> replicas(3), pool;
@@ -120,8 +121,8 @@ TEST_P(Duplicates, LeaveTheJoinCommutativeAssociativeAndIdempotent) {
             const std::size_t at = random.below(3), from = random.below(3);
             Bytes& held = replicas[at];
             if (random.one_in(3) && !replicas[from].empty())
-                held = held.empty() ? replicas[from] : met(held, replicas[from]);
-            // Few ids are in use at a time, so most writes are made more than once.
+                held = held.empty() ? replicas[from] : joined(held, replicas[from]);
+            // Only a few request IDs are in use at a time, so most writes are duplicated.
             const auto id = static_cast<std::uint8_t>(1 + counter / 3 + random.below(2));
             const Bytes context = held.empty() || random.one_in(4) ? Bytes() : opened(held).context;
             const WallTime horizon{random.one_in(30) ? wall_ : 0};
@@ -132,10 +133,10 @@ TEST_P(Duplicates, LeaveTheJoinCommutativeAssociativeAndIdempotent) {
             const Bytes& a = pool[random.below(pool.size())];
             const Bytes& b = pool[random.below(pool.size())];
             const Bytes& c = pool[random.below(pool.size())];
-            const Bytes ab = met(a, b);
-            ASSERT_EQ(ab, met(b, a)) << "seed " << seed;
-            ASSERT_EQ(met(a, a), a) << "seed " << seed;
-            ASSERT_EQ(met(ab, c), met(a, met(b, c))) << "seed " << seed;
+            const Bytes ab = joined(a, b);
+            ASSERT_EQ(ab, joined(b, a)) << "seed " << seed;
+            ASSERT_EQ(joined(a, a), a) << "seed " << seed;
+            ASSERT_EQ(joined(ab, c), joined(a, joined(b, c))) << "seed " << seed;
             ASSERT_EQ(names(settled(ab)), names(ab)) << "seed " << seed;
         }
     }

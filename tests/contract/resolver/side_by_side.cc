@@ -8,7 +8,7 @@ namespace ashlar::contract {
 
 namespace {
 
-/// A remove needs something to remove: a value of its own, written just before.
+/// A remove needs something to remove, so this first writes a value that only the remove has seen.
 Result<Bytes> removed_alone(const ConflictResolver& resolver, Change removal) {
     const std::string value = Values::written("to be removed");
     Change before = removal;
@@ -50,7 +50,8 @@ Result<Bytes> side_by_side(const ConflictResolver& resolver, std::uint64_t capab
     for (Change& write : writes) {
         write.context = {};
         write.complete_through = 0;
-        // Where counters are given per key, each of them would be the first of its actor.
+        // With per-key counters, a write to an empty entry is always its actor's first, so each write needs its own
+        // actor.
         if ((capabilities & per_key_counters) != 0) write.dot.actor.slice = write.dot.actor.slice * 1000 + ++place;
         Result<Bytes> made = write.remove ? removed_alone(resolver, write) : resolver.update({}, write);
         if (made && !all.empty()) made = resolver.join(all, *made);

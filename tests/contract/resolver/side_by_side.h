@@ -1,7 +1,8 @@
-// What a resolver makes of concurrent writes, whatever that is: the same writes, each made as if there were no other.
+// Computes what a resolver returns for a set of concurrent writes, by applying each to an empty entry and joining the
+// results.
 //
-// A resolver may show each of several versions, one, or something made of all. Which, the suite learns here, and then
-// expects it wherever nothing has replaced these writes, by whatever way they met. Pure.
+// A resolver may return all concurrent values, one of them, or a combination. The suite uses these functions to learn
+// which, and expects the same result whenever these writes survive, in whatever order they were merged.
 #pragma once
 
 #include <vector>
@@ -11,10 +12,10 @@
 
 namespace ashlar::contract {
 
-/// The entry of these writes, which have seen nothing of each other. Contexts in them do not count.
+/// Returns the entry that results if all of these writes are concurrent. Their contexts are ignored.
 Result<Bytes> side_by_side(const ConflictResolver& resolver, std::uint64_t capabilities, std::vector<Change> writes);
 
-/// Whether a put without a context replaces what is held, rather than being compared with it.
+/// Whether a put without a context replaces the stored value, instead of being compared with it.
 bool blind_puts_replace(const ConflictResolver& resolver, std::uint64_t capabilities);
 
 }  // namespace ashlar::contract

@@ -1,4 +1,5 @@
-// The values that the resolver suite writes: names, or whole numbers for resolvers that take nothing else. One thread.
+// The values that the resolver suite writes: names, or integers for resolvers that accept nothing else. Not
+// thread-safe.
 #pragma once
 
 #include <map>
@@ -9,7 +10,7 @@
 
 namespace ashlar::contract {
 
-/// What is put for a name, and what it was called. A value that was never put, such as a sum, is called what it is.
+/// Maps names to stored values and back. A value that was never written, such as a sum, is its own name.
 class Values {
 public:
     static std::string written(const std::string& name) {

@@ -1,5 +1,5 @@
-// What may stand in the first bytes of a connection, and in records after a handshake: a session takes its bounds of
-// memory, ends with a reason, and gives no more plain text than it has room for.
+// Feeds arbitrary bytes to a TLS session, both as a handshake and as records after a handshake. The session must stay
+// within its buffer, give a reason for every failure, and return exactly the plain text that a real client has sent.
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -24,7 +24,7 @@ std::string text_of(BIO* from) {
     return out;
 }
 
-/// A node that is its own authority.
+/// Makes the keys of a node with a self-signed certificate, which also serves as the CA.
 std::shared_ptr<const TlsKeys> make_keys() {
     EVP_PKEY* key = EVP_EC_gen("P-256");
     X509* own = X509_new();
@@ -66,7 +66,7 @@ struct Client {
         }
         if (step != TlsSession::Shake::done) std::abort();
     }
-    /// The content as records that the session can decrypt.
+    /// Encrypts the content into TLS records that the server's session can decrypt.
     std::string encrypted(View content) {
         if (!content.empty()) SSL_write(session, content.data(), static_cast<int>(content.size()));
         return text_of(SSL_get_wbio(session));
@@ -111,7 +111,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     Bytes plain;
     if (data[1] % 3 == 1) {
         read_all(session, stream, piece, plain);
-        check(plain.empty());  // nobody can make records without the keys
+        check(plain.empty());  // Valid records cannot be made without the session's keys.
     } else {
         read_all(session, client.encrypted(stream), piece, plain);
         check(plain == stream);

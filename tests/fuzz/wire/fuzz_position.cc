@@ -1,5 +1,5 @@
-// The position of a change feed, which comes from a client. The checksum is added here, as a hostile client would add
-// it.
+// Fuzzes the decoder of change feed positions, which come from clients. A valid checksum is appended to each input,
+// because a hostile client could compute it too.
 #include <cstdlib>
 
 #include "feed/position.h"

@@ -5,7 +5,7 @@
 namespace ashlar::kit {
 namespace {
 
-// Files and frames are written on one processor and read on another.
+// Files and frames that were written on one processor may be read on a different kind.
 TEST(Checksum, IsTheSameWithAvx2AsWithout) {
     if (!is_for_avx2(1000)) GTEST_SKIP() << "this processor has no AVX2";
     Bytes all;

@@ -1,4 +1,4 @@
-// Settings as texts: the agreed state has them, so each value keeps its one text.
+// Tests the text form of settings. The agreed state stores these texts, so each value must have exactly one.
 #include <gtest/gtest.h>
 
 #include "kit/revocation.h"
@@ -13,7 +13,7 @@ std::string after(const SettingTexts& texts, TableSettings table = {}) {
     return applied ? text_of(*setting_named(table_settings, texts.begin()->first), table) : applied.error().detail;
 }
 
-TEST(SettingText, EachValueHasOneText) {
+TEST(SettingText, EachValueHasOneCanonicalText) {
     for (const auto& [name, typed, written] :
          std::initializer_list<std::array<const char*, 3>>{{"replicas", "+03", "3"},
                                                            {"replicas", "west=2, east=3", "east=3,west=2"},
@@ -32,7 +32,7 @@ TEST(SettingText, EachValueHasOneText) {
     }
 }
 
-TEST(SettingText, EveryRowReadsItsUsualText) {
+TEST(SettingText, EverySettingParsesTheTextOfItsDefault) {
     for (const auto& row : table_settings) {
         TableSettings table;
         EXPECT_TRUE(apply_texts(table_settings, {{std::string(row.name), text_of(row, {})}}, table)) << row.name;
@@ -45,7 +45,7 @@ TEST(SettingText, EveryRowReadsItsUsualText) {
     }
 }
 
-TEST(SettingText, ListsAreChangedByNameAndMistakesAreSaid) {
+TEST(SettingText, ListsAreEditedByNameAndInvalidValuesAreExplained) {
     TableSettings table;
     table.readers = {"ann", "bob"};
     EXPECT_EQ(after({{"readers", "+cid,-ann,-nobody,+bob"}}, table), "bob,cid");
@@ -56,7 +56,7 @@ TEST(SettingText, ListsAreChangedByNameAndMistakesAreSaid) {
     EXPECT_EQ(after({{"colour", "red"}}), "this version has no setting 'colour'");
 }
 
-TEST(Revocations, ASerialNumberCountsHoweverItIsWrittenAndOnlyOfItsIssuer) {
+TEST(Revocations, ASerialNumberMatchesInAnyNotationButOnlyForItsIssuer) {
     const Revocations list({"serial:00ab", Revocation{{}, "1", 0, Revocation::hash_of("first")}.entry(), "name:web"});
     EXPECT_TRUE(list.has({"any", "AB", "any"}));
     EXPECT_FALSE(list.has({"any", "AB0", "any"}));

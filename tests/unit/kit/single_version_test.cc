@@ -1,4 +1,4 @@
-// The short way through an entry must agree with the long one on all bytes that it accepts.
+// SingleVersion is a fast path for parsing entries. It must agree with open_entry() on every input that it accepts.
 #include "kit/single_version.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,8 @@ namespace {
 
 constexpr EntryHead single_head{77, 1};
 
-/// With these bases of three actors, of which one has written the version; 0: that actor is not seen.
+/// Builds an entry with one version, written by actor number `writer`. `bases` has the context's counter for each of
+/// three actors, where 0 leaves the actor out.
 Bytes single_entry(const std::array<std::uint64_t, 3>& bases, std::size_t writer, StoredVersion version) {
     const Actor actors[] = {{NodeId{5}, 1, 300}, {NodeId{5}, 2, 1}, {NodeId{1u << 20}, 1, 1}};
     CausalContext seen;
@@ -26,9 +27,9 @@ StoredVersion single_value(std::uint64_t counter) {
     return out;
 }
 
-/// Whether the short way took them.
+/// Checks that both parsers agree on the bytes, and returns whether SingleVersion has accepted them.
 bool expect_agreement(const Bytes& bytes) {
-    // No byte behind the end, for AddressSanitizer.
+    // An exact-size copy lets AddressSanitizer detect reads past the end.
     const std::vector<char> exact(bytes.begin(), bytes.end());
     const SingleVersion single(View(exact.data(), exact.size()));
     if (!single.ok()) return false;
@@ -42,7 +43,7 @@ bool expect_agreement(const Bytes& bytes) {
     return true;
 }
 
-TEST(SingleVersion, AcceptsOnlyWhatIsCanonicalWhicheverByteIsChanged) {
+TEST(SingleVersion, AcceptsOnlyCanonicalEntriesWhicheverByteIsChanged) {
     std::vector<StoredVersion> versions(5, single_value(200));
     versions[1].request.bytes[15] = 1;
     versions[2].expires = WallTime{1};
@@ -63,7 +64,7 @@ TEST(SingleVersion, AcceptsOnlyWhatIsCanonicalWhicheverByteIsChanged) {
     }
 }
 
-TEST(SingleVersion, SucceedsAnotherExactlyIfItIsTheirJoinAndNewToIt) {
+TEST(SingleVersion, SucceedsAnOlderEntryExactlyIfItEqualsTheirJoinAndHasANewDot) {
     std::vector<Bytes> all;
     for (std::uint64_t n = 0; n < 27; ++n) {
         const std::array bases{n % 3, n / 3 % 3, n / 9};
