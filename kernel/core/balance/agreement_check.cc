@@ -9,15 +9,15 @@
 namespace ashlar::balance {
 namespace {
 
-/// Its nodes read a cluster state with partitions under way.
+/// The first protocol whose nodes can read cluster metadata with moving partitions.
 constexpr std::uint8_t protocol_of_moves = 4;
-/// Its nodes read one in which a plan has overtaken some of them.
+/// The first protocol whose nodes can read a plan that has overtaken moving partitions.
 constexpr std::uint8_t protocol_of_overtaking = 5;
-/// Its nodes read one that names the replicator.
+/// The first protocol whose nodes can read cluster metadata that names the replicator.
 constexpr std::uint8_t protocol_of_replicators = 6;
-/// Its nodes make balanced plans for a ring whose partitions were doubled.
+/// The first protocol whose nodes make balanced plans for a ring whose partitions were doubled.
 constexpr std::uint8_t protocol_of_doubling = 13;
-/// Its nodes read one that records a recovery from a lost majority.
+/// The first protocol whose nodes can read the record of a recovery from a lost majority.
 constexpr std::uint8_t protocol_of_recoveries = 13;
 
 }  // namespace
@@ -83,10 +83,10 @@ std::vector<NodeId> AgreementCheck::below(std::uint8_t protocol, const RingEdit&
 
 Result<void> AgreementCheck::all_can_read(const RingEdit& edit) const {
     std::vector<NodeId> older = below(protocol_of_moves, edit), unheard;
-    // While partitions move, every member reads that.
+    // If a rebalancing is already in progress, every member must support it.
     const ledger::Agreed& agreed = changes_.state().agreed;
-    // Protocols are noted only once every member was heard. A member without a note has therefore joined since then,
-    // and it could read the move that added it.
+    // Protocols are recorded only once every member has been reached. A member without a record has therefore joined
+    // since then, and was able to read the rebalancing that added it.
     const bool has_notes = std::ranges::any_of(changes_.state().addresses,
                                                [](const ledger::Address& noted) { return noted.protocol != 0; });
     std::erase_if(older, [&](NodeId node) {

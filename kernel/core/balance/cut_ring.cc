@@ -9,7 +9,7 @@ namespace ashlar::balance {
 
 bool keeps_order(const Partitioner& partitioner) {
     Token before = 0;
-    // Tokens that are chance would have to come in order twenty-five times.
+    // Hashed tokens would have to be in ascending order 25 times by chance.
     for (char letter = 'a'; letter <= 'z'; ++letter) {
         const Token token = partitioner.token(std::string(1, letter));
         if (token <= before) return false;

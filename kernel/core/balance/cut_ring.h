@@ -1,7 +1,7 @@
-// The ring with its claims cut where the data lies, for partitioners that keep the order of keys. Pure.
+// Splits the claims of a ring according to their data, for order-preserving partitioners. These functions are pure.
 //
-// Keys as people choose them begin alike, so one claim can hold all of them. A plan can give a node its share of that
-// only if the claim is cut by what it holds, not by its tokens.
+// Keys often share a prefix, so one claim can hold all of them. A plan can give each node a fair share of that data
+// only if the claim is split by its contents rather than into equal token ranges.
 #pragma once
 
 #include <vector>
@@ -12,20 +12,20 @@
 
 namespace ashlar::balance {
 
-/// Whether tokens rise with the keys. Then data is where people put it.
+/// Whether the partitioner's tokens rise with the keys, in which case the data may be spread very unevenly.
 bool keeps_order(const Partitioner& partitioner);
 
 struct CutRing {
     Ring ring;
-    std::vector<std::uint64_t> bytes;  ///< of one copy of each piece; none: nobody says
+    std::vector<std::uint64_t> bytes;  ///< The size of one copy of each claim, or empty if no member reported any data.
 };
-/// By what the member says that has most of a claim: others may lack some of it.
+/// Splits each claim as reported by the member that holds the most of it, because other members may lack some data.
 CutRing cut_by_data(const Ring& ring, const std::vector<MeasuredNode>& measured);
 
-/// Cuts the claims of a ring further, at ascending tokens. What was cut has no owner any more, so that the partitioner
-/// deals it anew: all pieces of it were on the same few nodes.
+/// Splits the claims of a ring at these ascending tokens. The pieces lose their owner, so that the partitioner assigns
+/// them again instead of leaving them all on the same few nodes.
 void add_cuts(Ring& ring, const std::vector<Token>& cuts);
-/// From now on the edit cuts the ring there, and deals the pieces by their bytes.
+/// Makes the edit split the ring as `cut` does, and assign the pieces by their size.
 void deal_by_data(RingEdit& edit, const CutRing& cut);
 
 }  // namespace ashlar::balance

@@ -10,14 +10,14 @@ namespace ashlar::balance {
 namespace {
 
 constexpr Duration patience = seconds(2);
-/// Of all data here, a piece that is told apart from others has about such a part.
+/// A reported piece of a partition holds about one part in this many of the node's data.
 constexpr std::uint64_t pieces_most = 256;
-/// A partition of so many pieces is cut.
+/// A partition is reported in pieces if it is at least this many pieces large.
 constexpr std::uint64_t large_partition = 4;
 
 }  // namespace
 
-/// Partitions that hold a good part of everything here are told in pieces, the requests with the first of them.
+/// Large partitions are reported in pieces, and all requests of such a partition count towards its first piece.
 std::vector<wire::PartitionLoad> LoadSurvey::loads() const {
     const std::vector<wire::PartitionLoad> loads = catalogue_.loads().loads();
     std::vector<Token> firsts;
@@ -68,7 +68,7 @@ MeasuredNode LoadSurvey::own(Instant now) const {
 void LoadSurvey::ask(const port::Turn& turn, Then then) {
     asking_.push_back(std::move(then));
     if (asking_.size() > 1) return;
-    // Start with the time, so that no answer to a question from before a restart matches.
+    // The reference is based on the time, so that it matches no response to a request from before a restart.
     ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     deadline_ = turn.now.steady + patience;
     awaited_.clear();

@@ -1,7 +1,7 @@
-// Asks the members what each partition costs them and how large it is, and answers when others ask.
+// Collects the load and size of each partition from all members, and responds to the surveys of other nodes.
 //
-// Who is down, runs an older version or does not answer within two seconds is left out: a plan says whose figures it
-// lacks. Requests that come meanwhile share the answers. Loop only.
+// A member is left out if it is down, runs an older version or does not respond within two seconds, and the plan then
+// names it. Calls that arrive during a survey share its result. Event loop only.
 #pragma once
 
 #include <functional>
@@ -17,26 +17,27 @@ namespace ashlar::balance {
 
 struct MeasuredNode {
     NodeId node;
-    Duration counted{0};  ///< in so much time
+    Duration counted{0};  ///< The period that the request counts cover.
     std::vector<wire::PartitionLoad> partitions;
-    std::vector<wire::TableBytes> tables{};  ///< none: it does not say
-    std::vector<std::string> replicators{};  ///< the same (ring/replicators.h)
+    std::vector<wire::TableBytes> tables{};  ///< Empty if the node does not report table sizes.
+    /// The node's replicator plugins, if it reports them (ring/replicators.h).
+    std::vector<std::string> replicators{};
 };
 
 class LoadSurvey {
 public:
     using Then = std::function<void(const port::Turn&, const std::vector<MeasuredNode>&)>;
 
-    /// Bytes that this node has in the partitions that begin with these tokens.
+    /// Returns the bytes that this node holds in each of the partitions that begin at these tokens.
     using Sizes = std::function<std::vector<std::uint64_t>(const std::vector<Token>&)>;
-    /// Tokens at which what this node has there can be cut, so that the pieces hold about as much.
+    /// Returns tokens that split this node's data in a range into pieces of about equal size.
     using Cuts = std::function<std::vector<Token>(const TokenRange&)>;
 
     LoadSurvey(const tables::Catalogue& catalogue, const member::Members& members, const StorageEngine& engine,
                Sizes sizes, Cuts cuts)
         : catalogue_(catalogue), members_(members), engine_(engine), sizes_(std::move(sizes)), cuts_(std::move(cuts)) {}
 
-    /// Calls `then` now or later.
+    /// Calls `then` with the result, possibly before it returns.
     void ask(const port::Turn& turn, Then then);
     void hear(const port::Turn& turn, NodeId from, const wire::LoadRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::LoadResponse& answer);

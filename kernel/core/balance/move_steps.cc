@@ -10,8 +10,8 @@
 namespace ashlar::balance {
 namespace {
 
-/// Partitions whose writes need both quorums at one time, and the share of all if that is more: each step is an epoch,
-/// which all members have to agree on.
+/// At most joint_most partitions are joint at a time, or one in joint_part if that is more. Smaller batches would need
+/// more epochs, on each of which all members must agree.
 constexpr std::size_t joint_most = 256, joint_part = 8;
 
 constexpr const char* refused_words = " is running with incompatible plugins or an incompatible protocol version";
@@ -32,7 +32,7 @@ public:
     StepResult run() {
         port::RingMove& move = state_.move;
         const Ring& ring = *catalogue_.ring();
-        // Every span begins with a partition.
+        // Every span begins at the first token of a partition.
         const auto partition_at = [&](std::size_t span) {
             return span == move.spans.size() ? ring.claims.size() : ring.partition_of(move.spans[span].first);
         };
@@ -94,8 +94,8 @@ private:
                     span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::settled;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
                 }
-                // One that a later plan has overtaken may have been read at its next owners. It may only go back when
-                // all of them have heard that they are not any more, as a proof shows.
+                // A partition that a later plan has overtaken may already have been read at its next owners. It can go
+                // back only after a comparison, which shows that all owners know that those reads have ended.
                 else if (span.towards == port::RingSpan::wanted && (give_up_joint_ || !all_up(holders)))
                     span.stage = port::MoveStage::settled;
                 return;
@@ -126,7 +126,8 @@ private:
         return false;
     }
 
-    /// Whether this holds for all; notes the first for which it does not, and rather who is down: it may need help.
+    /// Returns whether all nodes pass the test. Otherwise it records the first that fails as the reason for waiting,
+    /// preferring a node that is down, because that may need an operator.
     template <class Test>
     bool all(const std::set<NodeId>& nodes, const char* why, const Test& test) {
         for (const NodeId node : nodes) {
@@ -160,7 +161,7 @@ private:
                    [term](const MemberReport& report) { return report.joint_proven >= term; });
     }
 
-    /// Members of former rings only leave when nobody depends on them any more.
+    /// Whether the move can end, which releases the leaving members. They must first have delivered all of their hints.
     bool can_end() {
         std::set<NodeId> leaving;
         Epoch last;
@@ -169,7 +170,7 @@ private:
             if (state_.ring.member(member.node) == nullptr &&
                 !std::ranges::binary_search(state_.move.dead, member.node))
                 leaving.insert(member.node);
-        // Only behind the last step can they get no new hints to keep.
+        // A leaving member can receive new hints until it has seen the last step.
         return (leaving.empty() || last < next_) && all_know(leaving, last) &&
                all(leaving, " still has hints to deliver",
                    [](const MemberReport& report) { return report.hints == 0; });

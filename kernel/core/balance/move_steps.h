@@ -5,11 +5,11 @@
 //   switched                   the same writes, but the next owners are read
 //   settled on the wanted ring the former owners are no longer needed
 //
-// Each step is an epoch of its own, for any number of partitions at once. A partition is switched only after its former
-// and next owners were proven equal in its joint term: whoever answered for it then held that term, so no write of an
-// older term can follow, and what older ones left was compared. The former owners are let go only when all of them hold
-// the switched term, and so answer no older read. What a member holds it says itself, by gossip (wire::RosterEntry).
-// Pure.
+// Each step takes one epoch, and can advance any number of partitions. A partition's *term* is the epoch of its last
+// step. The partition is switched only after its former and next owners were verified in sync in the joint term. Every
+// owner that took part had that term and so rejects older writes, and the comparison covered all earlier ones. The
+// former owners are released only when all of them have the switched term, and so serve no older read. Each member
+// gossips its own progress (wire::RosterEntry). These functions are pure.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@
 
 namespace ashlar::balance {
 
-/// What a member says of itself.
+/// The progress that a member reports by gossip.
 struct MemberReport {
     std::string name;
     bool is_up = false;
@@ -28,19 +28,21 @@ struct MemberReport {
     Epoch joint_proven;
     std::uint32_t refilling_milli = 0;
     std::uint64_t hints = 0;
-    bool is_refused = false;  ///< not up for the others, though it runs: it has other plugins or protocols
+    /// The node is running, but counts as down because its plugins or protocols are incompatible.
+    bool is_refused = false;
 };
 using MemberReports = std::map<NodeId, MemberReport>;
 
 struct StepResult {
     bool changed = false;
-    std::string waits_for;     ///< what keeps a partition that cannot move, first of all who is down; empty: nothing
-    std::uint32_t moving = 0;  ///< partitions that get other owners and had not yet
-    std::uint32_t joint = 0;   ///< of them: those whose writes needed both quorums
+    std::string waits_for;     ///< Why a partition cannot advance, preferably naming a node that is down, or empty.
+    std::uint32_t moving = 0;  ///< The partitions that had yet to reach their new owners before this step.
+    std::uint32_t joint = 0;   ///< The moving partitions whose writes needed both quorums.
 };
 
-/// Takes every step that is possible now; the epoch rises by one if any is. `give_up_joint`: partitions that wait for
-/// their proof go back, since clients pay for both quorums meanwhile.
+/// Advances every partition that can take a step now. The caller stores the result as the next epoch if anything has
+/// changed. With `give_up_joint`, joint partitions that are still unverified go back to the settled stage, because
+/// their writes need two quorums in the meantime.
 StepResult take_steps(ledger::Agreed& state, const ring::Replicators& replicators, const MemberReports& reports,
                       bool give_up_joint);
 

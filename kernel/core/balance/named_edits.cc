@@ -54,7 +54,7 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
         const bool is_member = agreed().member(entry.node) != nullptr;
         if ((entry.name != name && kit::hex16(entry.node.value) != name) || is_member == is_new) continue;
         if (is_new && seen.state == PeerState::down) continue;
-        // A node that was started again with an empty disk is another one. Gossip still knows its former self.
+        // A node that restarted with an empty disk has a new ID, but gossip still lists the old ID under the same name.
         if (is_new && found != nullptr && (entry.epoch.value == 0) != (found->epoch.value == 0)) {
             if (entry.epoch.value == 0) found = &entry;
             continue;
@@ -79,13 +79,13 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
 
 Result<NodeId> NamedEdits::find_member(const std::string& name) const {
     if (auto entry = find(name, false)) return (*entry)->node;
-    // One that this node has not heard of since it started.
+    // The member may not have been reachable since this node started.
     for (const Member& member : agreed().members())
         if (name_of(member.node) == name || kit::hex16(member.node.value) == name) return member.node;
     return find(name, false).error();
 }
 
-/// One that has a place in the wanted ring.
+/// Finds a member that is in the target ring, and is therefore not being removed.
 Result<NodeId> NamedEdits::find_staying(const std::string& name) const {
     auto node = find_member(name);
     if (node && agreed().ring.member(*node) == nullptr)

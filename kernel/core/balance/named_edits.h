@@ -1,4 +1,4 @@
-// Finds the nodes and tables that an operator named, and makes an edit of the ring of what was asked. Loop only.
+// Resolves the node and table names in an operator's request, and turns the request into a RingEdit. Event loop only.
 #pragma once
 
 #include <string>
@@ -15,14 +15,14 @@ class NamedEdits {
 public:
     NamedEdits(const ledger::Changes& changes, const member::Members& members) : changes_(changes), members_(members) {}
 
-    /// As people call the node; its digits if nobody has said.
+    /// Returns the node's name, or its ID in hexadecimal if the name is unknown.
     std::string name_of(NodeId node) const;
-    /// "n1, n2 and n3"
+    /// Lists the names of the nodes, as in "n1, n2 and n3".
     std::string list_of(const std::vector<NodeId>& nodes, const char* last = " and ") const;
-    /// New nodes that can be taken in, "n4" before "n10": not one that waits to replace the member with its name, for
-    /// example.
+    /// Returns the new nodes that can be added, with "n4" sorted before "n10". This excludes, for example, a node that
+    /// is waiting to replace the member of the same name.
     std::vector<const wire::RosterEntry*> waiting() const;
-    /// Fails in words for who cannot join, leave or be replaced.
+    /// Fails with an explanation if a named node cannot join, leave or be replaced.
     Result<RingEdit> edit_of(const port::RingRequest& asked) const;
 
 private:

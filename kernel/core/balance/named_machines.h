@@ -1,4 +1,4 @@
-// Which nodes run on which machine, and what an operator means by a whole one. Loop only.
+// Maps nodes to the machines that they run on, and expands the machine names in an operator's request. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -18,31 +18,33 @@ public:
     NamedMachines(const ledger::Changes& changes, const member::Members& members)
         : changes_(changes), members_(members), names_(changes, members) {}
 
-    /// As the node says itself, else as the ring has it; empty: it has a machine to itself.
+    /// Returns the machine that the node reports, or else the one in the ring. It is empty for a node on its own
+    /// machine.
     std::string machine_of(NodeId node) const;
-    /// Those that were not given up.
+    /// Returns the members on a machine, except those that were force-removed.
     std::vector<NodeId> members_on(View machine) const;
-    /// Whether no node is missing that is set up on the machine of this one, beside members and `waiting`.
+    /// Whether every node that is configured on this entry's machine is either a member or in `waiting`.
     bool is_complete(const wire::RosterEntry& entry, const Entries& waiting) const;
-    /// Those that wait, as a plan shall name them: a complete machine by one word (kit/machine_word.h).
+    /// Returns the names by which a plan can add the waiting nodes. A complete machine gets one name
+    /// (kit/machine_word.h).
     std::vector<std::string> words_for(const Entries& waiting) const;
 
-    /// As NamedEdits::edit_of, also of a request that names whole machines.
+    /// Works like NamedEdits::edit_of, but also accepts the names of whole machines.
     Result<RingEdit> edit_of(const port::RingRequest& asked) const;
-    /// Names the machines of those that the edit places. Members that say they run there, too, get that machine in the
-    /// ring: they joined before it had several nodes.
+    /// Adds the machines of the nodes that the edit places. Existing members that report one of these machines are
+    /// assigned to it in the ring, because they joined before the machine had several nodes.
     void add_machines(RingEdit& edit) const;
 
 private:
     using Names = std::vector<std::string>;
     enum class Who : std::uint8_t { joins, stays, is_member };
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
-    /// The machine that a word names, unless a node is called so; empty: none.
+    /// Returns the machine that a word names, or an empty string if it names none or is the name of a node.
     std::string machine_in(const std::string& word) const;
     Result<Names> nodes_of(const std::string& word, Who who) const;
     Result<Names> newcomers_on(const std::string& machine) const;
     Result<port::RingRequest> spelled_out(const port::RingRequest& asked) const;
-    /// Members of the wanted ring that say they run there, and have another machine in it.
+    /// Returns the members of the target ring that report this machine, although the ring records another.
     std::vector<NodeId> misplaced_on(View machine) const;
 
     const ledger::Changes& changes_;
@@ -50,14 +52,15 @@ private:
     NamedEdits names_;
 };
 
-/// Nodes of a machine that share a disk all report the same free bytes, and each can fill only its part of them.
+/// Divides the free space of a disk among the nodes that share it, because each of them reports all of that space.
 class SharedDisks {
 public:
     explicit SharedDisks(const member::Members& members);
     std::uint64_t free_bytes(const wire::RosterEntry& entry) const;
 
 private:
-    std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> nodes_;  ///< by machine and device
+    /// The number of nodes for each machine and device.
+    std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> nodes_;
 };
 
 }  // namespace ashlar::balance

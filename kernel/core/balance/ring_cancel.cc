@@ -1,4 +1,4 @@
-// What `ashlar cluster cancel` makes of a move. Only the move is taken back, not what others have changed meanwhile.
+// Plans `ashlar cluster cancel`. It reverts the rebalancing, but not the changes to tables that were made meanwhile.
 #include <algorithm>
 
 #include "balance/ring_plan.h"
@@ -11,7 +11,7 @@ namespace {
 
 using Replications = std::vector<std::pair<TableId, Replication>>;
 
-/// Tables that had other replicas before the first running plan, with those.
+/// Returns the tables whose replication has changed since the first running plan began, with their earlier replication.
 Replications altered_since(const ledger::Agreed& state) {
     Replications out;
     for (const auto& [id, replication] : state.move.former.front().replication) {
@@ -32,7 +32,8 @@ std::vector<port::Table> with(const ledger::Agreed& state, const Replications& r
     return out;
 }
 
-/// The former ring, dealt anew only if it cannot be as it was.
+/// Returns the ring from before the first running plan. It is planned again only if nodes were force-removed or the
+/// number of replicas has changed.
 Result<Ring> ring_back(const ledger::Agreed& state, const std::vector<port::Table>& tables,
                        const Partitioner& partitioner, const Replicator& replicator) {
     const Ring& first = state.move.former.front().ring;
@@ -64,15 +65,15 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
                     "this plan has already been cancelled and its partitions are moving back: `ashlar cluster status` "
                     "shows the progress");
     const std::string& before = state.move.former.front().replicator;
-    // The number is even, so that it is no plan's; never 0.
+    // A cancellation has an even, non-zero number, whereas plans have odd numbers.
     WantedRing out{{}, {}, {}, (state.move.plan | 2) & ~std::uint64_t{1}, before, {}};
     const Replicator& replicator = replicators.of(before);
     auto back = ring_back(state, state.tables, partitioner, replicator);
     if (!back) return back.error();
     const Replications altered = altered_since(state);
     const bool is_same = same(*back, state.ring) && before == state.replicator;
-    // Other replicas alone move partitions, too, and may deal the ring anew. With nodes given up for dead there was a
-    // plan, which cannot be taken back; the tables are somebody else's change.
+    // A change of replication alone also moves partitions, and only such a rebalancing reverts a table. If nodes were
+    // force-removed, there was a plan, which cannot be undone, and the tables were altered independently of it.
     if (!altered.empty() && is_same && state.move.dead.empty()) {
         if (altered.size() > 1) {
             std::string tables;
@@ -92,7 +93,7 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
                           "cannot be undone");
     } else if (const auto unserved = unserved_then({state.ring, state.tables, replicators.of(state.replicator)},
                                                    {*back, state.tables, replicator})) {
-        // It was altered for the newer ring.
+        // The table was altered to suit the newer ring.
         return fail(Code::conflict, kit::text("table '", unserved->name, "' could not be served by the previous ring: ",
                                               unserved->why, ". Alter the table first (`ashlar table alter`)"));
     }

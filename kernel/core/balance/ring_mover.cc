@@ -14,13 +14,13 @@
 namespace ashlar::balance {
 namespace {
 
-/// How often to look whether a step is possible: about as often as gossip brings news.
+/// How often to check whether a step is possible, which is about as often as gossip brings news.
 constexpr Duration look_pause = milliseconds(250);
-/// Hints come and go under load: news of them is sent no more often than this.
+/// The minimum interval between progress reports, because hints come and go constantly under load.
 constexpr Duration report_pause = milliseconds(50);
-/// If partitions were not proven equal within this time, their writes stop waiting for the next owners.
+/// Joint partitions that are not verified in sync within this time go back, so that writes stop needing two quorums.
 constexpr Duration joint_longest = seconds(60);
-/// Nodes that start together are taken in together.
+/// The list of waiting nodes must be stable for this long, so that nodes that start together are added together.
 constexpr Duration gather = seconds(5);
 
 /// Members that leave stay this long after their last partition has moved, so that followers can finish their change
@@ -40,7 +40,7 @@ NodeId RingMover::driver() {
     return {};
 }
 
-/// Every step waits for all nodes that it concerns, and gossip alone takes a second or two to bring their news.
+/// Sends this node's progress directly to the driver. Every step waits for it, and gossip would take a second or two.
 void RingMover::report(const port::Turn& turn) {
     const wire::RosterEntry& self = parts_.members.self();
     const Reported now{self.epoch, self.joint_proven, self.refilling_milli + self.filling_milli == 0, self.hints != 0};
@@ -78,7 +78,7 @@ void RingMover::pump(const port::Turn& turn) {
         since_ = turn.now.steady;
     }
     if (proposing_ || !drives()) return;
-    if (!agreed().move.any()) return take_in_waiting(turn);
+    if (!agreed().move.any()) return add_waiting_nodes(turn);
     if (lingers(agreed()) && turn.now.steady - since_ < leaving_members_linger) return;
     const bool give_up_joint = turn.now.steady - since_ > joint_longest;
     auto reports = std::make_shared<const MemberReports>(this->reports());
@@ -101,8 +101,8 @@ void RingMover::pump(const port::Turn& turn) {
         {});
 }
 
-/// Nodes with cluster.join: auto are taken in when nothing else moves.
-void RingMover::take_in_waiting(const port::Turn& turn) {
+/// Adds the waiting nodes that have cluster.join: auto. This is called only while no rebalancing is in progress.
+void RingMover::add_waiting_nodes(const port::Turn& turn) {
     std::vector<NodeId> waiting;
     NamedMachines::Entries entries;
     for (const member::MemberStatus& seen : parts_.members.standings()) {
@@ -115,7 +115,7 @@ void RingMover::take_in_waiting(const port::Turn& turn) {
     const NamedMachines machines(parts_.changes, parts_.members);
     RingEdit edit;
     for (const wire::RosterEntry* entry : entries) {
-        // Data shall move only once.
+        // Wait for all nodes of the machine, so that the data moves only once.
         if (!machines.is_complete(*entry, entries)) continue;
         waiting.push_back(entry->node);
         edit.join.push_back(port::member_of(*entry));
@@ -128,15 +128,15 @@ void RingMover::take_in_waiting(const port::Turn& turn) {
     if (waiting_.empty() || turn.now.steady - waiting_since_ < gather) return;
     waiting_since_ = turn.now.steady;
     proposing_ = true;
-    if (!keeps_order(parts_.partitioner)) return take_in(turn, edit);
+    if (!keeps_order(parts_.partitioner)) return propose_join(turn, edit);
     parts_.survey(turn, [this, edit](const port::Turn& later, const std::vector<MeasuredNode>& measured) {
         RingEdit dealt = edit;
         deal_by_data(dealt, cut_by_data(agreed().ring, measured));
-        take_in(later, dealt);
+        propose_join(later, dealt);
     });
 }
 
-void RingMover::take_in(const port::Turn& turn, const RingEdit& edit) {
+void RingMover::propose_join(const port::Turn& turn, const RingEdit& edit) {
     const auto from = std::make_shared<const ledger::Agreed>(agreed());
     const auto wanted = std::make_shared<WantedRing>();
     auto work = base::work_of(
@@ -184,7 +184,7 @@ MoveProgress RingMover::progress() const {
     if (!state.move.any()) return out;
     out.paused = state.move.paused;
     out.plan = state.move.plan;
-    // Any node can tell, not only the one that proposes the steps: it knows the same.
+    // Every node has the information that the driver has, so any node can compute the progress.
     ledger::Agreed next = state;
     const StepResult found = take_steps(next, parts_.replicators, reports(), false);
     out.waits_for = found.waits_for;

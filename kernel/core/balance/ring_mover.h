@@ -1,8 +1,8 @@
-// Moves partitions to the wanted ring, one step after the other (move_steps.h).
+// Drives a rebalancing by proposing its steps one at a time (move_steps.h).
 //
-// The first voter that is up proposes the steps. It is no leader: a proposal names the epoch that it builds on, so two
-// nodes that both think they are first do no harm. All that it knows comes from the agreed state and from gossip, so
-// another one goes on where it stopped. Loop only.
+// The first voter that is up proposes the steps. No election is needed: a proposal names the epoch that it builds on,
+// so it is harmless if two nodes propose at once. The steps depend only on the cluster metadata and on gossip, so
+// another voter can take over at any time. Event loop only.
 #pragma once
 
 #include <functional>
@@ -19,18 +19,18 @@
 
 namespace ashlar::balance {
 
-/// How far the partitions are, for status.
+/// The progress of a rebalancing, as the status shows it.
 struct MoveProgress {
-    std::uint32_t partitions = 0;  ///< that get other owners, and have not yet; 0: nothing moves
-    std::uint32_t joint = 0;       ///< of them: those whose writes need both quorums now
+    std::uint32_t partitions = 0;  ///< The partitions that have yet to reach their new owners.
+    std::uint32_t joint = 0;       ///< The moving partitions whose writes currently need both quorums.
     bool paused = false;
     std::uint64_t plan = 0;
-    std::string waits_for;  ///< what keeps them; empty: nothing
+    std::string waits_for;  ///< Why partitions cannot advance, or empty if they can.
 };
 
 class RingMover {
 public:
-    /// As request::TableChanges::Propose; `dead`: members that an operator gives up with it.
+    /// Works like request::TableChanges::Propose. `dead` lists the members that the change force-removes.
     using Propose = std::function<void(const port::Turn&, std::function<Result<void>(ledger::Agreed&)>,
                                        Instant deadline, ledger::Changes::Then, std::vector<NodeId> dead)>;
     struct Parts {
@@ -41,7 +41,7 @@ public:
         port::Works& works;
         Log& log;
         Propose propose;
-        /// LoadSurvey::ask.
+        /// Calls LoadSurvey::ask.
         std::function<void(const port::Turn&, LoadSurvey::Then)> survey;
     };
     explicit RingMover(Parts parts) : parts_(std::move(parts)) {}
@@ -60,11 +60,11 @@ private:
     bool drives() { return driver() == parts_.members.self().node; }
     void report(const port::Turn& turn);
     MemberReports reports() const;
-    void take_in_waiting(const port::Turn& turn);
-    void take_in(const port::Turn& turn, const RingEdit& edit);
+    void add_waiting_nodes(const port::Turn& turn);
+    void propose_join(const port::Turn& turn, const RingEdit& edit);
 
     Parts parts_;
-    /// What the steps wait for, as this node last reported it.
+    /// The parts of this node's progress that steps depend on, as it last reported them.
     struct Reported {
         Epoch epoch, joint_proven;
         bool is_filled = false, has_hints = false;
@@ -76,9 +76,9 @@ private:
     Instant report_at_{0};
     Instant look_at_{0};
     bool proposing_ = false;
-    Epoch epoch_;                  ///< as of the last look
-    Instant since_{0};             ///< when that became the present one
-    std::vector<NodeId> waiting_;  ///< nodes that want to be taken in, and since when these are the same
+    Epoch epoch_;                  ///< The epoch at the last check.
+    Instant since_{0};             ///< When this node first saw that epoch.
+    std::vector<NodeId> waiting_;  ///< The nodes that are waiting to join, unchanged since waiting_since_.
     Instant waiting_since_{0};
 };
 

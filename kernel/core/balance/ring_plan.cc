@@ -16,7 +16,7 @@
 namespace ashlar::balance {
 namespace {
 
-/// "n2 (dc1, rack1)" would need names, which the agreed state does not have.
+/// Nodes are identified by their ID here, because the cluster metadata does not contain their names.
 std::string called(NodeId node) {
     return "node " + kit::hex16(node.value);
 }
@@ -27,7 +27,7 @@ Result<std::vector<Member>> members_after(const ledger::Agreed& state, const Rin
     for (const std::vector<NodeId>* gone : {&edit.leave, &edit.dead}) {
         for (const NodeId node : *gone) {
             const auto at = find(node);
-            // One that is leaving can be given up, too.
+            // A node that is already leaving can still be force-removed.
             if (at == members.end() && gone == &edit.dead && state.member(node) != nullptr) continue;
             if (at == members.end()) return fail(Code::invalid_request, called(node) + " is not in the target ring");
             members.erase(at);
@@ -78,7 +78,7 @@ std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const led
 }
 
 std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted) {
-    // How far an earlier plan is makes no difference: in a long move each second is another epoch.
+    // The number must not depend on the progress of an earlier plan, because a rebalancing adds an epoch every second.
     ledger::Agreed now = state;
     now.move = {};
     now.ring.epoch.value = 1;
@@ -91,7 +91,7 @@ std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted)
     for (const auto& [id, replication] : wanted.replication)
         for (port::Table& table : next.tables)
             if (table.id == id) table.replication = replication;
-    // The bytes of both: the same change of another ring is another plan.
+    // Both states are hashed, because the same change to a different ring is a different plan.
     Bytes bytes = ledger::encode_agreed(now);
     bytes += ledger::encode_agreed(next);
     kit::Writer out(bytes);
@@ -135,7 +135,7 @@ Replication widest_replication(const std::vector<port::Table>& tables) {
 
 namespace {
 
-/// The plugin that an edit leads to, as the agreed state names it.
+/// Returns the replicator after the edit, in the form in which the cluster metadata names it.
 Result<std::string> replicator_after(const ledger::Agreed& state, const RingEdit& edit,
                                      const ring::Replicators& replicators) {
     if (edit.replicator.empty()) return state.replicator;
@@ -182,7 +182,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     request.current = &current;
     request.loads = edit.loads;
     request.replicas = neighbours_of(tables);
-    // Weights are for the disks, which matter more than racks while one is full.
+    // Weights relieve a full disk, which matters more than spreading the replicas over racks.
     auto ring = edit.weights.empty()
                     ? ring::plan_over_racks(partitioner, replicator, widest_replication(tables), request)
                     : partitioner.plan(request);
@@ -197,15 +197,15 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     WantedRing out{std::move(*ring), edit.replication, edit.dead, 0, std::move(*named), replicators.name_of("")};
     out.machines = edit.machines;
     std::ranges::sort(out.dead);
-    // Odd: the number of what takes a plan back is even (ring_cancel.cc).
+    // Plans have odd numbers, and cancellations have even ones (ring_cancel.cc).
     out.plan = plan_number(state, out);
     return out;
 }
 
 namespace {
 
-/// Drops the former rings that no partition lives by or is on its way to. `steps` is the last epoch in which a
-/// partition changed its stage or owners: who is only in a ring agreed later has taken no write.
+/// Drops the former rings that no partition uses or is moving to. `steps` is the last epoch in which a partition
+/// changed its stage or owners. A node that appears only in a later ring has accepted no writes, and need not stay.
 void drop_unused(port::RingMove& move, Epoch steps) {
     for (std::size_t at = move.former.size(); at-- > 0;) {
         const auto uses = [at](const port::RingSpan& span) { return span.layout == at || span.towards == at; };
@@ -220,7 +220,7 @@ void drop_unused(port::RingMove& move, Epoch steps) {
     }
 }
 
-/// Of those that left with a former ring: who is in no other, and not given up.
+/// Keeps in `move.leaving` only the nodes that are in no remaining ring and were not force-removed.
 void keep_leaving(port::RingMove& move, const Ring& wanted) {
     std::erase_if(move.leaving, [&](const Member& member) {
         const auto has = [&](const port::FormerRing& former) { return former.ring.member(member.node) != nullptr; };
@@ -230,7 +230,7 @@ void keep_leaving(port::RingMove& move, const Ring& wanted) {
     ledger::keep_first_of_each(move.leaving);
 }
 
-/// The present replication of a table becomes that of all rings before the next one.
+/// Records a table's current replication in every former ring that has none recorded, before the replication changes.
 void remember_replication(port::RingMove& move, const port::Table& table) {
     for (port::FormerRing& former : move.former) {
         const auto at =
@@ -240,14 +240,15 @@ void remember_replication(port::RingMove& move, const port::Table& table) {
     }
 }
 
-/// From now on every ring names its replicator: which one the nodes were set up with may change afterwards.
+/// Makes every ring name its replicator explicitly, because the one that the nodes are configured with may change
+/// later.
 void name_replicators(ledger::Agreed& state, const std::string& usual) {
     if (!state.replicator.empty()) return;
     state.replicator = usual;
     for (port::FormerRing& former : state.move.former) former.replicator = usual;
 }
 
-/// A partition that is changing owners as the wanted ring becomes the former one number `overtaken`.
+/// Adjusts a partition that is changing owners when a new plan turns its target ring into former ring `overtaken`.
 void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     const bool was_read_there = span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
     if (!was_read_there && !gives_up) {
@@ -255,7 +256,7 @@ void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
         return;
     }
     if (span.towards == port::RingSpan::wanted) span.towards = overtaken;
-    // A write that the dead were the first to store may be on one other node only, whichever ring that is in.
+    // A write that a force-removed node stored first may exist on only one other node, in either ring.
     if (gives_up) span.stage = port::MoveStage::joint;
 }
 

@@ -1,8 +1,8 @@
-// Makes the next ring from what an operator asks for, and puts it into the agreed state.
+// Computes the target ring for an operator's request, and begins the rebalancing in the cluster metadata.
 //
-// The partitioner chooses the owners. From then on partitions move to them one after the other (move_steps.h). A
-// further plan may follow before the last has ended: partitions that have not moved yet go straight to the newest ring.
-// Pure.
+// The partitioner chooses the owners, and the partitions then move to them in steps (move_steps.h). Another plan may
+// follow before the last one has finished, in which case partitions that have not moved yet go straight to the newest
+// ring. These functions are pure.
 #pragma once
 
 #include <optional>
@@ -17,35 +17,36 @@
 
 namespace ashlar::balance {
 
-/// What shall be different. An empty one changes nothing, but may deal partitions anew by `loads`.
+/// The changes that a plan should make. Without any, partitions may still be reassigned according to `loads`.
 struct RingEdit {
-    std::vector<Member> join;    ///< new members
-    std::vector<NodeId> leave;   ///< they stay members until their data has moved
-    std::vector<NodeId> dead;    ///< the same, but nobody waits for them: what they alone had is lost
-    std::vector<Member> change;  ///< members with another capacity, rack or data centre
-    std::vector<std::pair<NodeId, Member>> replace;  ///< the new member takes over the place of an old one
+    std::vector<Member> join;    ///< New members.
+    std::vector<NodeId> leave;   ///< These nodes remain members until their data has moved.
+    std::vector<NodeId> dead;    ///< These nodes are force-removed. Data that only they held is lost.
+    std::vector<Member> change;  ///< Members with another capacity, rack or data centre.
+    std::vector<std::pair<NodeId, Member>> replace;  ///< The new member takes over the place of an old one.
     std::vector<std::pair<TableId, Replication>> replication;
-    std::string replicator;        ///< the plugin that shall place keys; empty: the present one
-    std::vector<Token> cuts;       ///< the wanted ring is cut here first (cut_ring.h)
-    std::vector<ClaimLoad> loads;  ///< one for each claim of the wanted ring; empty: spread by capacity alone
-    /// What the partitioner takes for the capacities of these members. The members keep theirs.
+    std::string replicator;   ///< The plugin that is to place keys, or empty to keep the current one.
+    std::vector<Token> cuts;  ///< The claims are split at these tokens before planning (cut_ring.h).
+    /// One element for each claim of the target ring, or empty to spread the claims by capacity alone.
+    std::vector<ClaimLoad> loads;
+    /// The partitioner uses these weights in place of the members' capacities. The ring keeps the real capacities.
     std::vector<std::pair<NodeId, std::uint32_t>> weights;
-    std::vector<std::string> machines{};  ///< what those of new and changed members are called
+    std::vector<std::string> machines{};  ///< The names of the machines of new and changed members.
 };
 
 struct WantedRing {
     Ring ring;
-    std::vector<std::pair<TableId, Replication>> replication;  ///< of tables that get another one
+    std::vector<std::pair<TableId, Replication>> replication;  ///< The tables whose replication changes.
     std::vector<NodeId> dead;
-    std::uint64_t plan = 0;  ///< names it: the same edit of the same ring has the same number; never 0
-    /// What places keys on it, as ledger::Agreed::replicator.
+    std::uint64_t plan = 0;  ///< A non-zero ID. The same edit of the same ring always gets the same ID.
+    /// The replicator that places keys on this ring, in the form of ledger::Agreed::replicator.
     std::string replicator{};
-    /// The same for rings that name none.
+    /// The replicator of the rings that do not name one.
     std::string usual_replicator{};
-    std::vector<std::string> machines{};  ///< as RingEdit::machines
+    std::vector<std::string> machines{};  ///< A copy of RingEdit::machines.
 };
 
-/// A ring with the tables in it, and what places their keys.
+/// A ring, its tables, and the replicator that places their keys.
 struct PlacedTables {
     const Ring& ring;
     const std::vector<port::Table>& tables;
@@ -57,20 +58,20 @@ struct PlacedTables {
     std::shared_ptr<const ring::PreferenceLists> lists(const Replication& replication) const;
 };
 
-/// Returns the lists of all tables in the wanted ring of the state that this node serves. Loop only.
+/// Returns the preference lists of all tables in the target ring of the state that this node serves. Event loop only.
 std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const ledger::Agreed& state,
                                                                        const ring::Replicators& replicators);
 
-/// Fails with invalid_request if nodes of one of these machines would stand in different racks: then either a rack is
-/// wrong, or two machines have one name.
+/// Fails with invalid_request if the nodes of one of these machines would be in different racks, which means that
+/// either a rack is wrong or two machines have the same name.
 Result<void> check_machine_places(std::span<const Member> members, const std::vector<std::string>& machines);
 
-/// Of the table with most replicas of a key.
+/// Returns the replication of the table that has the most replicas per key.
 Replication widest_replication(const std::vector<port::Table>& tables);
-/// So many neighbours on the ring should differ.
+/// Returns how many consecutive claims of the ring should belong to different nodes.
 std::uint32_t neighbours_of(const std::vector<port::Table>& tables);
 
-/// Fails with invalid_request for an edit that does not fit the state, in words.
+/// Computes the target ring. Fails with an explanation if the edit does not fit the state.
 Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
 
@@ -79,15 +80,16 @@ std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted)
 /// Returns whether plan_ring() would produce the same plan from this state, without computing it again.
 bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted);
 
-/// Partitions that are changing owners at this moment end that first, and follow then. With nodes given up for dead,
-/// what is left is compared anew before. `may_overtake`: every member reads such a state (protocol 5). Otherwise it
-/// fails with conflict until none is switched. Fails with conflict if too many plans run.
+/// Edits the state so that partitions begin to move to the target ring. Switched partitions first complete their
+/// current step. If nodes are force-removed, all partitions in transit are compared again among the surviving nodes.
+/// `may_overtake` means that every member can read such a state (protocol 5). Without it, the call fails with conflict
+/// while any partition is switched. It also fails with conflict if too many plans are running.
 Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake);
 
-/// What the running move goes back to: the ring from before the first plan that runs, with its replicator, and without
-/// nodes given up since.
-/// Replicas of tables that were altered meanwhile stay; if nothing but one table moves, it gets back those it had.
-/// Fails with conflict, in words, if there is nothing to take back.
+/// Plans the cancellation of the running rebalancing. The target is the ring from before the first running plan, with
+/// its replicator, and without the nodes that were force-removed since. Tables keep a replication that was altered
+/// meanwhile, unless altering one table is all that the rebalancing does. Fails with conflict if there is nothing to
+/// cancel.
 Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
 

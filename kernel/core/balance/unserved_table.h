@@ -1,4 +1,4 @@
-// Whether tables could still be served at their own levels by another ring. Pure.
+// Checks whether another ring could still serve the tables at their consistency levels. These functions are pure.
 #pragma once
 
 #include <optional>
@@ -13,14 +13,14 @@ struct UnservedTable {
     std::string why;
 };
 
-/// The first table that is served now, at its own levels, and would not be then.
+/// Returns the first table whose consistency levels can be served in `now` but not in `then`.
 std::optional<UnservedTable> unserved_then(const PlacedTables& now, const PlacedTables& then);
 
 /// Returns the names of the tables that no node of the ring stores, because none of their data centres has a node.
 std::vector<std::string> unplaced_tables(const PlacedTables& placed);
-/// The same for the wanted ring of a state.
+/// Returns the tables that no node of the state's target ring stores.
 std::vector<std::string> unplaced_tables(const ledger::Agreed& state, const ring::Replicators& replicators);
-/// Returns the commands that help such a table, as the end of a sentence.
+/// Returns advice for a table that no node stores, worded as the end of a sentence.
 std::string unplaced_table_advice(const std::string& table);
 
 }  // namespace ashlar::balance

@@ -6,7 +6,7 @@ namespace ashlar::handoff {
 namespace {
 
 constexpr Duration ask_every = milliseconds(200);
-/// Who was not heard for so long after a start is down.
+/// A member that is still unknown to gossip after this long is assumed to be down.
 constexpr Duration heard_within = seconds(10);
 
 }  // namespace
@@ -17,14 +17,14 @@ void AwaitedHints::returned(const port::Turn& turn) {
 }
 
 void AwaitedHints::await(const port::Turn& turn, NodeId node) {
-    // Answers to earlier questions do not count, nor to those from before a restart.
+    // A new reference invalidates the responses to earlier requests, including those from before a restart.
     ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     since_ = turn.now.steady;
     awaited_.insert(node);
     catalogue_.stand_aside(true);
 }
 
-/// A member that is up again, and has not restarted, was cut off: it may have held hints for this node meanwhile.
+/// A member that is up again without having restarted was behind a network partition, and may hold hints for this node.
 void AwaitedHints::look_for_cuts(const port::Turn& turn) {
     if (members_changes_ == members_.changes()) return;
     members_changes_ = members_.changes();
@@ -60,14 +60,14 @@ void AwaitedHints::pump(const port::Turn& turn) {
     for (const NodeId node : awaited_) send(turn, node, wire::HintsRequest{wire::Ref{ref_}});
 }
 
-/// Not before the other one's address is known.
+/// Drops the message if the recipient's address is not known yet.
 void AwaitedHints::send(const port::Turn& turn, NodeId to, const wire::Message& message) {
     if (members_.entry(to) == nullptr) return;
     (void)turn.effects.send(members_.peer(to, port::Channel::background), port::Channel::background, message);
 }
 
 void AwaitedHints::hear(const port::Turn& turn, NodeId from, const wire::HintsRequest& asked) {
-    // While this node finds the other one down, it takes more hints for it.
+    // This node keeps storing new hints for the requester for as long as it considers the requester down.
     const bool none = members_.state(from) != PeerState::down && hints_.holds_none_for(from);
     send(turn, from, wire::HintsResponse{asked.ref, none});
 }

@@ -1,10 +1,9 @@
-// After an absence of this node others hold hints for it: writes that were acknowledged without it. Until it has them,
-// it stands aside from reads: its answers count only where the other owners do not suffice, or are slow.
+// Tracks which members still hold hints for this node after it was unreachable. Until those hints have arrived, the
+// node *stands aside*: its read responses count only if the other replicas are too few or too slow.
 //
-// It asks each member that is up whether that one holds hints for it, and stands aside until all have said no, or for
-// `longest`. It may have been away at a start, after a pause of its process, and when a member that was down for it is
-// up again without having restarted: then the network between them was cut. Nothing is sent while nobody was away.
-// Loop only.
+// The node asks each member that is up whether it holds hints for this node, and stands aside until all have said no,
+// or for at most `longest`. It does so after a start, after a pause of its process, and when a member that was down
+// returns without having restarted, which indicates a network partition. Otherwise it sends nothing. Event loop only.
 #pragma once
 
 #include <map>
@@ -23,7 +22,7 @@ public:
     AwaitedHints(tables::Catalogue& catalogue, member::Members& members, const Hints& hints)
         : catalogue_(catalogue), members_(members), hints_(hints) {}
 
-    /// This node was away from all members.
+    /// Begins to wait for the hints of all members, after a start or a pause of this node.
     void returned(const port::Turn& turn);
     void pump(const port::Turn& turn);
     Instant due() const { return awaited_.empty() ? port::never : ask_at_; }

@@ -12,16 +12,16 @@ namespace ashlar::handoff {
 namespace {
 
 constexpr ScanLimits scan_limits{256, 1024 * 1024};
-/// Bytes in flight to one owner, whatever the number of entries.
+/// At most this many bytes are in flight to one owner, however few entries they are.
 constexpr std::size_t given_bytes_most = 4 * 1024 * 1024;
 constexpr Duration answer_within = seconds(3);
 constexpr Duration pause = seconds(1);
-/// After the owner or the transport had no room.
+/// The pause after the owner or the transport was overloaded.
 constexpr Duration busy_pause = milliseconds(100);
 /// Larger entries use the request transport, which allows larger frames.
 constexpr std::size_t background_most = 1024 * 1024;
 constexpr Duration recount_pause = seconds(10);
-/// Keys remembered so that writing them again does not count them twice.
+/// This many recent keys are remembered, so that a second write to one of them is not counted as another hint.
 constexpr std::size_t latest_most = 16 * 1024;
 constexpr Duration held_up_pause = seconds(10);
 
@@ -32,7 +32,7 @@ void add(Hints::Account& account, std::uint64_t bytes) {
 void exchange(std::uint64_t& sum, std::uint64_t before, std::uint64_t after) {
     sum = sum + after - std::min(before, sum + after);
 }
-void take(Hints::Account& account, std::uint64_t bytes) {
+void subtract_hint(Hints::Account& account, std::uint64_t bytes) {
     if (account.entries != 0) --account.entries;
     account.bytes -= std::min(account.bytes, bytes);
 }
@@ -72,7 +72,7 @@ Result<void> Hints::admit(const tables::HintWrite& record) {
     const auto earlier = latest_.find(kit::hash64(record.where()));
     const std::uint64_t replaced = earlier == latest_.end() ? 0 : earlier->second;
     if (bytes_ + record.bytes() <= limits_.hint_bytes + replaced) return {};
-    // Keys written again may have been counted twice: a new count may find room.
+    // Keys that were written repeatedly may have been counted twice, so a new count may find room.
     count_at_ = std::min(count_at_, counted_at_ + recount_pause);
     return fail(Code::overloaded,
                 kit::text("hints already use ", bytes_, " bytes, and ", record.bytes(),
@@ -131,7 +131,7 @@ bool Hints::Queue::is_done() const {
     return !open && !scanning && account.entries == 0 && in_flight.empty() && acknowledged.empty() && missed.empty();
 }
 
-/// Each turn visits all queues, so those of nodes that have left must not pile up.
+/// Removes the queues of nodes that have left the ring, because every turn visits all queues.
 void Hints::forget_replaced() {
     std::erase_if(queues_, [this](const auto& queue) { return queue.second.is_done() && replaced(queue.first); });
 }
@@ -188,13 +188,13 @@ void Hints::pump(const port::Turn& turn) {
     }
 }
 
-/// True if the owner is back: after an absence noticed since the last call, or with a new incarnation.
+/// Returns true if the owner has become reachable or has restarted since the last call.
 bool Hints::note_state(NodeId owner, Queue& queue) const {
     const wire::RosterEntry* entry = members_.entry(owner);
-    const std::uint32_t life = entry == nullptr ? 0 : entry->incarnation;
+    const std::uint32_t incarnation = entry == nullptr ? 0 : entry->incarnation;
     const PeerState state = members_.state(owner);
     const bool was_heard = std::exchange(queue.heard, state == PeerState::alive || state == PeerState::slow);
-    const bool is_new = std::exchange(queue.life, life) != life;
+    const bool is_new = std::exchange(queue.incarnation, incarnation) != incarnation;
     return queue.heard && (is_new || !was_heard);
 }
 
@@ -208,11 +208,11 @@ void Hints::count_all(const port::Turn& turn) {
     count_at_ = port::never;
     counted_at_ = turn.now.steady;
     for (auto& [owner, queue] : queues_) queue.added_since_count = {};
-    latest_.clear();  // their records may be closed from now on: a key written again counts as new
+    latest_.clear();  // These records may be closed from now on, so a key that is written again counts as new.
     auto work = std::make_unique<HintScan>(engine_.snapshot(), NodeId{}, Bytes(), ScanLimits{});
     HintScan* scan = work.get();
     auto counted = [this, scan](const port::Turn& later, const Result<void>& outcome) {
-        // Only this scan finds the hints stored before the start. Clients were told that those writes are safe.
+        // Only this scan finds the hints from before the start, and their writes have been acknowledged to clients.
         if (!outcome) return note_unreadable(later, outcome.error());
         some_unread_ = !scan->incomplete_reason.empty();
         if (some_unread_)
@@ -239,7 +239,7 @@ void Hints::count_all(const port::Turn& turn) {
 }
 
 void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
-    // A new pass finds the hints that cannot be delivered again: wait, instead of scanning in every turn.
+    // Another pass would only find the same undeliverable hints, so pause between passes.
     if (queue.cursor.empty() && queue.held_up != 0 && turn.now.steady < queue.pass_ended + held_up_pause) {
         queue.not_before = queue.pass_ended + held_up_pause;
         return;
@@ -263,14 +263,16 @@ void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
                  });
 }
 
-/// The records themselves cannot be read. Counting them all again tells when they can be.
+/// Handles a failure to read the hint records. They are counted again after a pause, which shows when they are
+/// readable.
 void Hints::note_unreadable(const port::Turn& turn, const Error& why) {
     count_at_ = std::min(count_at_, turn.now.steady + pause);
     some_unread_ = false;
     report_unreadable("cannot read the stored hints, so the count of pending hints may be too low: " + why.detail);
 }
 
-/// The other hints are still delivered. After that the bad block may be discarded (repair/bad_block_repair.h).
+/// Handles hint records in a damaged block. The other hints are still delivered, and the block can then be discarded
+/// (repair/bad_block_repair.h).
 void Hints::note_all_unreadable(const port::Turn& turn, const std::string& why) {
     count_at_ = std::min(count_at_, turn.now.steady + recount_pause);
     some_unread_ = true;
@@ -319,7 +321,7 @@ void Hints::hold_up(NodeId owner, Queue& queue, std::uint64_t entries, View why)
 /// Leaves a hint in storage for a later pass if no living node owns its key yet.
 bool Hints::hold_for_next_owner(Queue& queue, const OpenHint& hint) {
     if (!awaits_owner(catalogue_, hint)) return false;
-    take(queue.seen, hint.key.size() + hint.entry.size());
+    subtract_hint(queue.seen, hint.key.size() + hint.entry.size());
     ++queue.held_up;
     return true;
 }
@@ -334,13 +336,13 @@ void Hints::deliver(const port::Turn& turn, NodeId owner, Queue& queue) {
             continue;
         }
         if (hold_for_next_owner(queue, hint)) continue;
-        // The partition has moved: its present owners are owed the write.
+        // The partition has moved, so the write must go to its current owners.
         if (!owns(owner, hint)) {
             if (!store_for_current_owners(hint) || !close_record(hint)) return postpone(turn, queue);
             continue;
         }
         if (hint.key.size() + hint.entry.size() > wire::entry_bytes_max) {
-            take(queue.seen, hint.key.size() + hint.entry.size());
+            subtract_hint(queue.seen, hint.key.size() + hint.entry.size());
             hold_up(owner, queue, 1,
                     kit::text("an entry of ", hint.entry.size(),
                               " bytes is too large to send between nodes; resolve its siblings"));
@@ -367,10 +369,11 @@ void Hints::hear(const port::Turn& turn, NodeId from, const wire::HintAck& ackno
     auto in_flight = queue.in_flight.find(acknowledged.ref.value);
     if (in_flight == queue.in_flight.end()) return;
     if (acknowledged.fault.none()) {
-        // Do not send it again: that costs the owner another write, and two full nodes may hold hints for each other.
+        // Even if the record cannot be closed, the hint is not sent again. That would cost the owner another write, and
+        // two full nodes may hold hints for each other.
         if (!close_record(in_flight->second)) queue.acknowledged.push_back(in_flight->second);
         queue.answer_by = turn.now.steady + answer_within;
-        // This node has clients, too: its own load slows the delivery as well.
+        // This node has clients too, so its own load also slows the delivery.
         queue.pace.answered(std::max(acknowledged.load_milli, members_.self().load_milli));
     } else {
         queue.pace.refused();
@@ -392,13 +395,13 @@ void Hints::reroute(const port::Turn& turn, Queue& queue) {
     }
 }
 
-/// A table that is gone has no owners: its hints find their end at the addressee.
+/// Whether the node still owns the hint's key. A dropped table has no owners, so its hints go to their original target.
 bool Hints::owns(NodeId owner, const OpenHint& hint) {
     const std::vector<NodeId> owners = catalogue_.owners(hint.table, hint.token);
     return owners.empty() || std::ranges::count(owners, owner) != 0;
 }
 
-/// The engine refuses writes at the moment. The records are still open, so a later scan finds them.
+/// Pauses the delivery because the engine is rejecting writes. The records stay open, so a later scan finds them.
 void Hints::postpone(const port::Turn& turn, Queue& queue) {
     queue.ready.clear();
     queue.not_before = turn.now.steady + pause;
@@ -429,8 +432,8 @@ bool Hints::close_record(const OpenHint& hint) {
     delivered_.add();
     Queue& queue = queues_[hint.owner];
     std::uint64_t bytes = hint.key.size() + hint.entry.size();
-    take(queue.account, bytes);
-    take(queue.seen, bytes);
+    subtract_hint(queue.account, bytes);
+    subtract_hint(queue.seen, bytes);
     bytes_ -= std::min(bytes_, bytes);
     return true;
 }

@@ -1,10 +1,10 @@
 // Stores hints for absent owners and delivers them once the owners are back.
 //
-// A hint is a record in the engine beside the data (tables/hint_record.h). This class counts hints, keeps them within
-// limits.hint_bytes and delivers them over the background transport, as many at a time as the owner accepts without
-// slowing its clients (base/pace.h). A record is closed only after the owner has acknowledged the entry as synced.
-// Delivering a hint twice changes nothing, since entries are merged. After a start a scan counts the hints again. Loop
-// only.
+// A hint is a record in the storage engine, beside the entry that it refers to (tables/hint_record.h). This class
+// counts hints, keeps them within limits.hint_bytes and delivers them over the background transport, as fast as the
+// owner can accept them without slowing its clients (base/pace.h). A record is closed only after the owner has
+// acknowledged that the entry is synced. Delivering a hint twice is harmless, because entries are merged. After a
+// start, a scan counts the hints again. Event loop only.
 // Paper: DeCandia et al., Dynamo, SOSP 2007, 4.6.
 #pragma once
 
@@ -29,7 +29,7 @@ public:
     struct Account {
         std::uint64_t entries = 0;
         std::uint64_t bytes = 0;  ///< estimate
-        /// Partitions (per table) in which the owner misses writes: hints exceeded the limit, or may have been lost.
+        /// An estimate.
         std::uint64_t missed_partitions = 0;
     };
 
@@ -45,56 +45,57 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::HintAck& acknowledged);
     void pump(const port::Turn& turn);
     Instant due() const;
-    /// Delivers nothing more.
+    /// Stops all further deliveries.
     void stop() { stopped_ = true; }
     std::map<NodeId, Account> accounts() const;
     bool all_delivered() const override;
-    /// Whether it has none for this owner; false until they were counted after a start.
+    /// Whether this node holds no hints for the owner. Returns false until the hints have been counted after a start.
     bool holds_none_for(NodeId owner) const;
     bool readable_are_delivered() const override;
     void lost(const std::vector<std::pair<TableId, Token>>& partitions) override;
     std::vector<std::pair<TableId, Token>> missed() const override;
     void forget_missed(TableId table, const TokenRange& tokens, Instant then) override;
-    /// For status: that hints cannot be read, else which owners miss writes whose hints were dropped; or empty.
+    /// Returns a warning if hints cannot be read or owners have missed writes whose hints were dropped, or an empty
+    /// string.
     std::string problem() const;
-    /// For all owners together.
+    /// The number of pending hints for all owners.
     std::uint64_t entries() const;
-    /// Owners that it has had hints for, without those that have left: each turn visits them all.
+    /// The number of owners that have a queue. Every turn of the event loop visits all queues.
     std::size_t known_owners() const { return queues_.size(); }
 
 private:
-    /// Says that an owner lacks writes in a range of tokens, which begins with the token in the mark's key.
+    /// Records that an owner has missed writes in a token range, which begins at the token in the mark's key.
     struct Mark {
         Token last = 0;
         Instant at;  ///< when a write was last missed there
     };
     struct Queue {
         Account account;
-        Bytes cursor;  ///< the next scan begins behind this record
+        Bytes cursor;  ///< The next scan begins after this record.
         bool scanning = false;
-        bool open = false;          ///< may have undelivered records
-        Account seen;               ///< open hints found by this pass and not acknowledged since
-        Account added;              ///< stored since this pass began
-        Account added_since_count;  ///< stored since the last count of all hints began
+        bool open = false;  ///< The owner may have undelivered hints.
+        Account seen;       ///< The open hints that the current pass has found and that are not acknowledged yet.
+        Account added;      ///< The hints stored since the current pass began.
+        Account added_since_count;  ///< The hints stored since the last count of all hints began.
         Instant pass_ended{0};
-        std::uint64_t held_up = 0;                         ///< open hints of this pass that cannot be delivered
-        std::vector<OpenHint> ready;                       ///< read and not yet sent; the last is sent first
-        std::map<std::uint64_t, OpenHint> in_flight;       ///< in flight, by ref
-        std::vector<OpenHint> acknowledged;                ///< acknowledged, but the engine refused to close the record
-        std::map<std::pair<TableId, Token>, Mark> missed;  ///< by table and first token
+        std::uint64_t held_up = 0;    ///< Open hints of this pass that cannot be delivered.
+        std::vector<OpenHint> ready;  ///< Hints that were read but not sent yet. The last is sent first.
+        std::map<std::uint64_t, OpenHint> in_flight;  ///< Indexed by the reference of the message.
+        std::vector<OpenHint> acknowledged;  ///< Delivered hints whose records the engine has refused to close.
+        std::map<std::pair<TableId, Token>, Mark> missed;  ///< By table and first token.
         std::size_t bytes_in_flight = 0;
-        Instant answer_by;  ///< timeout of the hints in flight
+        Instant answer_by;  ///< Timeout of the hints in flight.
         Instant not_before{0};
-        bool away = false;       ///< the owner was down or had no address at the last check
-        bool heard = false;      ///< look_at() last saw it neither suspect nor down
-        std::uint32_t life = 0;  ///< the incarnation it had then
+        bool away = false;              ///< The owner was down or had no address at the last check.
+        bool heard = false;             ///< The owner was neither suspect nor down at the last note_state().
+        std::uint32_t incarnation = 0;  ///< The owner's incarnation at the last note_state().
         base::Pace pace;
-        std::uint64_t unreadable = 0;  ///< those of held_up whose entry cannot be read
+        std::uint64_t unreadable = 0;  ///< The hints among `held_up` whose entry cannot be read.
         bool has_room() const;
         bool delivered_what_it_can() const;
-        /// There is something to send or to scan.
+        /// Whether hints can be sent or scanned now.
         bool wants() const;
-        /// Nothing is known of it that a new one would not know.
+        /// Whether the queue has no state left, and can be removed.
         bool is_done() const;
     };
     void count_all(const port::Turn& turn);
@@ -111,7 +112,7 @@ private:
     bool add_mark(Queue& queue, TableId table, const TokenRange& tokens, Instant at);
     void split_marks();
     tables::HintWrite mark_of(NodeId owner, const std::pair<TableId, Token>& where) const;
-    void note(const std::vector<tables::HintWrite>& marks);
+    void store_marks(const std::vector<tables::HintWrite>& marks);
     bool store_for_current_owners(const OpenHint& hint);
     void note_unreadable(const port::Turn& turn, const Error& why);
     void note_all_unreadable(const port::Turn& turn, const std::string& why);
@@ -120,7 +121,7 @@ private:
     void postpone(const port::Turn& turn, Queue& queue);
     bool note_state(NodeId owner, Queue& queue) const;
     void forget_in_flight(const port::Turn& turn, Queue& queue);
-    /// False: the engine refuses writes at the moment, and the record stays open.
+    /// Marks a hint as delivered. Returns false, and leaves the record open, if the engine rejects the write.
     bool close_record(const OpenHint& hint);
 
     StorageEngine& engine_;
@@ -135,18 +136,19 @@ private:
     Meter::Counter& rerouted_;
     std::map<NodeId, Queue> queues_;
     std::uint64_t bytes_ = 0;
-    /// Size of each hint stored since the last scan began, by the hash of its record's key.
+    /// The size of each hint stored since the last scan began, by the hash of its record's key.
     std::map<std::uint64_t, std::uint64_t> latest_;
     std::uint64_t refs_ = 0;
-    std::uint64_t members_changes_ = 0;  ///< as of the last check for owners that are back
-    Epoch epoch_;                        ///< as of the last check for owners that have left
-    Epoch marks_split_in_;               ///< no mark spans several partitions of this epoch's ring
-    Instant count_at_{0};                ///< next count of all records; port::never: only on demand
+    /// The value of Members::changes() at the last check for owners that are back.
+    std::uint64_t members_changes_ = 0;
+    Epoch epoch_;           ///< The epoch at the last check for owners that have left.
+    Epoch marks_split_in_;  ///< No mark spans several partitions of this epoch's ring.
+    Instant count_at_{0};   ///< When all records are next counted, or port::never if no count is due.
     Instant counted_at_{0};
     Instant pumped_at_{0};
-    std::string unread_;        ///< why records could not be read; empty again after a full count
-    bool some_unread_ = false;  ///< some records are in bad blocks; the others were read
-    bool counted_ = false;      ///< at least once since the start
+    std::string unread_;        ///< The reason why records could not be read. A complete count clears it.
+    bool some_unread_ = false;  ///< Some records are in damaged blocks, but the others were read.
+    bool counted_ = false;      ///< The hints have been counted at least once since the start.
     bool stopped_ = false;
 };
 

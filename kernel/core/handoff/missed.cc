@@ -1,16 +1,17 @@
-// Marks partitions in which an owner misses writes: their hints exceeded the limit, or were lost with a bad block. A
-// mark stays until anti-entropy has proven that all owners hold the same data there. When a partition is split, so is
-// its mark, because a proof for one part says nothing about the others.
+// Marks the partitions in which an owner has missed writes, because their hints exceeded the limit or were lost in a
+// damaged block. A mark stays until anti-entropy has verified that the partition's replicas are in sync. When a
+// partition is split, so is its mark, because verifying one part says nothing about the others.
 #include "handoff/hints.h"
 #include "kit/text.h"
 
 namespace ashlar::handoff {
 
-/// A mark is durable like a hint. There is one per partition at most, so no limit applies.
+/// A mark is stored durably, like a hint. There is at most one per owner, table and partition, so no limit applies.
 void Hints::mark_missed(NodeId owner, const EntryKey& key) {
     dropped_.add();
     const TokenRange tokens = partition_around(key.token);
-    if (add_mark(queues_[owner], key.table, tokens, pumped_at_)) note({mark_of(owner, {key.table, tokens.first})});
+    if (add_mark(queues_[owner], key.table, tokens, pumped_at_))
+        store_marks({mark_of(owner, {key.table, tokens.first})});
 }
 
 TokenRange Hints::partition_around(Token token) const {
@@ -42,7 +43,7 @@ void Hints::split_marks() {
                 records.push_back(mark_of(owner, {where.first, rest.first}));
         }
     }
-    if (!records.empty()) note(records);
+    if (!records.empty()) store_marks(records);
 }
 
 tables::HintWrite Hints::mark_of(NodeId owner, const std::pair<TableId, Token>& where) const {
@@ -50,7 +51,7 @@ tables::HintWrite Hints::mark_of(NodeId owner, const std::pair<TableId, Token>& 
     return tables::HintWrite::mark(owner, where.first, tokens, engine_.applied() + 1);
 }
 
-void Hints::note(const std::vector<tables::HintWrite>& marks) {
+void Hints::store_marks(const std::vector<tables::HintWrite>& marks) {
     std::vector<Write> writes;
     for (const tables::HintWrite& mark : marks) writes.push_back(mark.write());
     // If the engine refuses the write, the marks last only until this node stops.
@@ -67,7 +68,7 @@ void Hints::lost(const std::vector<std::pair<TableId, Token>>& partitions) {
     std::vector<tables::HintWrite> marks;
     for (const auto& [owner, queue] : queues_)
         for (const auto& [where, mark] : queue.missed) marks.push_back(mark_of(owner, where));
-    if (!marks.empty()) note(marks);
+    if (!marks.empty()) store_marks(marks);
     count_at_ = pumped_at_;
 }
 

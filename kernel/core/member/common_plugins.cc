@@ -9,17 +9,18 @@
 namespace ashlar::member {
 namespace {
 
-/// Of these a node uses one plugin. A long text is cut behind them (host::cluster_parts).
+/// A node uses exactly one plugin of each of these kinds. They survive when a long list of plugins is truncated
+/// (host::cluster_parts).
 constexpr std::string_view single_kinds[] = {"partitioner", "replicator", "failure_detector", "storage_engine"};
 
-/// Maps each of them to "NAME VERSION".
+/// Maps each of the single_kinds to the "NAME VERSION" of its plugin.
 std::map<std::string_view, std::string_view> single_parts(std::string_view parts) {
     auto out = values_of(parts);
     std::erase_if(out, [](const auto& part) { return std::ranges::count(single_kinds, part.first) == 0; });
     return out;
 }
 
-/// "hash_ring 1" of "hash_ring 1.4.0"
+/// Turns "hash_ring 1.4.0" into "hash_ring 1".
 std::string_view without_minor(std::string_view plugin) {
     return plugin.substr(0, plugin.find('.', std::min(plugin.find(' '), plugin.size())));
 }

@@ -12,7 +12,7 @@ namespace ashlar::member {
 namespace {
 
 constexpr std::size_t name_max = 255;
-constexpr std::size_t address_max = 300;  ///< a host name of 253 and a port
+constexpr std::size_t address_max = 300;  ///< A host name of 253 bytes and a port fit.
 constexpr std::size_t parts_max = 1024;
 constexpr std::size_t remembered_max = 256;
 
@@ -71,13 +71,13 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
                          wire::upgrade_advice(ours.protocol_max, theirs.protocol_max));
     if (ours.parts == theirs.parts && ours.settings == theirs.settings && ours.formats == theirs.formats) return out;
     const bool is_new = ours.epoch.value == 0 || theirs.epoch.value == 0;
-    // Between members the agreed state says which replicator counts, and they may not be at the same one.
+    // The cluster metadata decides which replicator members use, and two members may be at different epochs.
     const std::string here = replicator_name(ours.parts), there = replicator_name(theirs.parts);
     const bool may_differ = here.empty() || there.empty() || (!is_new && here != there);
     const auto compared = [may_differ](const std::string& text) {
         return may_differ ? without_replicator(text) : text;
     };
-    // Who lacks a resolver that a table uses can be a member: it serves the other tables (node/common_tables.h).
+    // A node that lacks a table's resolver can be a member, because it serves the other tables (node/common_tables.h).
     const bool is_first = ours.epoch.value == 0 && theirs.epoch.value == 0;
     const auto add = [&out](const std::string& found) { out += (out.empty() || found.empty() ? "" : "; ") + found; };
     if (ours.parts != theirs.parts) add(differing_parts(compared(ours.parts), compared(theirs.parts)));

@@ -1,8 +1,8 @@
-// Decides which roster entries this node accepts: well-formed ones, of nodes that are compatible with this one.
+// Decides which roster entries this node accepts. An entry must be well formed and describe a compatible node.
 //
-// Nodes whose plugins differ in what is used (common_plugins.h) would place and merge the same data differently, and
-// nodes without a common protocol version cannot talk. Such nodes are refused and counted, and the log names the values
-// of both sides. Bounded: the refusals of 256 peers are remembered, and the log gets a few lines a minute. Loop only.
+// Nodes that use different plugins (common_plugins.h) would place and merge the same data differently, and nodes
+// without a common protocol version cannot communicate. Such nodes are refused and counted, and the log shows the
+// values of both sides. At most 256 refusals are remembered, and only a few are logged per minute. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -19,22 +19,24 @@
 
 namespace ashlar::member {
 
-/// Text from outside, made safe for a log line: control characters become '?'.
+/// Makes untrusted text safe for a log line by replacing control characters with '?'.
 std::string printable(View text);
 
-/// Valid heartbeats are below this.
+/// Every valid heartbeat is below this limit.
 inline constexpr std::uint64_t heartbeat_end = std::uint64_t{1} << 62;
 
-/// Whether all fields are within the sizes that an honest node keeps.
+/// Whether all fields are within the limits that a correct node observes.
 bool well_formed(const wire::RosterEntry& entry);
 
-/// RosterEntry::parts or ::settings without the replicator.
+/// Removes the replicator from the text of RosterEntry::parts or RosterEntry::settings.
 std::string without_replicator(std::string_view parts);
-/// Once a plan has chosen the replicator, its members name none: whoever is taken in learns it from the agreed state.
+/// Removes the replicator from this node's entry. Once a plan has chosen the replicator, members stop advertising
+/// theirs, because a joining node learns it from the cluster metadata.
 void leave_out_replicator(wire::RosterEntry& self);
 
-/// How `theirs` is incompatible with `ours`, field by field; empty: it is compatible. Another replicator and other
-/// settings keep out a node that is in no ring yet, never a member. `used`: the conflict resolvers that tables use.
+/// Describes how `theirs` is incompatible with `ours`, or returns an empty string. A different replicator or different
+/// settings exclude only a node that is not in a ring yet, never a member. `used` lists the conflict resolvers of the
+/// tables.
 std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, const Resolvers& used = {});
 
 class CompatibilityCheck {
@@ -42,21 +44,23 @@ public:
     CompatibilityCheck(Log& log, Meter& meter);
 
     enum class Answer { welcome, refused, refused_aloud };
-    /// `by_itself`: the node itself sent its entry.
+    /// Decides whether to accept `theirs`. `by_itself` means that the entry came directly from the node that it
+    /// describes.
     Answer judge(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, bool by_itself, View cluster,
                  Instant now);
-    /// The conflict resolvers that tables use. Nodes are judged anew with their next entry.
+    /// Sets the conflict resolvers that tables use. Each node is checked against them when its next entry arrives.
     void use(Resolvers used) { used_ = std::move(used); }
     const Resolvers& used() const { return used_; }
     bool refuses(NodeId node) const { return refused_.contains(node); }
-    /// Whether a node is refused that has spoken for itself since then.
+    /// Whether a node is refused and has sent its own entry since this time.
     bool refuses_since(NodeId node, Instant since) const;
-    /// All such nodes, with the reason.
+    /// Returns the refused nodes that have sent their own entry since this time, each with the reason.
     std::map<NodeId, std::string> refused(Instant since) const;
-    /// The newest protocol that both speak, if a refused node is at this address; else the oldest. In an older one it
-    /// would not hear how this node differs, and go on sending it requests.
+    /// Returns the newest protocol shared with a refused node at this address, or the oldest protocol if there is no
+    /// such node. An older protocol might not show the refused node how the two differ, and it would keep sending
+    /// requests.
     std::uint8_t protocol_at(View address) const;
-    /// The node refused last, and why; empty: none.
+    /// Describes the most recent refusal. The text is empty if there has been none.
     const std::string& newest_refusal() const { return newest_refusal_; }
 
 private:

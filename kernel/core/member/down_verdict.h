@@ -1,24 +1,24 @@
-// Decides from all sources which state a peer is in.
+// Combines all sources of evidence into the state of a peer.
 //
-// The node marks a peer down when its own detector finds the peer down and a second source agrees. The second source is
-// another node, believed alive, that reports the peer; or the peer itself, which announced that it stops; or, where no
-// other node is alive, a second channel of this node. Until then the peer is suspect: requests avoid it. A peer that is
-// down stays down while the detector says so, even if the other source falls silent. Any sign of life ends it.
-// Pure functions of the roster. Loop only.
+// This node marks a peer down when its own failure detector finds the peer down and a second source agrees. The second
+// source can be another live node that accuses the peer, the peer's own announcement that it is stopping, or, if no
+// other node is alive, a second channel of this node. Until then the peer is only suspect, and reads avoid it. A peer
+// stays down for as long as the detector finds it down, even if the second source falls silent. These functions depend
+// only on the roster. Event loop only.
 #pragma once
 
 #include "member/roster.h"
 
 namespace ashlar::member {
 
-/// Fills PeerRecord::accusers of each peer with the believed nodes that report it. A report counts if its author's
-/// heartbeat has risen since `fresh_from` and the entry with the report is the newest version.
+/// Fills each peer's PeerRecord::accusers with the live nodes that report it as failed. An accusation counts only if
+/// its author's heartbeat has risen since `fresh_from` and this node holds the newest version of the author's entry.
 void gather_accusers(Roster& roster, Instant fresh_from);
 
-/// `lenient`: this node was paused lately and marks no further peer down.
+/// Returns the peer's state. `lenient` is set after this node was paused, and then no further peer is marked down.
 PeerState verdict(const Roster& roster, const Peer& peer, bool lenient);
 
-/// "no response to gossip, probe; suspected by 0000000000000002": the reasons of a verdict, for people.
+/// Explains a verdict to the operator, as in "no response to gossip, probe; suspected by 0000000000000002".
 std::string reasons(const PeerRecord& known);
 
 const char* name_of(PeerState state);

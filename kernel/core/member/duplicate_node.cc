@@ -8,22 +8,23 @@
 namespace ashlar::member {
 namespace {
 
-/// A heartbeat from another address may be what others remember of an earlier address of this node. After it has risen
-/// so often, another process is running there.
+/// A heartbeat reported for another address may be a stale memory of an earlier address of this node. If it rises this
+/// many times, another process is running there.
 constexpr std::uint32_t rises_enough = 3;
-/// A node that stopped cleanly before there was a ring may continue in the same incarnation, and learns its last
-/// heartbeat from others. It has learned it after so many rounds: a higher heartbeat then comes from another process.
-constexpr std::uint64_t settled_rounds = 30;
-/// So many higher heartbeats after that, each above all before, prove another process.
+/// A node that stopped cleanly before the first ring may restart in the same incarnation, and then learns its last
+/// heartbeat from its peers. That takes at most this many rounds, so a higher heartbeat later on comes from another
+/// process.
+constexpr std::uint64_t warm_up_rounds = 30;
+/// After the warm-up, this many successively higher heartbeats prove that another process exists.
 constexpr std::uint64_t namesake_counts = 3;
 constexpr std::int64_t quiet_rounds = 60;
-/// A duplicate that was not heard of for so many rounds is gone.
+/// A duplicate counts as gone after this many rounds without a sign of it.
 constexpr std::int64_t gone_rounds = 10;
-/// The node adopts a higher heartbeat once a round, and only if it is at most so far ahead: false claims would take
-/// ages to use up the numbers.
+/// This node adopts a higher heartbeat at most once a round, and only if it is at most this far ahead, so that false
+/// reports cannot exhaust the numbers.
 constexpr std::uint64_t heartbeat_leap_max = std::uint64_t{1} << 32;
-/// What others remember of this node at an earlier address may be some rounds behind its last heartbeat there. So far
-/// above it no late word of that time brings the old address back.
+/// After a change of address, this node continues this far above the heartbeat that a peer remembers. That peer may lag
+/// by some rounds, and delayed gossip with a higher heartbeat would otherwise bring the old address back.
 constexpr std::uint64_t moved_lead = heartbeat_slack / 4;
 
 }  // namespace
@@ -32,47 +33,48 @@ bool Members::Impl::is_elsewhere(const wire::RosterEntry& entry) const {
     return entry.background_at != roster.self.background_at || entry.link_at != roster.self.link_at;
 }
 
-/// Handles a message with this node's own id. If a seed is this node itself, its own entries come back: they are
-/// skipped.
+/// Handles a message whose sender has this node's ID. Entries with this node's own addresses are skipped, because a
+/// node that is one of its own seeds receives its own gossip.
 void Members::Impl::hear_duplicate(const port::Turn& turn, const wire::Sender& from, const wire::GossipDelta& delta) {
     for (const wire::RosterEntry& entry : delta.entries) {
         if (entry.node != roster.self.node || !is_elsewhere(entry) || !well_formed(entry)) continue;
-        meet(entry, from.incarnation, true, turn.now.steady);
-        if (!delta.wanted.empty()) tell_duplicate(turn, entry, false);
+        note_duplicate(entry, from.incarnation, true, turn.now.steady);
+        if (!delta.wanted.empty()) send_to_duplicate(turn, entry, false);
     }
 }
 
-void Members::Impl::tell_duplicate(const port::Turn& turn, const wire::RosterEntry& to, bool asks) {
-    wire::GossipDelta apply_accusations{{roster.self}, {}};
-    if (asks) apply_accusations.wanted.push_back(wire::RosterMark{to.node, 0, 0});
-    turn.effects.send(port::Peer{to.node, to.background_at}, port::Channel::background, apply_accusations);
+void Members::Impl::send_to_duplicate(const port::Turn& turn, const wire::RosterEntry& to, bool asks) {
+    wire::GossipDelta message{{roster.self}, {}};
+    if (asks) message.wanted.push_back(wire::RosterMark{to.node, 0, 0});
+    turn.effects.send(port::Peer{to.node, to.background_at}, port::Channel::background, message);
 }
 
-/// Handles what another node reports about this one. If it knows a higher heartbeat of the same incarnation, this node
-/// continues from there.
+/// Handles another node's copy of this node's entry. If the copy has a higher heartbeat in the same incarnation, this
+/// node continues from that heartbeat.
 void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::RosterEntry& entry) {
     const Instant now = turn.now.steady;
     wire::RosterEntry& self = roster.self;
-    const bool same_life = entry.incarnation == self.incarnation && entry.heartbeat > self.heartbeat;
-    // Others would keep a version that this process never wrote, and never fetch its own.
+    const bool same_incarnation = entry.incarnation == self.incarnation && entry.heartbeat > self.heartbeat;
+    // Otherwise peers would keep a version that this process never wrote, and would never fetch its real entry.
     if (entry.incarnation == self.incarnation && version_of(entry) > version_of(self)) news.refresh();
-    if (entry.incarnation <= self.incarnation && !same_life) return;
-    if (!rules.is_confirmed && !same_life) {
+    if (entry.incarnation <= self.incarnation && !same_incarnation) return;
+    if (!rules.is_confirmed && !same_incarnation) {
         if (entry.incarnation - self.incarnation <= life_leap_max) later_incarnations[from] = entry.incarnation;
         return;
     }
     if (is_elsewhere(entry) && entry.heartbeat > duplicate.beat) {
         duplicate.beat = entry.heartbeat;
         ++duplicate.rises;
-        tell_duplicate(turn, entry, true);
+        send_to_duplicate(turn, entry, true);
     }
-    // What others remember from before a restart may arrive late, but its heartbeat does not rise any more.
-    if (!same_life || duplicate.rises >= rises_enough || schedule.overtaken >= namesake_counts)
-        meet(entry, entry.incarnation, false, now);
-    if (same_life) overtake(entry.heartbeat, is_elsewhere(entry) ? moved_lead : 1);
+    // Gossip from before a restart may arrive late, but unlike that of a duplicate its heartbeat no longer rises.
+    if (!same_incarnation || duplicate.rises >= rises_enough || schedule.overtaken >= namesake_counts)
+        note_duplicate(entry, entry.incarnation, false, now);
+    if (same_incarnation) overtake(entry.heartbeat, is_elsewhere(entry) ? moved_lead : 1);
 }
 
-/// If the sender also holds a later entry than this node has written, that entry follows, and shows its address.
+/// Handles a heartbeat mark about this node. If the sender holds an entry that this process cannot have written, the
+/// heartbeat is adopted only when that entry arrives and shows its address.
 void Members::Impl::about_self(const wire::HeartbeatMark& mark) {
     const wire::RosterEntry& self = roster.self;
     if (mark.incarnation != self.incarnation) return;
@@ -81,25 +83,26 @@ void Members::Impl::about_self(const wire::HeartbeatMark& mark) {
     if (mark.heartbeat > self.heartbeat && version - mark.lag <= self.heartbeat) overtake(mark.heartbeat, 1);
 }
 
-/// Continues `lead` above a heartbeat that others attribute to this node.
+/// Raises this node's heartbeat to `lead` above a heartbeat that its peers attribute to it.
 void Members::Impl::overtake(std::uint64_t heartbeat, std::uint64_t lead) {
     wire::RosterEntry& self = roster.self;
     if (schedule.refuted == schedule.rounds + 1 || heartbeat - self.heartbeat > heartbeat_leap_max) return;
     if (heartbeat >= heartbeat_end - heartbeat_leap_max) return;
     schedule.refuted = schedule.rounds + 1;
-    if (schedule.rounds > settled_rounds) ++schedule.overtaken;
+    if (schedule.rounds > warm_up_rounds) ++schedule.overtaken;
     self.heartbeat = heartbeat + lead;
     self.news_age = 0;
 }
 
-void Members::Impl::meet(const wire::RosterEntry& entry, std::uint32_t life, bool by_itself, Instant now) {
+void Members::Impl::note_duplicate(const wire::RosterEntry& entry, std::uint32_t incarnation, bool by_itself,
+                                   Instant now) {
     counters.duplicates.add();
     const bool was_proven = duplicate.is_proven && now < duplicate.until;
     if (was_proven && !by_itself) return;
     const Duration lasts{rules.gossip_interval.us * gone_rounds};
     const bool is_new = duplicate.at != entry.background_at || now >= duplicate.quiet_until;
     duplicate.at = entry.background_at;
-    duplicate.life = life;
+    duplicate.incarnation = incarnation;
     duplicate.is_proven = by_itself;
     duplicate.until = now + lasts;
     if (!is_new) return;
@@ -115,7 +118,7 @@ std::string Members::Impl::duplicate_problem() const {
                      "directory so that it becomes a new node");
 }
 
-/// Counts only if at least half of the peers that are not down report a higher incarnation.
+/// A higher incarnation is believed only if at least half of the peers that are not down report one.
 std::uint32_t Members::Impl::newer_incarnation() const {
     if (later_incarnations.empty()) return 0;
     const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),
@@ -127,7 +130,7 @@ std::uint32_t Members::Impl::newer_incarnation() const {
 bool Members::Impl::is_superseded() const {
     if (!duplicate.is_proven || schedule.now >= duplicate.until) return false;
     const wire::RosterEntry& self = roster.self;
-    return std::pair(duplicate.life, View(self.background_at)) > std::pair(self.incarnation, View(duplicate.at));
+    return std::pair(duplicate.incarnation, View(self.background_at)) > std::pair(self.incarnation, View(duplicate.at));
 }
 
 }  // namespace ashlar::member

@@ -5,7 +5,7 @@
 namespace ashlar::member {
 namespace {
 
-/// Upper bound of the bytes on the wire: numbers at their longest, each text with two bytes of length.
+/// Returns an upper bound on the encoded size, assuming the longest numbers and a length of two bytes for each text.
 std::size_t bytes_of(const wire::RosterEntry& entry) {
     std::size_t texts = entry.name.size() + entry.datacentre.size() + entry.rack.size() + entry.clients_at.size() +
                         entry.link_at.size() + entry.background_at.size() + entry.parts.size() +
@@ -47,7 +47,7 @@ wire::GossipDigest entry_digest(const Roster& roster, Random& random) {
 wire::GossipDelta answer_entry_digest(const Roster& roster, const std::vector<wire::RosterMark>& marks,
                                       Random& random) {
     const std::vector<Peer>& peers = roster.peers;
-    // By index in `peers`; the last is the mark of this node.
+    // The digest's mark for each element of `peers`, followed by its mark for this node.
     std::vector<const wire::RosterMark*> told(peers.size() + 1);
     for (const wire::RosterMark& mark : marks) {
         if (mark.node == roster.self.node)
@@ -57,7 +57,7 @@ wire::GossipDelta answer_entry_digest(const Roster& roster, const std::vector<wi
     }
     wire::GossipDelta out;
     EntryBudget budget(out);
-    // A full digest may have left nodes out, so a missing node proves nothing.
+    // A digest of the maximum size may have omitted nodes that its sender knows.
     const bool whole = marks.size() < marks_max;
     const auto offer = [&](const wire::RosterEntry& entry, const wire::RosterMark* mark) {
         if (mark == nullptr ? whole : newer(entry, *mark)) budget.add(entry);

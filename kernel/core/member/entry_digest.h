@@ -1,9 +1,10 @@
-// The exchange of roster entries in which every heartbeat counts as a new version: small clusters use it, and so do all
-// nodes with a peer of a protocol before 13. The limits of a message also apply to heartbeat_digest.h.
+// The form of gossip in which every heartbeat is a new version of its roster entry. It is used in small clusters, and
+// with peers whose protocol is older than 13. The message limits here also apply to heartbeat_digest.h.
 //
-// Messages made here stay below 64 KiB. What does not fit goes with a later round, since each message begins at a
-// random place. Loop only. Paper: van Renesse et al., "Efficient reconciliation and flow control for anti-entropy
-// protocols", 2008 (digest, delta).
+// Messages stay below 64 KiB. Each begins at a random place in the roster, so entries that do not fit are sent in a
+// later round. Event loop only.
+//
+// Paper: van Renesse et al., "Efficient reconciliation and flow control for anti-entropy protocols", 2008.
 #pragma once
 
 #include <vector>
@@ -13,8 +14,8 @@
 
 namespace ashlar::member {
 
-/// Limits of one message. A mark takes 23 bytes at most: 2048 of them, or entries_bytes_max and wanted_max together,
-/// are less than 64 KiB.
+/// The limits of one message. A mark takes at most 23 bytes, so marks_max marks fit into 64 KiB, and so do
+/// entries_bytes_max and wanted_max marks together.
 inline constexpr std::size_t entries_max = 128;
 inline constexpr std::size_t entries_bytes_max = 48 * 1024;
 inline constexpr std::size_t wanted_max = 512;
@@ -38,9 +39,10 @@ private:
 };
 
 wire::GossipDigest entry_digest(const Roster& roster, Random& random);
-/// What the sender of the digest lacks, and requests for what is newer there.
+/// Returns the entries that the digest's sender lacks, and requests for the entries that the sender has in a newer
+/// version.
 wire::GossipDelta answer_entry_digest(const Roster& roster, const std::vector<wire::RosterMark>& marks, Random& random);
-/// The requested entries that are newer than the marks in the request.
+/// Returns the requested entries that this node has in a newer version than the requester.
 wire::GossipDelta wanted_entries(const Roster& roster, const std::vector<wire::RosterMark>& wanted);
 
 }  // namespace ashlar::member

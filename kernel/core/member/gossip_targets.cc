@@ -7,10 +7,10 @@
 namespace ashlar::member {
 namespace {
 
-/// Seeds contacted per round while no other node is known: clients may be waiting for this node to join.
+/// A node that knows no peer contacts this many seeds per round, because clients may be waiting for it to join.
 constexpr std::size_t seeds_max = 16;
 
-/// One in so many partners of choose_nearby is random, which joins parts of a cluster whose regular links are cut.
+/// choose_nearby() picks arbitrary partners once in this many calls, in case the regular links have failed.
 constexpr std::uint64_t distant_one_in = 40;
 
 }  // namespace
@@ -43,7 +43,7 @@ std::vector<NodeId> choose_nearby(const Roster& roster, std::size_t count, Rando
         const Peer& peer = roster.peers[i < all ? i : i - all];
         if (is_live(peer) && std::has_single_bit(++distance)) nearby.push_back(peer.node);
     }
-    // A node that has heard of few of its peers lately may be the one that is cut off, and must try the others, too.
+    // A node that finds few of its peers alive may itself be cut off, so it tries arbitrary peers more often.
     const std::uint64_t anywhere_one_in = distance * 2 <= all ? 2 : distant_one_in;
     if (nearby.empty() || random.next() % anywhere_one_in == 0) return choose_anywhere(roster, count, random);
     return choose(std::move(nearby), count, random);

@@ -1,8 +1,9 @@
 // Chooses the peers that a gossip round contacts.
 //
-// These are live peers; sometimes one that is down, so that the halves of a healed network meet again; sometimes a
-// seed, so that clusters that formed apart meet; and one of the nodes that report this one as silent, so that it hears
-// from this node sooner. All random choices come from `random`. Loop only.
+// A round mostly contacts live peers. It sometimes adds a peer that is down, so that the sides of a healed network
+// partition meet again, and a seed, so that clusters that formed separately meet. It also contacts one of the nodes
+// that accuse this node, which then withdraws its accusation sooner. All random choices come from `random`. Event loop
+// only.
 #pragma once
 
 #include <cstdint>
@@ -16,30 +17,31 @@
 
 namespace ashlar::member {
 
-/// The address of a node on this channel, and the highest protocol both speak. Borrows from `theirs`.
+/// Returns a node's address on this channel and the highest common protocol. The result borrows from `theirs`.
 port::Peer peer_of(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, port::Channel channel);
 
-/// `count` of them at random, without repetition.
+/// Picks up to `count` distinct nodes at random.
 std::vector<NodeId> choose(std::vector<NodeId> from, std::size_t count, Random& random);
 
-/// `count` peers that are not down, at random.
+/// Picks up to `count` random peers that are not down.
 std::vector<NodeId> choose_anywhere(const Roster& roster, std::size_t count, Random& random);
-/// `count` of the live peers that stand 1, 2, 4, 8... places after this node, and now and then any other. Gossip
-/// spreads as fast as with random partners, but a node needs connections to only about 2 log2 n others.
+/// Picks up to `count` of the live peers that are 1, 2, 4, 8... places after this node in the order of IDs, and
+/// occasionally any others. Gossip spreads as fast as with random partners, but needs only about 2 log2 n connections.
 std::vector<NodeId> choose_nearby(const Roster& roster, std::size_t count, Random& random);
-/// Adds the peer that is down and the accuser that this round contacts, if any.
+/// Adds one node that accuses this node, if there is any, and sometimes one peer that is down.
 void add_doubters(const Roster& roster, std::vector<NodeId>& chosen, Random& random);
 
-/// Seeds whose address is neither this node's nor that of a known node: a cluster may have formed apart there. A seed
-/// given as a host name never matches an address, so the node keeps contacting it.
+/// Tracks the seeds whose address belongs to no known node, because a separate cluster may have formed there. A seed
+/// that is given as a host name never matches an address, so it is contacted indefinitely.
 class UnmetSeeds {
 public:
-    /// The addresses borrow from `seeds`, which must be the same in every call.
+    /// Returns the seeds to contact in this round. The results borrow from `seeds`, which must not change between
+    /// calls.
     std::vector<View> choose(const Roster& roster, const std::vector<std::string>& seeds, Random& random);
 
 private:
     std::vector<View> unmet_;
-    std::optional<std::uint64_t> as_of_;  ///< Roster::address_changes
+    std::optional<std::uint64_t> as_of_;  ///< The value of Roster::address_changes() for which unmet_ was computed.
 };
 
 }  // namespace ashlar::member

@@ -23,7 +23,7 @@ std::uint64_t held_by_sender(const wire::HeartbeatMark& mark) {
     return mark.heartbeat - mark.news_age - mark.lag;
 }
 
-/// So that no item is always among those that do not fit.
+/// Rotates the items by a random amount, so that the size limit does not always cut off the same ones.
 template <class Item>
 void start_anywhere(std::vector<Item>& items, Random& random) {
     if (items.size() < 2) return;
@@ -54,8 +54,8 @@ std::vector<wire::HeartbeatMark> heartbeat_digest(const Roster& roster) {
     return out;
 }
 
-TakenHeartbeats take_heartbeats(Roster& roster, const std::vector<wire::HeartbeatMark>& marks, Instant now) {
-    TakenHeartbeats out;
+MergedHeartbeats merge_heartbeats(Roster& roster, const std::vector<wire::HeartbeatMark>& marks, Instant now) {
+    MergedHeartbeats out;
     out.advanced.reserve(marks.size());
     Peer* peer = roster.peers.data();
     Peer* const end = peer + roster.peers.size();
@@ -96,7 +96,8 @@ HeartbeatAnswer answer_heartbeat_digest(const Roster& roster, const std::vector<
                 higher.push_back(heartbeat_mark(*peer));
             differences.compare(*peer++, mark);
         } else if (mark.node == self.node) {
-            // The entry goes with every heartbeat, so that partners have each other's statistics and epoch.
+            // This node's entry is sent after every heartbeat, so that its partners have its current statistics and
+            // epoch.
             lacks_self = newer(self, mark) || held_by_sender(mark) < version_of(self);
         } else if (!roster.is_gone({mark.node, mark.incarnation, mark.heartbeat})) {
             differences.unknown_here.push_back(wire::RosterMark{mark.node, 0, 0});

@@ -19,7 +19,7 @@ bool Members::hear(const port::Turn& turn, const wire::Sender& from, const wire:
 }
 
 void Members::data_path(NodeId peer, bool alive, Duration round_trip, const Now& now) {
-    impl_->notice(now.steady);
+    impl_->detect_pause(now.steady);
     const Evidence evidence{Channel::data_path, alive, impl_->roster.self.node, 0, round_trip};
     if (alive)
         impl_->alive(peer, evidence, now.steady);
@@ -48,7 +48,7 @@ void Members::announce_stop(const port::Turn& turn) {
     impl_->beat(turn);
     const wire::Message own = wire::GossipDelta{{self()}, {}};
     for (const Peer& peer : impl_->roster.peers)
-        if (peer.state != PeerState::down) impl_->say(turn, peer.node, own);
+        if (peer.state != PeerState::down) impl_->send_to_peer(turn, peer.node, own);
 }
 
 wire::RosterEntry& Members::self() {

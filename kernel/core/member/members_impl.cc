@@ -10,19 +10,19 @@
 namespace ashlar::member {
 namespace {
 
-/// A call that is more rounds late than this means that the node was paused (SIGSTOP, a suspended machine), not busy.
+/// A delay of more than this many rounds means that the node was paused (SIGSTOP, a suspended machine), not just busy.
 constexpr std::int64_t away_rounds = 3;
-/// For so many rounds after a pause the node marks no further peer down: it must first read what others sent meanwhile,
-/// and every accusation from before has expired by then.
+/// After a pause, the node marks no further peer down for this many rounds. That gives it time to read the messages
+/// that have queued up, and lets all earlier accusations expire.
 constexpr std::int64_t lenient_rounds = fresh_rounds;
 constexpr Duration tick_longest = milliseconds(250);
-/// Nodes that are down, in no ring and silent for so many rounds are forgotten.
+/// A node that is down and not in the ring is forgotten after this many rounds of silence.
 constexpr std::int64_t absent_rounds = 30;
-/// In a large cluster a lost report would only be made up for by the next refresh, so it is sent this many times more.
+/// In a large cluster, a report is repeated this many times, because only the next refresh would replace a lost one.
 constexpr std::uint64_t report_repeats = 2;
-/// Well below heartbeat_slack, beyond which marks no longer count.
+/// An entry must be refreshed well within heartbeat_slack rounds, because peers ignore marks beyond that distance.
 constexpr std::uint64_t refresh_rounds_most = 128;
-/// Peers with a wrong clock that a node of a large cluster asks for a new reading in each round.
+/// In a large cluster, each round requests a new clock reading from at most this many peers whose clock is wrong.
 constexpr std::size_t clock_checks_max = 2;
 
 }  // namespace
@@ -81,11 +81,11 @@ void Members::Impl::pump(const port::Turn& turn) {
     if (!schedule.started) {
         schedule.started = true;
         schedule.tick = now;
-        // Nodes that are started together must not send their gossip at the same moment for ever.
+        // A random offset keeps nodes that start together from gossiping in lockstep.
         const auto spread = static_cast<std::uint64_t>(rules.gossip_interval.us / 4);
         schedule.round = now + Duration{static_cast<std::int64_t>(random.next() % (spread + 1))};
     }
-    notice(now);
+    detect_pause(now);
     if (now >= schedule.tick) tick(turn);
     if (now >= schedule.round) round(turn);
     if (now < schedule.half_round) return;
@@ -93,7 +93,7 @@ void Members::Impl::pump(const port::Turn& turn) {
     gossip(turn, partners(rules.gossip_peers / 2), {});
 }
 
-void Members::Impl::notice(Instant now) {
+void Members::Impl::detect_pause(Instant now) {
     schedule.now = now;
     if (!schedule.started) return;
     const Duration away = now - due();
@@ -132,16 +132,17 @@ void Members::Impl::round(const port::Turn& turn) {
     const bool refreshes = (schedule.rounds + roster.self.node.value) % refresh_rounds == 0;
     if (refreshes) news.refresh();
     beat(turn);
-    // Contacting the partners one after the other passes on what the first one said, and shortens the longest gaps.
+    // A delay between the partners passes the first one's news on to the second, which shortens the longest gaps.
     const std::size_t later = is_large() ? rules.gossip_peers / 2 : 0;
     schedule.half_round = later != 0 ? now + Duration{rules.gossip_interval.us / 2} : port::never;
     std::vector<NodeId> nodes = partners(rules.gossip_peers - later);
     add_doubters(roster, nodes, random);
-    // All nodes contact a seed that has a host name for ever, so a large cluster must do it less often.
+    // Every node keeps contacting a seed that is given as a host name, so a large cluster contacts seeds less often.
     gossip(turn, nodes,
            !is_large() || refreshes ? unmet_seeds.choose(roster, rules.seeds, random) : std::vector<View>{});
     if (is_large()) recheck_clocks(turn);
-    if (schedule.rounds <= schedule.report_until) say(turn, schedule.report_to, wire::GossipDelta{{roster.self}, {}});
+    if (schedule.rounds <= schedule.report_until)
+        send_to_peer(turn, schedule.report_to, wire::GossipDelta{{roster.self}, {}});
     probe_doubtful(turn);
     const std::int64_t fifth = rules.gossip_interval.us / 5;
     const auto jitter = static_cast<std::int64_t>(random.next() % static_cast<std::uint64_t>(fifth + 1));
@@ -168,8 +169,8 @@ void Members::Impl::gossip(const port::Turn& turn, const std::vector<NodeId>& no
         return takes_heartbeats ? *of_heartbeats : *of_entries;
     };
     for (NodeId node : nodes) {
-        say(turn, node, own);
-        say(turn, node, digest_for(is_large() && !kit::existing(roster.find(node), in_roster).is_older));
+        send_to_peer(turn, node, own);
+        send_to_peer(turn, node, digest_for(is_large() && !kit::existing(roster.find(node), in_roster).is_older));
     }
     for (View address : seeds) {
         const port::Peer seed{NodeId{}, address, compatibility.protocol_at(address)};
@@ -179,18 +180,18 @@ void Members::Impl::gossip(const port::Turn& turn, const std::vector<NodeId>& no
     }
 }
 
-/// Only a node's own message shows its clock, and in a large cluster the next one may be hours away.
+/// Only a direct message reveals a peer's clock, and in a large cluster the next one may be hours away.
 void Members::Impl::recheck_clocks(const port::Turn& turn) {
     std::vector<NodeId> wrong;
     for (const Peer& peer : roster.peers)
         if (peer.clock_is_off && peer.state != PeerState::down) wrong.push_back(peer.node);
     for (NodeId node : choose(std::move(wrong), clock_checks_max, random))
-        say(turn, node, wire::GossipDelta{{roster.self}, {wire::RosterMark{node, 0, 0}}});
+        send_to_peer(turn, node, wire::GossipDelta{{roster.self}, {wire::RosterMark{node, 0, 0}}});
 }
 
 void Members::Impl::report(const port::Turn& turn, NodeId to) {
     beat(turn);
-    say(turn, to, wire::GossipDelta{{roster.self}, {}});
+    send_to_peer(turn, to, wire::GossipDelta{{roster.self}, {}});
     if (spreads_all()) return;
     schedule.report_to = to;
     schedule.report_until = schedule.rounds + report_repeats;
@@ -205,22 +206,22 @@ void Members::Impl::keep_to(const Ring& ring, Instant now) {
         if (peer.state == PeerState::down && now - peer.heard >= absent && ring.member(peer.node) == nullptr)
             gone.push_back(peer.node);
     for (NodeId node : gone) {
-        tell("state", kit::existing(roster.find(node), in_roster).entry(),
-             "is down and not in the ring; removed it from the membership list", now);
+        log_peer_event("state", kit::existing(roster.find(node), in_roster).entry(),
+                       "is down and not in the ring; removed it from the membership list", now);
         roster.forget(node);
         detector.forget(node);
         ++changes;
     }
 }
 
-void Members::Impl::tell(View topic, const wire::RosterEntry& entry, const std::string& what, Instant now,
-                         LogLevel level) {
+void Members::Impl::log_peer_event(View topic, const wire::RosterEntry& entry, const std::string& what, Instant now,
+                                   LogLevel level) {
     if (auto line =
             said.say(kit::text(topic, kit::hex16(entry.node.value)), kit::text("node ", called(entry), " ", what), now))
         log.write_fields(level, *line, {{"peer", entry.name}, {"peer_id", kit::hex16(entry.node.value)}});
 }
 
-void Members::Impl::say(const port::Turn& turn, NodeId to, const wire::Message& message) {
+void Members::Impl::send_to_peer(const port::Turn& turn, NodeId to, const wire::Message& message) {
     const Peer* known = roster.find(to);
     if (known == nullptr) return;
     turn.effects.send(peer_of(roster.self, known->entry(), port::Channel::background), port::Channel::background,

@@ -9,15 +9,15 @@
 namespace ashlar::member {
 namespace {
 
-/// A refused node that has not sent its entry for so many rounds is down. It sends it to each seed and each member it
-/// remembers, but not in every round.
+/// A refused node counts as stopped if it has not sent its entry for this many rounds. While it runs, it sends the
+/// entry to its seeds and to the members that it remembers, though not in every round.
 constexpr std::int64_t refused_rounds = 15;
-/// In a large cluster, a live peer whose heartbeat has risen within so many rounds, and to which nothing else has
-/// happened, is judged only in every `sweep_ticks`th tick.
+/// In a large cluster, a live peer is judged only once in `sweep_ticks` ticks if its heartbeat has risen within this
+/// many rounds and there is no other evidence about it.
 constexpr std::int64_t calm_rounds = 2;
 constexpr std::uint64_t sweep_ticks = 32;
-/// A peer that the detector has found down for so many rounds without a second source is accused by any node. Its
-/// nearest nodes may have forgotten it.
+/// Any node accuses a peer that its detector has found down for this many rounds without a second source, because the
+/// peer's nearest nodes may have forgotten it.
 constexpr std::int64_t unconfirmed_rounds = 10;
 /// The swim detector waits longer unless three other nodes confirm its suspicion.
 constexpr std::uint32_t accusers_least = 4;
@@ -43,7 +43,7 @@ void Members::Impl::judge(Instant now) {
     std::int64_t suspect = 0, down = 0;
     for (Peer* peer : judged) {
         peer->is_stirred = false;
-        settle(*peer, now);
+        update_state(*peer, now);
         compare_clock(*peer);
         suspect += peer->state == PeerState::suspect ? 1 : 0;
         down += peer->state == PeerState::down ? 1 : 0;
@@ -57,15 +57,15 @@ void Members::Impl::judge(Instant now) {
 
 void Members::Impl::judge_one(Peer& peer, Instant now) {
     peer.set_opinion(detector.suspicion(peer.node, now));
-    settle(peer, now);
+    update_state(peer, now);
 }
 
 Instant Members::Impl::refused_since() const {
     return Instant{schedule.now.us - rounds(refused_rounds).us};
 }
 
-void Members::Impl::settle(Peer& peer, Instant now) {
-    // Nothing may be sent to a node that is refused. The log has the reason already.
+void Members::Impl::update_state(Peer& peer, Instant now) {
+    // A refused node counts as down, so that it receives no requests. The reason has already been logged.
     if (compatibility.refuses_since(peer.node, refused_since())) {
         if (peer.state != PeerState::down) ++changes;
         peer.state = PeerState::down;
@@ -75,9 +75,9 @@ void Members::Impl::settle(Peer& peer, Instant now) {
     if (state == peer.state) return;
     std::string why;
     if (state == PeerState::suspect || state == PeerState::down) why = reasons(*peer.record);
-    tell("state", peer.entry(),
-         kit::text("is ", name_of(state), " (was ", name_of(peer.state), ")", why.empty() ? "" : ": ", why), now,
-         state == PeerState::down ? LogLevel::warn : LogLevel::info);
+    log_peer_event("state", peer.entry(),
+                   kit::text("is ", name_of(state), " (was ", name_of(peer.state), ")", why.empty() ? "" : ": ", why),
+                   now, state == PeerState::down ? LogLevel::warn : LogLevel::info);
     if (state == PeerState::down) counters.marked_down.add();
     peer.state = state;
     ++changes;
@@ -96,7 +96,7 @@ void Members::Impl::compare_clock(Peer& peer) {
                      {{"peer", known.entry.name}, {"peer_id", kit::hex16(known.entry.node.value)}});
 }
 
-/// Accuses only nodes that this node's own detector suspects: a repeated accusation would look like a second witness.
+/// Accuses only peers that this node's own detector suspects. A relayed accusation would look like a second witness.
 ///
 /// Every accusation is news that all nodes fetch. So in a large cluster a suspect is accused only by the nearest live
 /// nodes that precede it in the order of ids, eight by default, however many nodes have failed.

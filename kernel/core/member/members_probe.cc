@@ -7,13 +7,13 @@
 namespace ashlar::member {
 namespace {
 
-/// An answer that arrives so long after the timeout still counts as a sign of life.
+/// A response that arrives up to this long after the timeout still counts as a sign of life.
 constexpr Duration late_answers = seconds(2);
-/// The longest that a helper waits, whatever the request says.
+/// A node that relays a probe waits at most this long, whatever the request asks for.
 constexpr Duration relay_longest = seconds(10);
-/// Peers probed per round for one reason: they are in doubt, they are overdue, or the detector suspects them.
+/// A round probes at most this many doubtful peers, as many overdue ones, and as many that the detector suspects.
 constexpr std::size_t looks_max = 16;
-/// Among a thousand nodes, about one gap between heartbeats in 100,000 lasts so many rounds.
+/// Among a thousand nodes, only about one gap between heartbeats in 100,000 lasts this many rounds.
 constexpr std::int64_t overdue_rounds = 4;
 
 }  // namespace
@@ -21,7 +21,7 @@ constexpr std::int64_t overdue_rounds = 4;
 void Members::Impl::expire_probes(const port::Turn& turn) {
     for (const Asked& asked : probing.overdue(turn.now.steady, late_answers)) {
         if (asked.asker != NodeId{}) {
-            say(turn, asked.asker, wire::ProbeResponse{asked.asker_ref, asked.target, false});
+            send_to_peer(turn, asked.asker, wire::ProbeResponse{asked.asker_ref, asked.target, false});
         } else if (asked.direct()) {
             counters.probes_failed.add();
             failed(asked.target, Evidence{Channel::probe, false, roster.self.node, 0, {}}, turn.now.steady);
@@ -29,13 +29,13 @@ void Members::Impl::expire_probes(const port::Turn& turn) {
     }
 }
 
-/// In a large cluster a node that is down is probed only by its accusers. The others hear of its return by gossip.
+/// In a large cluster, only its accusers probe a peer that is down. The other nodes learn of its return by gossip.
 bool Members::Impl::is_probed_by_others(const Peer& peer) const {
     return peer.state == PeerState::down && is_large() && !std::ranges::binary_search(roster.self.accuses, peer.node);
 }
 
-/// A detector counts a probe that is never sent as failed. So only probes of peers that it already suspects are
-/// rationed.
+/// A failure detector counts a probe that was never sent as failed, so only the probes of peers that it already
+/// suspects are rationed.
 void Members::Impl::probe_for_detector(const port::Turn& turn) {
     const auto send = [&](const Probe& wanted) {
         const Duration wait = wanted.wait.us > 0 ? wanted.wait : rules.probe_timeout;
@@ -75,9 +75,9 @@ void Members::Impl::probe_overdue(const port::Turn& turn) {
     }
 }
 
-/// Probes the peers that are in doubt, so that detectors that use gossip alone get a second channel. Probes those known
-/// only through others. Probes again those that did not answer, so that one lost message does not count against them
-/// for ever.
+/// Probes three kinds of peer. Suspected peers are probed so that a detector that uses only gossip gets a second
+/// channel. Peers that are known only through other nodes are probed to confirm them. Peers that missed their last
+/// probe are probed again, so that one lost message does not count against them for ever.
 void Members::Impl::probe_doubtful(const port::Turn& turn) {
     const bool awaits_marks = is_large();
     const Instant recently{turn.now.steady.us - rounds(overdue_rounds).us};
@@ -93,24 +93,24 @@ void Members::Impl::probe_doubtful(const port::Turn& turn) {
 
 void Members::Impl::probe(const port::Turn& turn, NodeId to, NodeId target, Duration wait) {
     const Instant now = turn.now.steady;
-    begin(turn, Asked{to, target, now, now + wait, {}, {}}, wait);
+    send_probe(turn, Asked{to, target, now, now + wait, {}, {}}, wait);
 }
 
 void Members::Impl::relay(const port::Turn& turn, NodeId asker, const wire::Probe& asked) {
     const Instant now = turn.now.steady;
     const Duration wait = std::min(asked.wait.us > 0 ? asked.wait : rules.probe_timeout, relay_longest);
-    // Wait for half of the time. The rest is for the way to and from the asking node, which doubts its own health if no
-    // answer comes in time.
-    begin(turn, Asked{asked.target, asked.target, now, now + Duration{wait.us / 2}, asker, asked.ref}, wait);
+    // Wait for only half of the time, and leave the rest for the round trip to the requesting node. That node doubts
+    // its own health if its helpers do not respond in time.
+    send_probe(turn, Asked{asked.target, asked.target, now, now + Duration{wait.us / 2}, asker, asked.ref}, wait);
 }
 
-void Members::Impl::begin(const port::Turn& turn, const Asked& asked, Duration wait) {
+void Members::Impl::send_probe(const port::Turn& turn, const Asked& asked, Duration wait) {
     if (roster.find(asked.to) == nullptr) return;
     const auto ref = probing.begin(asked);
     if (!ref) return;
     counters.probes.add();
     schedule.tick = std::min(schedule.tick, asked.until);
-    say(turn, asked.to, wire::Probe{*ref, asked.target, wait});
+    send_to_peer(turn, asked.to, wire::Probe{*ref, asked.target, wait});
 }
 
 }  // namespace ashlar::member

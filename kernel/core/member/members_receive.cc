@@ -12,7 +12,7 @@
 namespace ashlar::member {
 namespace {
 
-/// The clock estimate covers so many rounds, since some messages take long.
+/// The estimate of a peer's clock uses the readings of this many rounds, because some messages are delayed.
 constexpr std::int64_t clock_rounds = 5;
 
 }  // namespace
@@ -25,7 +25,7 @@ bool Members::Impl::hear(const port::Turn& turn, const wire::Sender& from, const
     if (!digest && !delta && !asked && !answer) return false;
     const Instant now = turn.now.steady;
     roster.self.wall = turn.now.wall;
-    notice(now);
+    detect_pause(now);
     if (!spreads_all()) news.observe(roster.self);
     if (from.node == NodeId{}) return true;
     if (from.node == roster.self.node) {
@@ -34,7 +34,7 @@ bool Members::Impl::hear(const port::Turn& turn, const wire::Sender& from, const
     }
     if (Peer* known = roster.find(from.node); known != nullptr && !compatibility.refuses(from.node)) {
         if (known->record->is_outdated(from.incarnation)) {
-            if (delta) is_outdated(turn, from, *delta);
+            if (delta) answer_outdated_process(turn, from, *delta);
             return true;
         }
         known->heard = now;
@@ -52,40 +52,41 @@ void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, cons
     if (roster.find(from.node) == nullptr) return;
     const auto answer = [&](wire::GossipDelta& delta) {
         if (delta.entries.empty() && delta.wanted.empty() && delta.heartbeats.empty()) return;
-        say(turn, from.node, std::move(delta));
+        send_to_peer(turn, from.node, std::move(delta));
     };
     if (digest.heartbeats.empty()) {
         wire::GossipDelta delta = answer_entry_digest(roster, digest.marks, random);
         return answer(delta);
     }
-    take_marks(from.node, digest.heartbeats, turn.now.steady);
+    merge_marks(from.node, digest.heartbeats, turn.now.steady);
     HeartbeatAnswer deltas = answer_heartbeat_digest(roster, digest.heartbeats, random);
     answer(deltas.entries);
     answer(deltas.heartbeats);
 }
 
 void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, const wire::GossipDelta& delta) {
-    for (const wire::RosterEntry& entry : delta.entries) take(turn, from, entry);
+    for (const wire::RosterEntry& entry : delta.entries) merge_entry(turn, from, entry);
     if (compatibility.refuses(from.node)) return;
     if (!delta.heartbeats.empty() && roster.find(from.node) != nullptr)
-        take_marks(from.node, delta.heartbeats, turn.now.steady);
+        merge_marks(from.node, delta.heartbeats, turn.now.steady);
     if (delta.wanted.empty()) return;
     wire::GossipDelta given = wanted_entries(roster, delta.wanted);
-    if (!given.entries.empty()) say(turn, from.node, std::move(given));
+    if (!given.entries.empty()) send_to_peer(turn, from.node, std::move(given));
 }
 
-void Members::Impl::take_marks(NodeId from, const std::vector<wire::HeartbeatMark>& marks, Instant now) {
-    const TakenHeartbeats taken = take_heartbeats(roster, marks, now);
-    for (Peer* peer : taken.advanced) {
+void Members::Impl::merge_marks(NodeId from, const std::vector<wire::HeartbeatMark>& marks, Instant now) {
+    const MergedHeartbeats merged = merge_heartbeats(roster, marks, now);
+    for (Peer* peer : merged.advanced) {
         detector.heard(peer->node, Evidence{Channel::gossip, true, from, peer->heartbeat, {}}, now);
         if (peer->state != PeerState::alive) judge_one(*peer, now);
         if (peer->accuses) apply_accusations(*peer, {}, now);
     }
-    if (taken.own) about_self(*taken.own);
+    if (merged.own) about_self(*merged.own);
 }
 
-/// The process reports an incarnation of its node that is over. It only gets the newer entry, at the address it gives.
-void Members::Impl::is_outdated(const port::Turn& turn, const wire::Sender& from, const wire::GossipDelta& delta) {
+/// Responds to a process whose node has since restarted, by sending only the newer entry to the address that it gives.
+void Members::Impl::answer_outdated_process(const port::Turn& turn, const wire::Sender& from,
+                                            const wire::GossipDelta& delta) {
     for (const wire::RosterEntry& entry : delta.entries) {
         if (entry.node != from.node || !well_formed(entry)) continue;
         turn.effects.send(port::Peer{from.node, entry.background_at}, port::Channel::background,
@@ -96,7 +97,7 @@ void Members::Impl::is_outdated(const port::Turn& turn, const wire::Sender& from
 
 void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, const wire::Probe& asked) {
     if (asked.target == NodeId{} || asked.target == roster.self.node)
-        say(turn, from.node, wire::ProbeResponse{asked.ref, roster.self.node, true});
+        send_to_peer(turn, from.node, wire::ProbeResponse{asked.ref, roster.self.node, true});
     else if (asked.target != from.node && roster.find(from.node) != nullptr)
         relay(turn, from.node, asked);
 }
@@ -113,11 +114,12 @@ void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, cons
             failed(asked->target, evidence, now);
         return;
     }
-    if (asked->asker != NodeId{}) say(turn, asked->asker, wire::ProbeResponse{asked->asker_ref, asked->target, true});
+    if (asked->asker != NodeId{})
+        send_to_peer(turn, asked->asker, wire::ProbeResponse{asked->asker_ref, asked->target, true});
     alive(asked->target, Evidence{Channel::probe, true, roster.self.node, 0, now - asked->sent}, now);
 }
 
-void Members::Impl::take(const port::Turn& turn, const wire::Sender& from, const wire::RosterEntry& entry) {
+void Members::Impl::merge_entry(const port::Turn& turn, const wire::Sender& from, const wire::RosterEntry& entry) {
     const Instant now = turn.now.steady;
     if (entry.node == roster.self.node) return well_formed(entry) ? about_self(turn, from.node, entry) : void();
     const bool own = from.node == entry.node && from.incarnation == entry.incarnation;
@@ -134,72 +136,72 @@ void Members::Impl::take(const port::Turn& turn, const wire::Sender& from, const
         case CompatibilityCheck::Answer::refused:
             return;
         case CompatibilityCheck::Answer::refused_aloud:
-            // So that the operator of the refused node finds the reason in its log, too.
+            // Send this node's entry back, so that the refused node can log the reason too.
             if (entry.node == from.node)
                 turn.effects.send(
                     port::Peer{entry.node, entry.background_at, compatibility.protocol_at(entry.background_at)},
                     port::Channel::background, wire::GossipDelta{{roster.self}, {}});
             return;
     }
-    const Roster::UpdateResult taken = roster.take(entry, own ? Source::own : Source::anothers, now);
-    // Only the node's own message shows its clock of now. An entry without wall time only announces a start
+    const Roster::UpdateResult merged = roster.merge(entry, own ? Source::own : Source::anothers, now);
+    // Only a direct message shows a node's current clock. An entry without a wall time merely announces a start
     // (node/identity_check.h).
     if (Peer* known = own && entry.wall.us != 0 ? roster.find(entry.node) : nullptr)
         known->record->clock.hear(base::lead_of(entry.wall, turn.now.wall), now,
                                   Duration{rules.gossip_interval.us * clock_rounds});
-    if (taken.what == Roster::UpdateKind::old) return own ? direct(turn, entry) : void();
-    if (taken.what == Roster::UpdateKind::unconfirmed) return request_confirmation(turn, entry);
-    if (taken.what == Roster::UpdateKind::full) {
+    if (merged.what == Roster::UpdateKind::old) return own ? send_known_entry(turn, entry) : void();
+    if (merged.what == Roster::UpdateKind::unconfirmed) return request_confirmation(turn, entry);
+    if (merged.what == Roster::UpdateKind::full) {
         counters.rejected.add();
         return;
     }
-    entered(taken, from, entry, now);
+    note_merged_entry(merged, from, entry, now);
     apply_accusations(kit::existing(roster.find(entry.node), in_roster), before, now);
 }
 
-/// The node's heartbeat is lower than the known one, and its address has changed. Send the known entry to the new
-/// address: nobody else writes there, so the node would never learn its heartbeat.
-void Members::Impl::direct(const port::Turn& turn, const wire::RosterEntry& said) {
+/// Handles a node that reports a lower heartbeat than the known one. If its address has changed, the known entry is
+/// sent there, because no other gossip reaches that address and the node would never learn its earlier heartbeat.
+void Members::Impl::send_known_entry(const port::Turn& turn, const wire::RosterEntry& said) {
     const wire::RosterEntry& known = kit::existing(roster.find(said.node), in_roster).entry();
     if (said.background_at != known.background_at)
         turn.effects.send(port::Peer{said.node, said.background_at}, port::Channel::background,
                           wire::GossipDelta{{known}, {}});
 }
 
-/// Others report something about a node that cannot be true, or that only the node itself can confirm. Ask it at its
-/// known address and at the reported one.
+/// Handles a relayed entry that is implausible or that only its own node can confirm. The node is asked for its entry
+/// at both its known address and the reported one.
 void Members::Impl::request_confirmation(const port::Turn& turn, const wire::RosterEntry& said) {
     counters.unconfirmed.add();
     PeerRecord& known = *kit::existing(roster.find(said.node), in_roster).record;
     if (known.questioned.us != 0 && turn.now.steady - known.questioned < rules.gossip_interval) return;
     known.questioned = turn.now.steady;
-    const wire::Message request_confirmation = wire::GossipDelta{{roster.self}, {wire::RosterMark{said.node, 0, 0}}};
-    turn.effects.send(port::Peer{said.node, known.entry.background_at}, port::Channel::background,
-                      request_confirmation);
+    const wire::Message request = wire::GossipDelta{{roster.self}, {wire::RosterMark{said.node, 0, 0}}};
+    turn.effects.send(port::Peer{said.node, known.entry.background_at}, port::Channel::background, request);
     if (said.background_at != known.entry.background_at)
-        turn.effects.send(port::Peer{said.node, said.background_at}, port::Channel::background, request_confirmation);
+        turn.effects.send(port::Peer{said.node, said.background_at}, port::Channel::background, request);
 }
 
-void Members::Impl::entered(Roster::UpdateResult taken, const wire::Sender& from, const wire::RosterEntry& entry,
-                            Instant now) {
+void Members::Impl::note_merged_entry(Roster::UpdateResult merged, const wire::Sender& from,
+                                      const wire::RosterEntry& entry, Instant now) {
     Peer& known = kit::existing(roster.find(entry.node), in_roster);
-    if (taken.gone != NodeId{}) detector.forget(taken.gone);
-    if (taken.what == Roster::UpdateKind::corrected) detector.forget(entry.node);
-    if (taken.what != Roster::UpdateKind::newer) detector.watch(entry.node, entry.incarnation, now);
-    if (taken.what != Roster::UpdateKind::newer || taken.moved) ++changes;
+    if (merged.gone != NodeId{}) detector.forget(merged.gone);
+    if (merged.what == Roster::UpdateKind::corrected) detector.forget(entry.node);
+    if (merged.what != Roster::UpdateKind::newer) detector.watch(entry.node, entry.incarnation, now);
+    if (merged.what != Roster::UpdateKind::newer || merged.moved) ++changes;
     if (from.node == entry.node) known.proven = true;
-    if (taken.what == Roster::UpdateKind::joined) tell("life", entry, "was discovered", now);
-    if (taken.what == Roster::UpdateKind::restarted) {
+    if (merged.what == Roster::UpdateKind::joined) log_peer_event("life", entry, "was discovered", now);
+    if (merged.what == Roster::UpdateKind::restarted) {
         probing.forget(entry.node);
         known.unanswered = false;
-        tell("life", entry, kit::text("restarted, incarnation ", ledger::incarnation_of(entry.incarnation)), now);
+        log_peer_event("life", entry, kit::text("restarted, incarnation ", ledger::incarnation_of(entry.incarnation)),
+                       now);
     }
     detector.heard(entry.node, Evidence{Channel::gossip, true, from.node, entry.heartbeat, {}}, now);
     judge_one(known, now);
 }
 
-/// Passes the accusations of an entry to the detector: each again with every new heartbeat of its author, unless that
-/// has news which this node has yet to fetch, and a withdrawal when the entry no longer names the node.
+/// Passes a peer's accusations to the failure detector. They are repeated with each new heartbeat of the accuser,
+/// unless this node lacks its newest entry. An accusation in `before` that the entry no longer has is withdrawn.
 void Members::Impl::apply_accusations(const Peer& accuser, const std::vector<NodeId>& before, Instant now) {
     const std::vector<NodeId>& accuses = accuser.entry().accuses;
     const NodeId witness = accuser.node;

@@ -2,7 +2,7 @@
 //
 // A change is *news* if others must act on it soon: an address, an accusation, a counter lease, a full disk. The other
 // fields are statistics, such as the load, and progress that only the coordinator of a rebalancing waits for, such as
-// the epoch. They change all the time, and spread only with the next news or the next refresh. Loop only.
+// the epoch. They change all the time, and spread only with the next news or the next refresh. Event loop only.
 #pragma once
 
 #include "wire/roster_entry.h"
@@ -11,7 +11,8 @@ namespace ashlar::member {
 
 class OwnNews {
 public:
-    /// Call before the entry is sent. A change that a peer has seen counts as news even if it is undone at once.
+    /// Must be called before the entry is sent. A change that a peer has seen counts as news even if it is undone at
+    /// once.
     void observe(const wire::RosterEntry& self);
     /// Makes the next heartbeat a new version.
     void refresh() { is_pending_ = true; }

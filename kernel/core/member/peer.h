@@ -1,7 +1,7 @@
 // What this node knows about one other node.
 //
-// Every gossip message of a large cluster visits all peers, so the fields that this needs are kept together in `Peer`,
-// and the roster holds those in one array. The rest is in `PeerRecord`. Loop only.
+// In a large cluster, every gossip message is compared with all peers. The fields needed for that are kept together in
+// `Peer`, which the roster stores in one array, and the rest is in `PeerRecord`. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -16,42 +16,43 @@ namespace ashlar::member {
 
 struct PeerRecord {
     wire::RosterEntry entry;
-    Instant taken;                 ///< when the entry arrived
-    Opinion own;                   ///< of this node's detector alone
-    std::vector<NodeId> accusers;  ///< believed nodes that report it, sorted
-    bool spoken = false;           ///< has sent its own entry in this incarnation (`spoken_at`, `spoken_beat`)
+    Instant taken;                 ///< When the entry arrived.
+    Opinion own;                   ///< The opinion of this node's failure detector alone.
+    std::vector<NodeId> accusers;  ///< The live nodes that report the peer as failed, sorted.
+    /// The peer has sent its own entry to this node, at `spoken_at` and with the heartbeat `spoken_beat`.
+    bool spoken = false;
     Instant spoken_at;
     std::uint64_t spoken_beat = 0;
     ClockLead clock;
-    Instant questioned;  ///< when this node last asked it to confirm what others report
+    Instant questioned;  ///< When this node last asked the peer to confirm a relayed entry.
 
-    /// Whether a process that reports this incarnation is outdated: the node has started again since.
-    bool is_outdated(std::uint32_t life) const;
+    /// Whether the peer has restarted since this incarnation, so that a process which reports it is outdated.
+    bool is_outdated(std::uint32_t incarnation) const;
     void speaks(std::uint64_t heartbeat, Instant now);
 };
 
-/// Invariant: held <= news <= heartbeat, and the entry's own heartbeat is between `held` and `heartbeat`.
+/// The fields satisfy held <= news <= heartbeat. The stored entry's heartbeat lies between `held` and `heartbeat`.
 struct Peer {
     NodeId node;
-    std::uint64_t heartbeat = 0;  ///< the highest one heard, in an entry or in a mark
-    std::uint64_t news = 0;       ///< the newest version of its entry, as of `heartbeat`
-    std::uint64_t held = 0;       ///< the version of the entry that this node holds
-    Instant advanced;             ///< when `heartbeat` last rose
-    Instant heard;                ///< the last message or higher heartbeat
-    Instant checked;              ///< the last sign of life that the detector got, or the last probe for lack of one
+    std::uint64_t heartbeat = 0;  ///< The highest heartbeat received, in an entry or in a mark.
+    std::uint64_t news = 0;       ///< The newest version of the peer's entry, as of `heartbeat`.
+    std::uint64_t held = 0;       ///< The version of the entry that this node holds.
+    Instant advanced;             ///< When `heartbeat` last rose.
+    Instant heard;                ///< The time of the last message or higher heartbeat.
+    Instant checked;  ///< When the detector last got a sign of life, or when the peer was last probed for lack of one.
     std::unique_ptr<PeerRecord> record;
     std::uint32_t incarnation = 0;
-    PeerState state = PeerState::alive;    ///< decided from all sources
-    PeerState opinion = PeerState::alive;  ///< the state in PeerRecord::own
-    bool unanswered : 1 = false;           ///< the last direct probe failed: probe again
-    bool proven : 1 = false;               ///< has shown life since it is known, and was not only mentioned by others
-    bool is_marked : 1 = false;            ///< a mark has raised its heartbeat
-    bool is_stirred : 1 = false;           ///< something other than a heartbeat has happened since it was last judged
-    bool accuses : 1 = false;              ///< its entry accuses some node
-    bool is_accused : 1 = false;           ///< PeerRecord::accusers is not empty
-    bool is_older : 1 = false;             ///< it does not understand heartbeat marks
-    bool is_refused : 1 = false;           ///< its latest entry was refused as incompatible
-    bool clock_is_off : 1 = false;         ///< the log has said so
+    PeerState state = PeerState::alive;    ///< The verdict from all sources.
+    PeerState opinion = PeerState::alive;  ///< The state in PeerRecord::own.
+    bool unanswered : 1 = false;           ///< The last direct probe failed: probe again.
+    bool proven : 1 = false;        ///< The peer has shown a sign of life, and was not merely mentioned by others.
+    bool is_marked : 1 = false;     ///< A heartbeat mark has raised `heartbeat`.
+    bool is_stirred : 1 = false;    ///< There is evidence other than a heartbeat since the peer was last judged.
+    bool accuses : 1 = false;       ///< The peer's entry accuses some node.
+    bool is_accused : 1 = false;    ///< PeerRecord::accusers is not empty
+    bool is_older : 1 = false;      ///< The peer's protocol has no heartbeat marks.
+    bool is_refused : 1 = false;    ///< The peer's latest entry was refused as incompatible.
+    bool clock_is_off : 1 = false;  ///< The peer's clock has been logged as wrong.
 
     const wire::RosterEntry& entry() const { return record->entry; }
     /// Whether the entry has all the news that this node has heard of.

@@ -1,7 +1,7 @@
 // Probes in flight: this node's own, and those it sends on behalf of others.
 //
-// Only the probed node may answer, with the reference that it was given. Bounded: at most probes_max are in flight,
-// relays_max of them for others; further ones are not sent. This class sends nothing itself. Loop only.
+// A response counts only if it comes from the node that was asked and carries the probe's reference. At most probes_max
+// probes are in flight, of which at most relays_max are for other nodes. This class sends nothing. Event loop only.
 // Papers: Das et al., "SWIM", 2002, section 3; Dadgar et al., "Lifeguard", 2018 (a helper also reports that it got no
 // answer).
 #pragma once
@@ -21,14 +21,14 @@ inline constexpr std::size_t probes_max = 1024;
 inline constexpr std::size_t relays_max = 256;
 
 struct Asked {
-    NodeId to;  ///< the target itself, or a helper
+    NodeId to;  ///< The target itself, or a helper.
     NodeId target;
     Instant sent;
-    Instant until;  ///< timeout
-    NodeId asker;   ///< set: the probe is for this node, which knows it as asker_ref
+    Instant until;  ///< When the probe times out.
+    NodeId asker;   ///< If set, the probe is relayed for that node, which knows it as `asker_ref`.
     wire::Ref asker_ref;
-    bool said_no = false;  ///< a helper reported that it got no answer in time
-    bool late = false;     ///< timed out; an answer still counts as a sign of life
+    bool said_no = false;  ///< A helper reported that it got no answer in time.
+    bool late = false;     ///< The probe has timed out, but a response still counts as a sign of life.
     bool direct() const { return to == target; }
 };
 
@@ -36,19 +36,19 @@ class ProbeTracker {
 public:
     explicit ProbeTracker(std::uint64_t first) : next_(first) {}
 
-    /// The reference to send; nothing: too many are in flight.
+    /// Registers a probe and returns its reference, or nothing if too many probes are in flight.
     std::optional<wire::Ref> begin(const Asked& asked);
-    /// The probe that `from` answers, if there is one. It ends here, unless a helper reports that it got no answer: a
-    /// late answer may still come.
+    /// Returns the probe to which `from` has responded, if any, and ends it. If a helper reports that it got no
+    /// response, the probe stays open for a late one.
     std::optional<Asked> end(const wire::ProbeResponse& answer, NodeId from);
-    /// The probes that have timed out, each returned once. They are kept for `late` more, since a late answer still
+    /// Returns each probe once when it times out. The probe is then kept for `late`, because a late response still
     /// counts.
     std::vector<Asked> overdue(Instant now, Duration late);
-    /// Whether a direct probe of this node's own is in flight to the target and has not timed out.
+    /// Whether this node has sent the target a direct probe on its own behalf that has not timed out yet.
     bool waits_for(NodeId target) const;
-    /// Drops the probes of an earlier incarnation.
+    /// Drops all probes of a node that has restarted.
     void forget(NodeId target);
-    /// The next timeout; port::never: none is in flight.
+    /// Returns the time of the next timeout, or port::never if no probe is in flight.
     Instant earliest() const;
     void clear() { asked_.clear(); }
 

@@ -7,13 +7,13 @@
 namespace ashlar::member {
 namespace {
 
-/// An entry that came in an older protocol lacks the later fields: keep the known ones.
-void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
+/// An entry that arrived in an older protocol lacks the newer fields, so their known values are kept.
+void keep_omitted_fields(const wire::RosterEntry& known, wire::RosterEntry& newer) {
     if (newer.epoch.value == 0 && newer.join == wire::JoinMode::unset) newer.join = known.join;
     if (newer.settings.empty()) newer.settings = known.settings;
     if (newer.protocol_max >= 8 && newer.http_at.empty()) newer.http_at = known.http_at;
     if (newer.protocol_max >= 13 && newer.admin_at.empty()) newer.admin_at = known.admin_at;
-    // A restart may have changed its plugins.
+    // The formats are kept only within an incarnation, because a restart may have changed the node's plugins.
     if (newer.protocol_max >= 9 && newer.formats.empty() && newer.incarnation == known.incarnation)
         newer.formats = known.formats;
     if (newer.machine.empty() && newer.incarnation == known.incarnation) {
@@ -27,10 +27,11 @@ void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
     newer.disk_free_bytes = known.disk_free_bytes;
 }
 
-/// Stores an entry that was accepted. If it `continues` the stored one, marks may have brought a higher heartbeat.
+/// Stores an accepted entry. If it `continues` the stored incarnation, marks may already have brought a higher
+/// heartbeat.
 void store_entry(Peer& peer, const wire::RosterEntry& entry, bool continues, Instant now) {
     wire::RosterEntry copy = entry;
-    keep_unsaid(peer.entry(), copy);
+    keep_omitted_fields(peer.entry(), copy);
     peer.record->entry = std::move(copy);
     peer.record->taken = now;
     peer.incarnation = entry.incarnation;
@@ -67,9 +68,9 @@ Peer* Roster::find(NodeId node) {
     return const_cast<Peer*>(std::as_const(*this).find(node));
 }
 
-bool PeerRecord::is_outdated(std::uint32_t life) const {
-    if (life >= entry.incarnation) return false;
-    return spoken || entry.incarnation - life <= life_leap_max;
+bool PeerRecord::is_outdated(std::uint32_t incarnation) const {
+    if (incarnation >= entry.incarnation) return false;
+    return spoken || entry.incarnation - incarnation <= life_leap_max;
 }
 
 void PeerRecord::speaks(std::uint64_t heartbeat, Instant now) {
@@ -87,9 +88,9 @@ Roster::UpdateKind Roster::weigh(const PeerRecord& known, const wire::RosterEntr
         if (is_newer) return restarted ? UpdateKind::restarted : UpdateKind::newer;
         if (renamed) return UpdateKind::corrected;
         if (known.spoken || known.is_outdated(entry.incarnation)) return UpdateKind::old;
-        const bool same_life = entry.incarnation == known.entry.incarnation;
-        return same_life && known.entry.heartbeat - entry.heartbeat <= heartbeat_slack ? UpdateKind::old
-                                                                                       : UpdateKind::corrected;
+        const bool same_incarnation = entry.incarnation == known.entry.incarnation;
+        return same_incarnation && known.entry.heartbeat - entry.heartbeat <= heartbeat_slack ? UpdateKind::old
+                                                                                              : UpdateKind::corrected;
     }
     if (!is_newer) return UpdateKind::old;
     if (!known.spoken) return restarted ? UpdateKind::restarted : UpdateKind::newer;
@@ -117,41 +118,41 @@ bool Roster::is_gone(const wire::RosterMark& mark) const {
     return found != gone_.end() && !newer(mark, found->second);
 }
 
-Roster::UpdateResult Roster::take(const wire::RosterEntry& entry, Source by, Instant now) {
-    UpdateResult taken;
+Roster::UpdateResult Roster::merge(const wire::RosterEntry& entry, Source by, Instant now) {
+    UpdateResult result;
     Peer* known = find(entry.node);
     if (known == nullptr) {
-        if (by == Source::anothers && is_gone({entry.node, entry.incarnation, entry.heartbeat})) return taken;
-        if (!make_room(by, taken.gone)) {
-            taken.what = UpdateKind::full;
-            return taken;
+        if (by == Source::anothers && is_gone({entry.node, entry.incarnation, entry.heartbeat})) return result;
+        if (!make_room(by, result.gone)) {
+            result.what = UpdateKind::full;
+            return result;
         }
-        taken.what = UpdateKind::joined;
+        result.what = UpdateKind::joined;
         known = &*peers.emplace(peers.begin() + static_cast<std::ptrdiff_t>(place_of(entry.node)));
         known->node = entry.node;
         known->record = std::make_unique<PeerRecord>();
     } else {
         PeerRecord& record = *known->record;
-        taken.what = weigh(record, entry, by, now);
-        if (taken.what == UpdateKind::old && entry.incarnation == known->incarnation) {
+        result.what = weigh(record, entry, by, now);
+        if (result.what == UpdateKind::old && entry.incarnation == known->incarnation) {
             if (by == Source::own && !record.spoken) record.speaks(entry.heartbeat, now);
-            // The stored entry is the later one, so it has this one's news.
+            // The stored entry is at least as recent, so it includes the news of the received one.
             known->held = std::min(std::max(known->held, version_of(entry)), known->news);
         }
-        if (taken.what == UpdateKind::old || taken.what == UpdateKind::unconfirmed) return taken;
-        taken.moved = entry.link_at != record.entry.link_at || entry.background_at != record.entry.background_at ||
-                      entry.protocol_max != record.entry.protocol_max;
-        if (taken.what != UpdateKind::newer || entry.heartbeat > known->heartbeat) known->proven = true;
+        if (result.what == UpdateKind::old || result.what == UpdateKind::unconfirmed) return result;
+        result.moved = entry.link_at != record.entry.link_at || entry.background_at != record.entry.background_at ||
+                       entry.protocol_max != record.entry.protocol_max;
+        if (result.what != UpdateKind::newer || entry.heartbeat > known->heartbeat) known->proven = true;
     }
     if (by == Source::own) known->record->speaks(entry.heartbeat, now);
-    if (taken.moved || taken.what == UpdateKind::joined) ++address_changes_;
-    store_entry(*known, entry, taken.what == UpdateKind::newer, now);
-    return taken;
+    if (result.moved || result.what == UpdateKind::joined) ++address_changes_;
+    store_entry(*known, entry, result.what == UpdateKind::newer, now);
+    return result;
 }
 
-/// Drops the node that is needed least: first nodes that are down, then those known only through others, and of these
-/// the one silent for longest. A live node that has sent its own entry is never dropped. A live node known only through
-/// others makes room only for a node that sends its own entry.
+/// Drops the least useful node. Nodes that are down go first, then those known only from relayed entries, and among
+/// equals the one that has been silent longest. A live node that has sent its own entry is never dropped, and any other
+/// live node is dropped only for a node that sends its own entry.
 bool Roster::make_room(Source by, NodeId& gone) {
     const bool full = peers.size() + 1 >= wire::members_max;
     if (by == Source::own && !full) return true;

@@ -7,7 +7,7 @@ namespace ashlar::repair {
 namespace {
 
 constexpr Duration absence_pause = seconds(1);
-/// Each repair makes the node use a new actor for its versions, of which it has 65,535: so many blocks go together.
+/// Each repair uses up one of the node's 65,535 actor IDs, so blocks are collected for this long and repaired together.
 constexpr Duration heal_pause = seconds(10);
 
 }  // namespace
@@ -15,8 +15,8 @@ constexpr Duration heal_pause = seconds(10);
 void BadBlockRepair::pump(const port::Turn& turn) {
     if (turn.now.steady < look_at_) return;
     look_at_ = turn.now.steady + absence_pause;
-    // A block may also have held tokens that this node does not own. No round brings these back, so they are not
-    // missing.
+    // A discarded block may have held tokens that this node does not own. Anti-entropy never restores those, so they
+    // must not stay marked as missing.
     if (missing_.needs_owned()) missing_.keep_to(turn, catalogue_.owned());
     problem_.clear();
     needs_new_disk_ = false;
@@ -56,7 +56,7 @@ std::string BadBlockRepair::why_left(const BadBlock& block) const {
     return {};
 }
 
-/// A lost hint costs a comparison of everything with everybody, so those that can be read are delivered first.
+/// Losing a hint forces a repair of every partition, so all readable hints are delivered before the block is discarded.
 bool BadBlockRepair::waits_for_hints(const BadBlock& block) const {
     return catalogue_.owned_alone(block.tokens, engine_).empty() && block.tokens.holds(tables::hint_token) &&
            !hints_.readable_are_delivered();
@@ -78,7 +78,8 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<BadBlock> blocks) 
 
 void BadBlockRepair::give_up(const BadBlock& block) {
     auto done = engine_.give_up(block);
-    if (!done && done.error().code == Code::overloaded) return;  // it is still among the bad blocks next time
+    // The block is still listed as damaged, so it is tried again.
+    if (!done && done.error().code == Code::overloaded) return;
     if (!done && done.error().code != Code::not_found) {
         refused_.emplace(block.file, block.offset);
         return log_.write(LogLevel::error, kit::text("cannot discard a damaged block: ", done.error().detail));

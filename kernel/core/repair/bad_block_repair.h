@@ -1,11 +1,11 @@
 // Repairs blocks of the engine that can no longer be read, from the other replicas.
 //
-// Every second it checks the bad blocks that reads, scans, scrubs and compaction have found. If other nodes own the
-// same tokens, it first marks these as missing, durably, so that this node's responses for them do not count. Then the
-// engine discards the block, and the next rounds of anti-entropy bring back its content. If no other node has the
-// content (a ring of one, a table with one replica), the block stays, and every read of it fails. The status then tells
-// the operator, who has to decide. If the block may hold hints, all hints that can be read are delivered first. Every
-// partition that a lost hint may concern is marked, so that its owners are compared. Loop only.
+// Once a second, this class checks the damaged blocks that reads, scrubs and compactions have found. If other nodes own
+// the same tokens, it first marks those tokens durably as missing, so that this node's responses for them do not count.
+// The engine then discards the block, and anti-entropy restores its contents. If no other node has the data, as in a
+// single-node cluster or a table with one replica, the block stays, reads of it fail, and the status alerts the
+// operator. If the block may contain hints, all readable hints are delivered first, and every partition that a lost
+// hint could belong to is marked for repair. Event loop only.
 #pragma once
 
 #include <set>
@@ -37,14 +37,15 @@ public:
 
     void pump(const port::Turn& turn);
     Instant due() const { return look_at_; }
-    using Name = std::pair<std::string, std::uint64_t>;  ///< identifies a block: file, offset
-    /// Whether it has discarded this block since the node started.
+    using Name = std::pair<std::string, std::uint64_t>;  ///< A block is identified by its file and offset.
+    /// Whether this block has been discarded since the node started.
     bool was_discarded(const BadBlock& block) const { return discarded_.contains(Name{block.file, block.offset}); }
-    /// The blocks that it is about to discard.
+    /// Returns the blocks that are about to be discarded.
     std::set<Name> to_discard() const;
-    /// For status: the block that stays, and why; empty: none.
+    /// Describes a block that cannot be repaired, and the reason. The text is empty if there is no such block.
     const std::string& problem() const { return problem_; }
-    /// A damaged block stays until an operator replaces the disk: no other node has what it held.
+    /// Whether a damaged block cannot be discarded, for example for lack of another replica, so that an operator must
+    /// act.
     bool needs_new_disk() const { return needs_new_disk_; }
 
 private:
@@ -60,8 +61,8 @@ private:
     Log& log_;
     Meter::Counter& discarded_count_;
     std::set<Name> discarded_;
-    std::set<Name> refused_;  ///< the engine refused to discard them
-    std::set<Name> said_;     ///< blocks that stay, already logged
+    std::set<Name> refused_;  ///< The blocks that the engine has refused to discard.
+    std::set<Name> said_;     ///< The unrepairable blocks that have been logged.
     std::string problem_;
     bool needs_new_disk_ = false;
     Instant look_at_{0};

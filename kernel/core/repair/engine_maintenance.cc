@@ -10,7 +10,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// How late a full memtable may be noticed: at 100 MB/s, 1 MB more than planned.
+/// A full memtable is noticed at most this late, which lets it grow by 1 MB at 100 MB/s.
 constexpr Duration again_pause = milliseconds(10);
 constexpr Duration idle_pause = seconds(1);
 constexpr Duration failure_pause = seconds(1);
@@ -36,15 +36,15 @@ private:
 void EngineMaintenance::pump(const port::Turn& turn) {
     if (stopped_) return;
     if (purge_at_ <= turn.now.steady) {
-        // Ten times in a grace period: tombstones stay little longer than they must, and few turns pay for it.
+        // Ten checks per grace period purge tombstones soon after they are due, at little cost.
         purge_at_ = turn.now.steady + Duration{std::max<std::int64_t>(limits_.tombstone_grace.us / 10, 100'000)};
         purge_tombstones(turn);
     }
     if (!working_ && ask_at_ <= turn.now.steady) ask(turn);
 }
 
-/// The earliest present time that a reading of the last grace period implies; nothing until the node has run so long.
-/// A purge cannot be taken back, so it must not follow a clock that is fast for a moment.
+/// Returns the earliest current time that any clock reading of the last grace period implies, or nothing until the node
+/// has run for that long. A purge cannot be undone, so it must not rely on a clock that is briefly ahead.
 std::optional<WallTime> EngineMaintenance::confirmed_time(const Now& now) {
     readings_.push_back(now);
     const auto is_old = [&](const Now& reading) { return reading.steady + limits_.tombstone_grace <= now.steady; };

@@ -1,12 +1,12 @@
 // Runs the slow work of the engine, one slice at a time: flushes, compaction, the purge of tombstones, scrubs.
 //
-// Only one maintain Work runs at a time, as the engine's contract demands. The next one is requested as soon as one is
-// done, or after a pause if there was none. A slice that fails is logged and tried again later: a full disk may have
-// room after the next compaction.
+// The engine's contract allows only one maintenance Work at a time. The next is requested as soon as one finishes, or
+// after a pause if the engine had nothing to do. A failed slice is logged and retried later, because a full disk may
+// have room after the next compaction.
 //
 // While the node has clients, slices are small and throttled (base/background_pace.h). The throttle opens as the
 // engine's backlog grows, so that it never causes writes to be rejected. An engine that does not report its backlog is
-// not throttled. Loop only.
+// not throttled. Event loop only.
 #pragma once
 
 #include <deque>
@@ -29,14 +29,15 @@ public:
                       tables::Catalogue& catalogue, base::BackgroundPace& pace)
         : engine_(engine), works_(works), limits_(limits), log_(log), catalogue_(catalogue), pace_(pace) {}
 
-    /// Starts what is due. Call at the end of a turn, and when woken.
+    /// Starts the work that is due. Call it at the end of each turn and when the node is woken.
     void pump(const port::Turn& turn);
     Instant due() const { return working_ || stopped_ ? port::never : std::min(wake_at_, purge_at_); }
-    /// Called after each slice with the findings so far; true: continue if something is left.
+    /// Called after each slice with the findings so far. It returns true to continue the scrub.
     using ScrubThen = std::function<bool(const port::Turn&, const Result<void>&, const ScrubWork&)>;
-    /// Reads every block, a slice at a time. The returned object counts along. Unsupported: there is nothing to scrub.
+    /// Reads every block, one slice at a time, and returns an object that shows the progress. Fails with unsupported if
+    /// the engine has nothing to scrub.
     Result<std::shared_ptr<const ScrubWork>> scrub(const port::Turn& turn, ScrubThen then);
-    /// Starts nothing more.
+    /// Prevents any further work from starting.
     void stop() { stopped_ = true; }
 
 private:
@@ -57,12 +58,12 @@ private:
     base::BackgroundPace& pace_;
     base::Throttle throttle_;
     std::uint32_t backlog_percent_ = 0;
-    Instant backlog_at_{0};  ///< when the backlog is next read
-    bool was_idle_ = true;   ///< the last request for a slice found none
-    Instant ask_at_{0};      ///< no new request before
-    Instant wake_at_{0};     ///< next request, even if nothing else happens
+    Instant backlog_at_{0};  ///< When the backlog is next read.
+    bool was_idle_ = true;   ///< The last request for a slice found none.
+    Instant ask_at_{0};      ///< The engine is not asked for work before this time.
+    Instant wake_at_{0};     ///< The engine is asked at this time even if the node is idle.
     Instant purge_at_{0};
-    std::deque<Now> readings_;  ///< of the clocks, back to one grace period ago
+    std::deque<Now> readings_;  ///< The clock readings of the last grace period.
     bool working_ = false;
     bool stopped_ = false;
 };

@@ -12,9 +12,9 @@ namespace ashlar::repair {
 
 using ForeignRange = std::pair<TableId, TokenRange>;
 
-/// What is not `owned` of each table that the engine may hold entries of. Loop only.
+/// Returns the ranges outside `owned` for each table of which the engine may hold entries. Event loop only.
 std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, StorageEngine& engine);
-/// A range that cannot be read counts as holding an entry. May block.
+/// Whether the snapshot has an entry in the range. An unreadable range counts as having one. This call may block.
 bool holds_entry(const Snapshot& snapshot, const ForeignRange& range);
 /// Drops all entries of the range. Loop only.
 Result<void> drop_range(StorageEngine& engine, HashTrees& forest, const ForeignRange& range);

@@ -9,8 +9,8 @@
 namespace ashlar::repair {
 namespace {
 
-/// After a change of the ring: until then hints for the former owners may still arrive.
-constexpr Duration settle_pause = seconds(2);
+/// A pass waits this long after a ring change, because hints for the former owners may still arrive.
+constexpr Duration ring_change_pause = seconds(2);
 constexpr Duration hints_pause = seconds(1);
 
 }  // namespace
@@ -25,7 +25,7 @@ void Leftovers::pump(const port::Turn& turn) {
     if (epoch_ != ring_epoch()) {
         epoch_ = ring_epoch();
         foreign_ = foreign();
-        look_at_ = turn.now.steady + settle_pause;
+        look_at_ = turn.now.steady + ring_change_pause;
     }
     if (foreign_.empty() || turn.now.steady < look_at_) return;
     if (holds_hints()) {
@@ -44,9 +44,10 @@ void Leftovers::pump(const port::Turn& turn) {
                  [this, run, found](const port::Turn& later, const Result<void>& outcome) {
                      working_ = false;
                      look_at_ = later.now.steady;
-                     // Another ring may have given it back, and a hint may have come.
+                     // During the scan, a new ring may have returned the range to this node, or a hint may have been
+                     // stored.
                      if (outcome && *found && epoch_ == ring_epoch() && !holds_hints()) drop(run);
-                     if (foreign_.empty()) tell_dropped();
+                     if (foreign_.empty()) log_dropped();
                  });
 }
 
@@ -57,8 +58,8 @@ void Leftovers::drop(const Run& run) {
     ++dropped_;
 }
 
-/// There may be thousands.
-void Leftovers::tell_dropped() {
+/// A pass may drop thousands of ranges, so it logs only their number.
+void Leftovers::log_dropped() {
     if (dropped_ == 0) return;
     log_.write(LogLevel::info, kit::text("cleaned up ", dropped_, " token ranges that have moved to other nodes"));
     dropped_ = 0;

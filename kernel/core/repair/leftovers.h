@@ -1,9 +1,9 @@
 // Drops what this node still holds of partitions that it does not own any more.
 //
-// After a move the former owners are left with their copies. They are of no use, and while they are there no tombstone
-// of the partition can be purged. So after each change of the ring, and after a start, one pass looks for entries in
-// each run of partitions that others own, one run at a time. While hints wait here nothing is dropped, since their
-// entries stand among the others. Loop only.
+// After a rebalancing, the former owners still have their copies, which are useless and prevent the partition's
+// tombstones from being purged. After each ring change and each start, one pass therefore checks every range that
+// belongs to other nodes, one range at a time. Nothing is dropped while this node holds hints, because their entries
+// lie in those same ranges. Event loop only.
 #pragma once
 
 #include <utility>
@@ -33,7 +33,7 @@ private:
     std::vector<Run> foreign() const;
     bool holds_hints() const { return !missed_.all_delivered() || !missed_.missed().empty(); }
     void drop(const Run& run);
-    void tell_dropped();
+    void log_dropped();
 
     StorageEngine& engine_;
     HashTrees& forest_;
@@ -41,9 +41,9 @@ private:
     tables::Catalogue& catalogue_;
     const tables::MissedWrites& missed_;
     Log& log_;
-    Epoch epoch_;               ///< of the ring that foreign_ is about
-    std::vector<Run> foreign_;  ///< not looked at yet; the last is next
-    std::size_t dropped_ = 0;   ///< ranges, since the log was told
+    Epoch epoch_;               ///< The epoch for which foreign_ was computed.
+    std::vector<Run> foreign_;  ///< The ranges that have yet to be checked. The last is next.
+    std::size_t dropped_ = 0;   ///< The ranges dropped since the last log line.
     bool working_ = false;
     Instant look_at_{0};
 };

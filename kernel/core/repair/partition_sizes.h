@@ -1,4 +1,4 @@
-// About how much data this node has of each partition, for plans of the ring: by the keys that its hash trees know of.
+// Estimates this node's data per partition from the key counts in its Merkle trees, for planning a ring.
 #pragma once
 
 #include <optional>
@@ -9,12 +9,13 @@
 
 namespace ashlar::repair {
 
-/// Bytes in the partitions that begin with these tokens. `sizes`: what the engine has of each table; if it cannot tell,
-/// nothing is known.
+/// Returns the bytes in each of the partitions that begin at these tokens. `sizes` has the engine's size of each table,
+/// and without it all results are zero.
 std::vector<std::uint64_t> partition_sizes(const std::vector<Token>& firsts, HashTrees& forest,
                                            const std::optional<TableSizes>& sizes);
 
-/// Where a partition can be cut so that the pieces hold about as many keys as far as the hash trees tell them apart.
+/// Returns tokens that split a partition along the buckets of its largest Merkle tree, into pieces with similar key
+/// counts.
 std::vector<Token> cuts_within(const TokenRange& partition, HashTrees& forest);
 
 }  // namespace ashlar::repair

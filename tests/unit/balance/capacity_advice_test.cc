@@ -1,5 +1,4 @@
-// How many nodes a load needs: each scenario of docs/scaling.md, "Know how many nodes the traffic needs", under its
-// name.
+// The advice on how many nodes a load needs, for the scenarios in docs/scaling.md.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -12,7 +11,7 @@ namespace {
 using State = port::CapacityAdvice::State;
 constexpr std::uint64_t gigabyte = 1'000'000'000;
 
-/// A data centre `east` whose figures a test sets. Time passes as its history sees it.
+/// A data centre named `east`, whose statistics the test sets. pass() records them in its history as time advances.
 struct Group {
     explicit Group(std::uint32_t count, std::uint64_t data = 10 * gigabyte) {
         group.datacentre = "east";
@@ -62,7 +61,7 @@ void expect(const Group& east, State state, const std::string& sentence) {
     EXPECT_EQ(found.sentence, "east: " + sentence);
 }
 
-TEST(CapacityAdvice, LoadRises) {
+TEST(CapacityAdvice, AdvisesANodeOnceTheLoadHasStayedHigh) {
     Group east(4);
     east.pass(seconds(600));
     expect(east, State::steady, "4 nodes are enough: 40% busy, disks 10% full");
@@ -80,8 +79,8 @@ TEST(CapacityAdvice, LoadRises) {
     EXPECT_NE(east.advice().sentence.find("n5 is waiting to join: ashlar cluster plan --join n5"), std::string::npos);
 }
 
-/// Its data comes in 19 hours, and a tenth of that is to be waited for.
-TEST(CapacityAdvice, LoadRisesWhereANodeHasMuchData) {
+/// A new node needs 19 hours to receive its data, and the load must stay high for a tenth of that time.
+TEST(CapacityAdvice, WaitsLongerBeforeAdvisingANodeThatNeedsMuchData) {
     Group east(4, 2000 * gigabyte);
     east.disk = 10'000 * gigabyte;
     east.all_busy(710);
@@ -92,7 +91,7 @@ TEST(CapacityAdvice, LoadRisesWhereANodeHasMuchData) {
     EXPECT_EQ(east.advice().wanted, 5u);
 }
 
-TEST(CapacityAdvice, ASpikeBelowTheWaitAddsNothing) {
+TEST(CapacityAdvice, AShortSpikeAddsNoNode) {
     Group east(3);
     east.pass(seconds(600));
     east.all_busy(900);
@@ -105,7 +104,7 @@ TEST(CapacityAdvice, ASpikeBelowTheWaitAddsNothing) {
     EXPECT_EQ(east.advice().state, State::steady) << east.advice().sentence;
 }
 
-TEST(CapacityAdvice, AtNightAQuarterOfTheNodesMayGoAtOnce) {
+TEST(CapacityAdvice, UnderLowLoadAQuarterOfTheNodesMayLeaveAtOnce) {
     Group east(8, gigabyte);
     east.pass(seconds(600));
     east.all_busy(100);
@@ -121,7 +120,7 @@ TEST(CapacityAdvice, AtNightAQuarterOfTheNodesMayGoAtOnce) {
               "ashlar cluster plan --leave n8");
 }
 
-TEST(CapacityAdvice, MachinesThatAutoscaleAskedForLeaveFirst) {
+TEST(CapacityAdvice, MachinesAddedByTheAutoscalerLeaveFirst) {
     Group east(5, gigabyte);
     const char* names[] = {"shop-1", "shop-2", "east-1", "east-10", "east-b"};
     for (std::size_t i = 0; i < 5; ++i) {
@@ -136,7 +135,7 @@ TEST(CapacityAdvice, MachinesThatAutoscaleAskedForLeaveFirst) {
     EXPECT_EQ(east.advice().leave, "shop-2") << "replicas stay apart";
 }
 
-TEST(CapacityAdvice, KeepsTheReplicasAndTheLeastNodes) {
+TEST(CapacityAdvice, NeverShrinksBelowTheReplicaCountOrTheMinimumSize) {
     Group east(3, gigabyte);
     east.all_busy(10);
     east.pass(seconds(7200));
@@ -148,7 +147,7 @@ TEST(CapacityAdvice, KeepsTheReplicasAndTheLeastNodes) {
     EXPECT_EQ(west.advice().state, State::steady) << west.advice().sentence;
 }
 
-TEST(CapacityAdvice, OneHotKeyAddsNothing) {
+TEST(CapacityAdvice, OneHotKeyAddsNoNode) {
     Group east(4);
     east.all_busy(200);
     east.at(2).busy_milli = 950;
@@ -162,7 +161,7 @@ TEST(CapacityAdvice, OneHotKeyAddsNothing) {
         "n2 is 95% busy because of one hot key, 'cart:7' in table orders: adding nodes or rebalancing would not help");
 }
 
-TEST(CapacityAdvice, ADeadNodeBlocksBothWays) {
+TEST(CapacityAdvice, ADownNodeBlocksScalingUpAndDown) {
     for (const std::uint32_t busy : {50u, 900u}) {
         Group east(5, gigabyte);
         east.all_busy(busy);
@@ -173,7 +172,7 @@ TEST(CapacityAdvice, ADeadNodeBlocksBothWays) {
     }
 }
 
-TEST(CapacityAdvice, ARefusedNodeThatRunsIsNotGivenUp) {
+TEST(CapacityAdvice, DoesNotAdviseForceRemovingARunningIncompatibleNode) {
     Group east(5, gigabyte);
     east.pass(seconds(7200));
     east.at(3).is_refused = true;
@@ -197,26 +196,26 @@ TEST(CapacityAdvice, AMoveThatWaitsForADeadNodeNamesIt) {
     EXPECT_EQ(east.advice().leaving, std::vector<std::string>{"n5"});
 }
 
-TEST(CapacityAdvice, HalfOfTheNodesAreUnheard) {
+TEST(CapacityAdvice, GivesNoAdviceWhileHalfOfTheNodesAreUnreachable) {
     Group east(6);
     east.pass(seconds(600));
     for (const std::size_t node : {1u, 2u, 3u}) east.at(node).is_down = true;
     expect(east, State::blocked, "no advice: only 3 of 6 nodes are reachable");
 }
 
-TEST(CapacityAdvice, WhatWasNeededBeforeAStepAsksForNoOther) {
+TEST(CapacityAdvice, LoadFromBeforeAJoinAddsNoFurtherNode) {
     Group east(4);
     east.all_busy(900);
     east.pass(seconds(900));
     ASSERT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
-    // It joined and had its data before anybody took the next sample.
+    // The node joined and received its data before the next sample was taken.
     east.add();
     expect(east, State::moving, "no advice yet: the ring has just changed");
     EXPECT_EQ(east.advice().have, 5u);
     EXPECT_EQ(east.advice().wanted, 5u);
 }
 
-TEST(CapacityAdvice, AQuietMoveLetsNobodyGoWhenItEnds) {
+TEST(CapacityAdvice, LowLoadDuringRebalancingDoesNotCountTowardsScalingDown) {
     Group east(5, gigabyte);
     east.all_busy(50);
     east.group.moves = true;
@@ -230,7 +229,7 @@ TEST(CapacityAdvice, AQuietMoveLetsNobodyGoWhenItEnds) {
     EXPECT_EQ(east.advice().state, State::ample) << east.advice().sentence;
 }
 
-TEST(CapacityAdvice, DisksFillUp) {
+TEST(CapacityAdvice, FullDisksAddANodeAndPreventScalingDown) {
     Group east(4, 75 * gigabyte);
     east.all_busy(100);
     east.pass(seconds(7200));
@@ -238,7 +237,7 @@ TEST(CapacityAdvice, DisksFillUp) {
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
     EXPECT_NE(found.sentence.find("disks 75% full"), std::string::npos) << found.sentence;
-    // With one node less the rest would be fuller than 56 %.
+    // With one node fewer, the remaining disks would be more than 56% full.
     Group west(4, 50 * gigabyte);
     west.all_busy(100);
     west.pass(seconds(4 * 3600));
@@ -255,7 +254,7 @@ TEST(CapacityAdvice, ACoordinatorThatWaitsForReplicasIsNotBlamedAndAddsNoNode) {
            "Adding nodes would not help");
 }
 
-TEST(CapacityAdvice, LoadThatNoNodeRelievesAddsOneNodeOnly) {
+TEST(CapacityAdvice, AddsNoFurtherNodeIfTheLastOneDidNotHelp) {
     Group east(4);
     east.all_busy(800);
     east.pass(seconds(900));
@@ -272,13 +271,13 @@ TEST(CapacityAdvice, LoadThatNoNodeRelievesAddsOneNodeOnly) {
     expect(east, State::no_relief,
            "adding the last node did not help: nodes were 80% busy at 10000 req/s before, and are 79% busy at 10200 "
            "req/s now. Look for a hot key, or for a table with a replica on every node");
-    // More requests than before are another matter.
+    // A higher request rate justifies another node again.
     east.requests *= 2;
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
 }
 
-TEST(CapacityAdvice, HalfOfTheNodesRunTheOlderVersion) {
+TEST(CapacityAdvice, GivesNoAdviceWhileNodesHaveNotReportedTheirLoad) {
     Group east(6, gigabyte);
     for (const std::size_t node : {1u, 2u, 3u}) east.at(node).busy_milli = 0;
     for (const std::size_t node : {4u, 5u, 6u}) east.at(node).busy_milli = 100;
@@ -286,7 +285,7 @@ TEST(CapacityAdvice, HalfOfTheNodesRunTheOlderVersion) {
     expect(east, State::blocked, "no advice: n1 has not reported its load yet");
 }
 
-TEST(CapacityAdvice, ANodeThatIsRefilledBlocksOnlyShrinking) {
+TEST(CapacityAdvice, ARebuildingNodeBlocksOnlyScalingDown) {
     Group east(5, gigabyte);
     east.all_busy(50);
     east.pass(seconds(7200));
@@ -297,7 +296,7 @@ TEST(CapacityAdvice, ANodeThatIsRefilledBlocksOnlyShrinking) {
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
 }
 
-TEST(CapacityAdvice, NeedRisesWhileANodeLeaves) {
+TEST(CapacityAdvice, AdvisesCancellingARemovalIfTheLoadRises) {
     Group east(5);
     east.all_busy(300);
     east.pass(seconds(600));
@@ -310,7 +309,7 @@ TEST(CapacityAdvice, NeedRisesWhileANodeLeaves) {
     expect(east, State::moving, "5 nodes are needed, but n5 is being removed. To keep it: ashlar cluster cancel");
 }
 
-TEST(CapacityAdvice, RequestsCountWhereTheyAreATarget) {
+TEST(CapacityAdvice, ScalesByTheRequestRateIfATargetIsSet) {
     Group east(3);
     east.all_busy(100);
     east.rules.requests = 1000;
@@ -320,14 +319,14 @@ TEST(CapacityAdvice, RequestsCountWhereTheyAreATarget) {
     EXPECT_NE(east.advice().sentence.find("1500 req/s per node"), std::string::npos) << east.advice().sentence;
 }
 
-/// Of many nodes a further one takes little off each.
+/// In a large cluster, one more node lowers the load of each node only slightly.
 TEST(CapacityAdvice, ALargeClusterGoesOnGrowingWithItsRequests) {
     Group east(14);
     east.all_busy(620);
     east.pass(seconds(900));
     ASSERT_EQ(east.advice().wanted, 15u);
     east.add();
-    // Each costs 5 % more than before.
+    // Each request costs 5% more than before.
     east.requests = 10'300;
     east.all_busy(625);
     east.pass(seconds(900));
@@ -335,7 +334,7 @@ TEST(CapacityAdvice, ALargeClusterGoesOnGrowingWithItsRequests) {
     EXPECT_EQ(east.advice().wanted, 16u);
 }
 
-TEST(CapacityAdvice, RequestsThatAreSharedOutNeedNoRelief) {
+TEST(CapacityAdvice, ARequestTargetAddsNodesEvenIfUtilisationDoesNotFall) {
     Group east(3);
     east.all_busy(100);
     east.rules.requests = 1000;
@@ -346,13 +345,13 @@ TEST(CapacityAdvice, RequestsThatAreSharedOutNeedNoRelief) {
     east.requests = 3800;
     east.pass(seconds(60));
     east.requests = 4100;
-    // As busy as before, since one machine runs them all.
+    // The nodes stay as busy as before, because they all run on one machine.
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
     EXPECT_EQ(east.advice().wanted, 5u);
 }
 
-/// Swings by a fifth around the target: nothing in a day.
+/// A load that swings by a fifth around the target causes no scaling for a whole day.
 TEST(CapacityAdvice, SwingsAroundTheTargetChangeNothing) {
     Group east(5, gigabyte);
     east.pass(seconds(600));

@@ -1,5 +1,5 @@
-// Machines come and go for a year, one a day, while one key is written all the time: what it has seen stays short, and
-// nothing is lost or comes back.
+// One machine is replaced every day for a year, while one key is written constantly. The key's causal context must stay
+// short, and no value may be lost or reappear.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -14,7 +14,7 @@ using Action = port::RingRequest::Action;
 
 constexpr int year = 365, month = 30;  // days, with one swap each
 constexpr std::size_t context_most = 1024;
-/// docs/crdt.md: one step, at the root, that adds 1.
+/// A CRDT operation that adds 1 to the counter at the root (docs/crdt.md).
 constexpr View increment(
     "\xcd"
     "crdt\x01\x01\x00\x01\x02",
@@ -47,7 +47,7 @@ protected:
         ADD_FAILURE() << "no answer";
         return {};
     }
-    /// One machine comes, and another one goes for good.
+    /// Adds one node and permanently removes another.
     void swap(std::uint32_t leaver) {
         const std::uint32_t newcomer = cluster_.add(wire::JoinMode::manual);
         for (int i = 0; i < 50 && change({}).waiting.empty(); ++i) write();
@@ -65,7 +65,7 @@ protected:
         cluster_.scrap(leaver);
         for (int i = 0; i < 30; ++i) write();
     }
-    /// Each owner in turn makes a version of the key.
+    /// Writes the key, alternately through node 1 and through the newest node.
     void write() {
         const std::uint32_t node = ++writes_ % 2 == 0 ? 1 : newest_;
         if (counts()) {
@@ -95,7 +95,7 @@ protected:
     int writes_ = 0;
 };
 
-TEST_P(ComingAndGoing, AYearOfItLeavesAShortContext) {
+TEST_P(ComingAndGoing, AYearOfReplacementsLeavesAShortCausalContext) {
     for (int i = 0; i < 40; ++i) ASSERT_TRUE(cluster_.put(1, "kept " + std::to_string(i), "value").ok());
     for (int i = 0; i < 40; ++i) {
         const std::string key = "gone " + std::to_string(i);
@@ -104,10 +104,10 @@ TEST_P(ComingAndGoing, AYearOfItLeavesAShortContext) {
         ASSERT_TRUE(cluster_.call(1, TestNode::order_of(port::Call::remove, key, {}, read.item.context)).ok());
     }
     std::size_t largest = 0;
-    // Builds that are several times slower look for other things.
+    // Sanitizer builds are several times slower, so they simulate only a month.
     const int days = std::getenv("ASHLAR_BRIEF") == nullptr ? year : month;
     for (int day = 0; day < days; ++day) {
-        // Node 1 stays and is asked; the machine that goes has been there for three days.
+        // Node 1 stays and receives the requests. The node that leaves has been a member for three days.
         swap(static_cast<std::uint32_t>(day + 2));
         ASSERT_FALSE(HasFatalFailure()) << "day " << day;
         largest = std::max(largest, context_bytes());

@@ -1,4 +1,4 @@
-// How much data a plan moves: each table counts as its size, and each member says what it has.
+// The estimate of how much data a plan moves, which weights each table by the sizes that the members report.
 #include "server/planning/copy_bytes.h"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ Ring ring_of(const std::vector<Member>& members, const Ring* current = nullptr) 
     return equal_partitions::EqualPartitions(256).plan(request).value();
 }
 
-/// With 3 replicas, and one with a single one.
+/// Returns one table with three replicas and one with a single replica.
 std::vector<port::Table> two_tables() {
     std::vector<port::Table> out(2);
     out[0].id = TableId{1};
@@ -28,7 +28,7 @@ std::vector<port::Table> two_tables() {
     return out;
 }
 
-/// What each member has if one copy of the tables is so large.
+/// Returns what the members would report if one copy of each table had these sizes.
 std::vector<MeasuredNode> having(const Ring& ring, std::uint64_t first, std::uint64_t second) {
     std::vector<MeasuredNode> out;
     for (const Member& member : ring.members) {
@@ -41,20 +41,20 @@ std::vector<MeasuredNode> having(const Ring& ring, std::uint64_t first, std::uin
 
 constexpr std::uint64_t mega = 1'000'000;
 
-TEST(CopyBytes, AreWhatMembersHaveOverTheirShares) {
+TEST(CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
     const Ring ring = ring_of(contract::equals(5));
     const std::vector<port::Table> tables = two_tables();
     std::vector<MeasuredNode> measured = having(ring, 900 * mega, 50 * mega);
-    measured[1].tables[0].bytes *= 2;  // it still has what it gave away
-    measured[3].tables[0].bytes = 0;   // it is being sent its data
-    measured[4].tables.clear();        // an older version
+    measured[1].tables[0].bytes *= 2;  // This node still holds data that has moved away.
+    measured[3].tables[0].bytes = 0;   // This node is still receiving its data.
+    measured[4].tables.clear();        // This node runs an older version.
     CopyBytes found = copy_bytes({ring, tables, next_nodes}, {}, measured);
     EXPECT_NEAR(static_cast<double>(found[TableId{1}]), 900e6, 9e6);
     EXPECT_NEAR(static_cast<double>(found[TableId{2}]), 50e6, 1e6);
     EXPECT_TRUE(copy_bytes({ring, tables, next_nodes}, {}, {}).empty());
 }
 
-TEST(CopyBytes, MakeAPlanCountEachTableAsItsData) {
+TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
     const std::vector<Member> members = contract::equals(4);
     const Ring ring = ring_of(members);
     const Member more = contract::member(9);
@@ -65,14 +65,14 @@ TEST(CopyBytes, MakeAPlanCountEachTableAsItsData) {
                                                 CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
         return std::ranges::find(report.nodes, more.node, &port::PlannedNode::node)->receives;
     };
-    // Of five nodes one holds three fifths of the first table, and one fifth of the second.
+    // Each of five nodes holds three fifths of the first table and one fifth of the second.
     EXPECT_NEAR(share_of_newcomer(mega, 0), 600'000, 10'000);
     EXPECT_NEAR(share_of_newcomer(0, mega), 200'000, 10'000);
     EXPECT_NEAR(share_of_newcomer(mega, 3 * mega), 300'000, 10'000);
     EXPECT_NEAR(share_of_newcomer(0, 0), 400'000, 10'000) << "nothing is known: the mean of both";
 }
 
-TEST(CopyBytes, ArePartedWithoutOverflow) {
+TEST(CopyBytes, AreDividedWithoutOverflow) {
     EXPECT_EQ(part_of(7'000'000'000'000'000, 250'000), 1'750'000'000'000'000u);
     EXPECT_EQ(part_of(999, 500'000), 499u);
 }

@@ -1,5 +1,5 @@
-// Keys that keep their order and begin alike: a newcomer gets its share of the data, and the plan says how much that
-// is.
+// With an order-preserving partitioner and keys that share a prefix, a joining node gets its share of the data, and the
+// plan reports that share.
 #include "balance/cut_ring.h"
 
 #include <gtest/gtest.h>
@@ -35,7 +35,7 @@ ledger::Agreed state_of(std::uint64_t nodes) {
     return out;
 }
 
-/// What each node says that holds 10,000 keys k000000, k000100 and so on, of 100 bytes each.
+/// Returns the reports of nodes that each hold 10,000 keys of 100 bytes, such as k000000, k000100 and so on.
 std::vector<MeasuredNode> keys_that_begin_alike(std::uint64_t nodes, const std::string& beginning) {
     std::vector<MeasuredNode> out;
     for (std::uint64_t node = 1; node <= nodes; ++node) {
@@ -48,12 +48,12 @@ std::vector<MeasuredNode> keys_that_begin_alike(std::uint64_t nodes, const std::
     return out;
 }
 
-TEST(CutRing, KnowsWhoKeepsTheOrderOfKeys) {
+TEST(CutRing, RecognisesOrderPreservingPartitioners) {
     EXPECT_TRUE(keeps_order(in_order));
     EXPECT_FALSE(keeps_order(equal_partitions::EqualPartitions(1024)));
 }
 
-TEST(CutRing, EachNodeGetsItsShareOfKeysThatBeginAlike) {
+TEST(CutRing, EachNodeGetsItsShareOfKeysWithACommonPrefix) {
     for (const std::uint64_t nodes : {3u, 5u}) {
         ledger::Agreed state = state_of(nodes);
         const CutRing cut = cut_by_data(state.ring, keys_that_begin_alike(nodes, "k"));
@@ -76,7 +76,7 @@ TEST(CutRing, EachNodeGetsItsShareOfKeysThatBeginAlike) {
     }
 }
 
-TEST(CutRing, OneTokenStaysWhereItIs) {
+TEST(CutRing, KeysThatShareOneTokenKeepTheirOwner) {
     ledger::Agreed state = state_of(3);
     const CutRing cut = cut_by_data(state.ring, keys_that_begin_alike(3, "customer/"));
     const auto holds = [&cut](std::uint64_t bytes) { return std::ranges::count(cut.bytes, bytes); };
@@ -90,7 +90,7 @@ TEST(CutRing, OneTokenStaysWhereItIs) {
               state.ring.claims[state.ring.partition_of(token)].owner);
 }
 
-TEST(CutRing, WhoHasMostOfAClaimTellsWhereItIsCut) {
+TEST(CutRing, AClaimIsSplitAsItsFullestReplicaReports) {
     Ring ring;
     ring.members = {node_of(1), node_of(2)};
     ring.claims = {Claim{0, NodeId{1}}, Claim{1000, NodeId{2}}};

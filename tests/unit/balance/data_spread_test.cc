@@ -1,4 +1,4 @@
-// Shares of data: by tokens where it lies evenly, else by what the partitions hold.
+// Shares of data are estimated from the tokens if the data is spread evenly, and from the partition sizes otherwise.
 #include "server/planning/data_spread.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t mebibyte = 1024 * 1024;
 
-/// Equal partitions, dealt to four nodes in turn.
+/// Returns a ring of equal partitions that are assigned to four nodes in turn.
 Ring ring_of(std::size_t partitions) {
     Ring out;
     out.epoch.value = 1;
@@ -22,7 +22,7 @@ Ring ring_of(std::size_t partitions) {
     return out;
 }
 
-TEST(DataSpread, IsThatOfTokensWhereDataIsEvenOrLittle) {
+TEST(DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
     const Ring ring = ring_of(64);
     const TokenRange half{0, ~Token{0} / 2};
     EXPECT_EQ(DataSpread().of(half), DataSpread::whole / 2);
@@ -36,7 +36,7 @@ TEST(DataSpread, IsThatOfTokensWhereDataIsEvenOrLittle) {
     EXPECT_EQ(DataSpread(ring, {}).of(half), DataSpread::whole / 2);
 }
 
-TEST(DataSpread, IsThatOfThePartitionsWhereSomeHoldMost) {
+TEST(DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
     const Ring ring = ring_of(64);
     std::vector<std::uint64_t> sizes(64);
     sizes[3] = 75 * mebibyte;
@@ -68,7 +68,7 @@ TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
 }
 
 /// Nobody can report the size of a partition whose only replica is dead.
-TEST(DataSpread, OnlyCopiesCountAsLostEvenIfTheirPartitionsLookEmpty) {
+TEST(DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
     ledger::Agreed state;
     state.ring = ring_of(4);
     port::Table& table = state.tables.emplace_back();

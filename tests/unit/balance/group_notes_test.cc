@@ -1,4 +1,4 @@
-// Groups that are too hot or too large: how they are found, and how they are named.
+// How key groups that are too hot or too large are detected and reported.
 #include "server/planning/group_notes.h"
 
 #include <gtest/gtest.h>
@@ -43,7 +43,7 @@ protected:
     std::vector<member::MemberStatus> standings{2};
 };
 
-TEST_F(GroupNoting, EachIsNamedOnceWithTheMostThatAnOwnerSays) {
+TEST_F(GroupNoting, EachGroupIsListedOnceWithItsLargestReportedSize) {
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 130'000'000}, {TableId{9}, "gone/", false, 1, 1}};
     entries[1].large_groups = {{TableId{1}, "b\nb/", false, 100'000, 1'000'000},
                                {TableId{1}, "ann/", false, 119'000, 1}};
@@ -56,7 +56,7 @@ TEST_F(GroupNoting, EachIsNamedOnceWithTheMostThatAnOwnerSays) {
     EXPECT_TRUE(notes.hot[0].starts_with("key group 'ann/' in table carts receives 40% of the requests to n1, n2"));
 }
 
-TEST_F(GroupNoting, ASingleKeyIsNoGroupAndOneOfAClosedTableHasNoName) {
+TEST_F(GroupNoting, AHotKeyIsNotAGroupAndRestrictedTablesHideGroupNames) {
     entries[0].hot_key = {TableId{1}, "ann/cart", false, 800, 500};
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 0}};
     agreed.tables[0].named_only = true;

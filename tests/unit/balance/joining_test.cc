@@ -10,7 +10,7 @@ std::string key_of(int i) {
     return "key " + std::to_string(i);
 }
 
-/// Lets time pass until nothing moves, with a write and a read at every step.
+/// Writes and reads a key every 100 ms until the rebalancing has finished.
 void serve_until_settled(TestCluster& cluster, std::uint32_t nodes, std::uint32_t newcomer) {
     int done = 0;
     for (int i = 0; i < 400; ++i) {
@@ -34,7 +34,7 @@ void serve_until_settled(TestCluster& cluster, std::uint32_t nodes, std::uint32_
     FAIL() << "data still moves: epoch " << cluster.at(1).node->ring().epoch.value;
 }
 
-TEST(Joining, ANodeIsTakenInWhileClientsAreServed) {
+TEST(Joining, ANodeJoinsWhileClientsAreServed) {
     ClusterOptions options;
     options.by_claims = true;
     TestCluster cluster(options);

@@ -1,4 +1,4 @@
-// Plans that move load: what counts say of claims, and when requests or full disks are worth a move.
+// Plans that balance load: how request counts map to claims, and when requests or full disks justify moving data.
 #include "server/planning/load_plan.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ ledger::Agreed agreed_on(std::uint32_t nodes) {
     return out;
 }
 
-/// Each owner of a partition serves `each_minute` of its requests; of every 24th partition twenty times as many.
+/// Each owner serves `each_minute` requests per partition, and twenty times as many for every 24th partition.
 std::vector<MeasuredNode> measured(const Ring& ring, std::uint32_t each_minute) {
     std::vector<MeasuredNode> out;
     for (const Member& member : ring.members) {
@@ -40,7 +40,7 @@ KeyOwners owners_in(const Ring& ring) {
     return {ring, replicator, Replication{}};
 }
 
-TEST(ClaimLoads, AreThoseOfThePartitionsThatAClaimStandsIn) {
+TEST(ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
     const Ring ring = agreed_on(6).ring;
     const std::vector<MeasuredNode> counts = measured(ring, 10);
     const ClaimLoads found = claim_loads(owners_in(ring), counts);
@@ -50,7 +50,7 @@ TEST(ClaimLoads, AreThoseOfThePartitionsThatAClaimStandsIn) {
     EXPECT_EQ(found.loads[27].requests, 10u * 3);
 }
 
-TEST(ClaimLoads, MembersWithoutFiguresCountAsTheOthers) {
+TEST(ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
     const Ring ring = agreed_on(6).ring;
     std::vector<MeasuredNode> counts = measured(ring, 10);
     counts[1].counted = seconds(1);
@@ -89,7 +89,7 @@ protected:
     }();
 };
 
-TEST_F(BalancingTest, RequestsAreEvenedOutOnce) {
+TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondGainsNothing) {
     const auto counts = measured(state_.ring, 10);
     const port::RingReport first = plan(claim_loads(owners_in(state_.ring), counts));
     EXPECT_EQ(first.no_gain, "");
@@ -101,12 +101,12 @@ TEST_F(BalancingTest, RequestsAreEvenedOutOnce) {
     EXPECT_NE(second.no_gain, "") << second.load_busiest_now << " " << second.load_busiest_then;
 }
 
-TEST_F(BalancingTest, FewRequestsTellNothing) {
+TEST_F(BalancingTest, TooFewRequestsJustifyNoPlan) {
     const ClaimLoads loads = claim_loads(owners_in(state_.ring), measured(state_.ring, 0));
     EXPECT_NE(plan(loads).no_gain.find("0 requests per minute"), std::string::npos);
 }
 
-TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndStaysSo) {
+TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndALaterJoinDoesNotRefillIt) {
     disks_[2].size = disks_[2].used * 5 / 4;
     const ClaimLoads loads = claim_loads(owners_in(state_.ring), measured(state_.ring, 10));
     const port::RingReport first = plan(loads);
@@ -117,7 +117,7 @@ TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndStaysSo) {
     const NodeId full = disks_[2].node;
     commit();
     EXPECT_FALSE(plan(loads).by_disk);
-    // Who joins takes from all in proportion.
+    // A joining node takes data from all nodes in proportion to what they hold.
     RingEdit edit;
     edit.join = {contract::member(20)};
     const Ring more = plan_ring(state_, edit, partitioner_, replicator).value().ring;
@@ -125,8 +125,8 @@ TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndStaysSo) {
     EXPECT_LE(contract::moved(state_.ring, more, 3) * 10, held(more, 3)[contract::member(20).node] * 12);
 }
 
-/// Large partitions change places with small ones; no node owns fewer for it.
-TEST_F(BalancingTest, AFullDiskGivesItsLargePartitions) {
+/// Large partitions are swapped for small ones, so that every node keeps its number of partitions.
+TEST_F(BalancingTest, AFullDiskGivesUpItsLargePartitions) {
     std::vector<MeasuredNode> counts = measured(state_.ring, 10);
     const NodeId full = disks_[2].node;
     constexpr std::uint64_t large = 10'000'000;

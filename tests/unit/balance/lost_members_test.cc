@@ -1,4 +1,4 @@
-// Members that never come back, as operators meet them: after a restart of all, in a ring of two, with the only copies.
+// Force-removing members that never return: after a full restart, in a two-node cluster, and with the only replicas.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -43,7 +43,7 @@ protected:
         const Answer begun = ask(commit);
         ASSERT_TRUE(begun.ring) << begun.value();
     }
-    void settle() {
+    void finish_rebalancing() {
         for (int i = 0; i < 600 && !cluster_->is_settled(1); ++i) cluster_->run(milliseconds(100));
         EXPECT_TRUE(cluster_->is_settled(1)) << ask({}).ring->waits_for;
     }
@@ -61,7 +61,7 @@ protected:
     std::unique_ptr<TestCluster> cluster_;
 };
 
-TEST_F(LostMembers, AfterARestartOfAllPlansBeginWithAndWithoutThem) {
+TEST_F(LostMembers, PlansCanBeginAfterAFullRestartWithAMemberMissing) {
     build(4);
     for (const ledger::Address& noted : cluster_->at(1).ledger->state().addresses)
         EXPECT_EQ(noted.protocol, wire::protocol_max);
@@ -73,12 +73,12 @@ TEST_F(LostMembers, AfterARestartOfAllPlansBeginWithAndWithoutThem) {
     begin(other);
     EXPECT_EQ(ask({}).ring->waits_for, "node 4 is down") << "by its name, though nobody has heard it";
     begin(give_up("node 4"));
-    settle();
+    finish_rebalancing();
     EXPECT_EQ(cluster_->at(1).node->ring().members.size(), 3u);
     EXPECT_EQ(cluster_->at(1).node->ring().member(NodeId{2})->rack, "r7");
 }
 
-TEST_F(LostMembers, APlanBeginsAtANodeThatNeverHeardAMemberWhichJoinedAndWasLost) {
+TEST_F(LostMembers, APlanCanBeginAtANodeThatNeverReachedALostMember) {
     build(4);
     cluster_->lose({4});
     ledger::State state = cluster_->at(1).ledger->state();
@@ -106,10 +106,10 @@ TEST_F(LostMembers, ARecoveryEndsAnEarlierPause) {
     recovery.dead.emplace_back("node 3");
     recovery.allow = {"few-nodes", "no-majority"};
     begin(recovery);
-    settle();
+    finish_rebalancing();
 }
 
-TEST_F(LostMembers, TheOnlyCopiesAreGivenUpKnowingly) {
+TEST_F(LostMembers, ForceRemovingTheOnlyReplicaRequiresAllowDataLoss) {
     build(4, 1);
     cluster_->lose({4});
     const std::string why = refusal(give_up("node 4"));
@@ -118,7 +118,7 @@ TEST_F(LostMembers, TheOnlyCopiesAreGivenUpKnowingly) {
     port::RingRequest allowed = give_up("node 4");
     allowed.allow = {"data-loss"};
     begin(allowed);
-    settle();
+    finish_rebalancing();
 }
 
 TEST_F(LostMembers, HintsForTheOnlyOwnerReachItsSuccessorEvenIfALaterPlanChoosesAnother) {
@@ -139,7 +139,7 @@ TEST_F(LostMembers, HintsForTheOnlyOwnerReachItsSuccessorEvenIfALaterPlanChooses
     begin(later);
     cluster_->run(seconds(10));
     cluster_->let_go();
-    settle();
+    finish_rebalancing();
     cluster_->run(seconds(30));
 
     int found = 0;
@@ -147,7 +147,7 @@ TEST_F(LostMembers, HintsForTheOnlyOwnerReachItsSuccessorEvenIfALaterPlanChooses
     EXPECT_EQ(found, keys);
 }
 
-TEST_F(LostMembers, OneOfTwoIsGivenUpByTheOperatorsWordAlone) {
+TEST_F(LostMembers, ForceRemovingOneOfTwoNodesRequiresAllowNoMajority) {
     build(2);
     ASSERT_TRUE(cluster_->put(1, "key", "value").ok());
     cluster_->lose({2});
@@ -159,13 +159,13 @@ TEST_F(LostMembers, OneOfTwoIsGivenUpByTheOperatorsWordAlone) {
     EXPECT_NE(refusal(request).find("--allow no-majority"), std::string::npos) << refusal(request);
     request.allow.emplace_back("no-majority");
     begin(request);
-    settle();
+    finish_rebalancing();
     EXPECT_EQ(cluster_->at(1).node->ring().members.size(), 1u);
     EXPECT_EQ(cluster_->get(1, "key").value(), "value");
     EXPECT_TRUE(cluster_->put(1, "key", "another").ok()) << "it is a majority of itself";
 }
 
-TEST_F(LostMembers, ASecondNodeIsNoDangerAndItsLossIsSpokenOfBefore) {
+TEST_F(LostMembers, AddingASecondNodeWarnsThatBothMustBeUp) {
     build(1);
     cluster_->add(wire::JoinMode::manual);
     cluster_->run(seconds(3));
@@ -180,13 +180,13 @@ TEST_F(LostMembers, ASecondNodeIsNoDangerAndItsLossIsSpokenOfBefore) {
     EXPECT_NE(warnings.find("8 partitions for 2 nodes"), std::string::npos);
 }
 
-TEST_F(LostMembers, RefusalsCallNodesByTheirNames) {
+TEST_F(LostMembers, ErrorsReferToNodesByName) {
     build(4);
     port::RingRequest leave = plan();
     leave.leave = {"node 3"};
     begin(leave);
     EXPECT_EQ(refusal(leave), "node 3 is already being removed: `ashlar cluster status` shows the progress");
-    settle();
+    finish_rebalancing();
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 namespace ashlar::balance {
 namespace {
 
-/// Machines m1 and so on, with four nodes and a GB on each of these.
+/// Machines named m1, m2 and so on, each with four nodes that hold 1 GB each.
 struct Machines {
     explicit Machines(int count) {
         group.replicas = 3;
@@ -40,7 +40,7 @@ TEST(MachineAdvice, AsksForWholeMachines) {
     EXPECT_TRUE(advice.sentence.ends_with("ashlar cluster plan --join machine:m4")) << advice.sentence;
 }
 
-TEST(MachineAdvice, ATargetOfRequestsIsStillThatOfOneNode) {
+TEST(MachineAdvice, TheRequestTargetStillAppliesPerNode) {
     Machines three(3);
     three.rules.requests = 1000;
     EXPECT_EQ(three.after_an_hour(100, 12'000).wanted, 3u);
@@ -49,7 +49,7 @@ TEST(MachineAdvice, ATargetOfRequestsIsStillThatOfOneNode) {
     EXPECT_NE(advice.sentence.find("1500 req/s per node"), std::string::npos) << advice.sentence;
 }
 
-TEST(MachineAdvice, LetsAWholeMachineGoAndKeepsAsManyAsReplicas) {
+TEST(MachineAdvice, RemovesAWholeMachineButKeepsOnePerReplica) {
     const port::CapacityAdvice advice = Machines(4).after_an_hour(50);
     EXPECT_EQ(advice.leave, "machine:m4");
     EXPECT_TRUE(advice.sentence.ends_with("move 4000 MB: ashlar cluster plan --leave machine:m4")) << advice.sentence;

@@ -1,4 +1,4 @@
-// What a newer ring asks of a node: data that it lacks, and another actor where more reads come to it.
+// The effects of a new ring on a node: which data it must fetch, and when it needs a new actor ID.
 #include <gtest/gtest.h>
 
 #include "tables/ownership_change.h"
@@ -27,7 +27,7 @@ tables::OwnershipChange change(std::uint64_t self, const ledger::Agreed& before,
     return tables::ownership_change(FirstMembers(), ring::Seat{NodeId{self}, "dc1"}, before, now);
 }
 
-TEST(OwnershipChange, WhoeverBecomesAnOwnerLacksTheDataAndIsAnotherActor) {
+TEST(OwnershipChange, ANewOwnerLacksTheDataAndNeedsANewActor) {
     const ledger::Agreed three = agreed_on({1, 2, 3}, 1);
     const tables::OwnershipChange gained = change(3, three, agreed_on({2, 3}, 2));
     EXPECT_EQ(gained.to_fill, (std::vector{ledger::Gap{{TableId{1}}, {TokenRange{}}}}));
@@ -37,8 +37,8 @@ TEST(OwnershipChange, WhoeverBecomesAnOwnerLacksTheDataAndIsAnotherActor) {
     EXPECT_FALSE(kept.reads_more);
 }
 
-/// Who holds a table before goes on answering for it.
-TEST(OwnershipChange, MoreReplicasOfOneTableAreNoGapInTheOthers) {
+/// A node that already held a table keeps serving reads of it.
+TEST(OwnershipChange, AddingReplicasToOneTableMarksNoOtherTableAsMissing) {
     ledger::Agreed before = agreed_on({1, 2, 3}, 1);
     port::Table other = before.tables.front();
     other.id = TableId{2};

@@ -12,28 +12,28 @@
 namespace ashlar::test {
 namespace {
 
-using Nodes = unsigned;  ///< bits: A, B, C, D
+using Nodes = unsigned;  ///< A bit set of the nodes A, B, C and D.
 constexpr Nodes former = 0b0111, next = 0b1011, all_nodes = former | next;
 
 /// Settled on the former ring, joint, switched, settled on the wanted ring.
 enum Stage : int { before = 0, joint, switched, after };
 
-/// The rule, or what it would be with one part left out.
+/// The complete protocol, or a variant that omits one of its rules.
 enum class Rule { whole, one_quorum_of_all, no_joint_stage, no_round, released_at_once, released_by_a_majority };
 
 struct Numbers {
-    int write, read;  ///< W and R, of three
+    int write, read;  ///< The quorums W and R, with N = 3.
 };
 
 struct State {
     int agreed = before;
-    std::array<int, 4> stages{};  ///< as each node knows it, durably
-    Nodes holds = 0;              ///< the written version
-    Nodes acknowledged = 0;       ///< took it as the write asked them
-    Nodes compared = 0;           ///< answered the round in the joint stage
-    bool found = false;           ///< one of them held it then
-    bool proven = false;          ///< the round has ended, and brought it to all
-    Nodes without = 0;            ///< answered the read without it, after the write was acknowledged
+    std::array<int, 4> stages{};  ///< The stage that each node has stored durably.
+    Nodes holds = 0;              ///< The nodes that hold the written version.
+    Nodes acknowledged = 0;       ///< The nodes that have acknowledged the write.
+    Nodes compared = 0;           ///< The nodes that responded to the anti-entropy round in the joint stage.
+    bool found = false;           ///< One of the compared nodes held the version when it responded.
+    bool proven = false;          ///< The round has ended, and has copied what it found to all nodes.
+    Nodes without = 0;  ///< The nodes that answered the read without the version, after the write was acknowledged.
     auto key() const { return std::tuple(agreed, stages, holds, acknowledged, compared, found, proven, without); }
 };
 

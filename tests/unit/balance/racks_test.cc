@@ -42,7 +42,7 @@ protected:
     std::vector<Member> members_;
 };
 
-TEST_F(RacksTest, ThreeRacksOutliveTheLossOfOneWhicheverWayTheyHaveGrown) {
+TEST_F(RacksTest, ReplicasStayInThreeRacksWhileTheClusterGrowsAndShrinks) {
     change_to(contract::sorted({in_rack(0, 0), in_rack(1, 1), in_rack(2, 2)}));
     for (std::uint32_t number = 3; number < 15; ++number) {
         join(number, number % 3);
@@ -55,7 +55,7 @@ TEST_F(RacksTest, ThreeRacksOutliveTheLossOfOneWhicheverWayTheyHaveGrown) {
     }
 }
 
-TEST_F(RacksTest, AFirstRingAndFourRacksAreSpreadToo) {
+TEST_F(RacksTest, ReplicasAreSpreadInAFirstRingAndOverFourRacks) {
     std::vector<Member> members;
     for (std::uint32_t number = 0; number < 4; ++number) members.push_back(in_rack(number, number % 3));
     change_to(contract::sorted(members));
@@ -83,11 +83,11 @@ TEST_F(RacksTest, WeightsForRacksDoNotMultiplyTheVirtualNodes) {
     }
 }
 
-TEST_F(RacksTest, APlanThatCannotKeepThemApartIsRefusedWithTheNumbers) {
+TEST_F(RacksTest, APlanThatPutsReplicasInOneRackIsRefusedWithThePercentages) {
     change_to(contract::sorted({in_rack(0, 0), in_rack(1, 1), in_rack(2, 2)}));
     const std::vector<port::Table> tables(1);
     const Ring three = ring_;
-    // By capacity alone, as a partitioner does it.
+    // The partitioner alone plans by capacity and ignores racks.
     const std::vector<Member> four = contract::with(members_, in_rack(3, 0));
     PlanRequest request;
     request.members = four;
@@ -102,7 +102,7 @@ TEST_F(RacksTest, APlanThatCannotKeepThemApartIsRefusedWithTheNumbers) {
     EXPECT_TRUE(check_rack_spread(placed(crowded), placed(crowded), {})) << "no worse than today";
     join(3, 0);
     EXPECT_TRUE(check_rack_spread(placed(three), placed(ring_), {}));
-    // Where there was one rack, another one makes nothing worse.
+    // Adding a second rack to a cluster with one rack makes nothing worse.
     std::vector<Member> one_rack;
     for (std::uint32_t number = 0; number < 12; ++number) one_rack.push_back(in_rack(number, 0));
     ring_ = {};

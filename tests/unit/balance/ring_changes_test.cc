@@ -1,4 +1,4 @@
-// What operators ask of the ring: plans, their refusal, nodes that leave or are gone, tables with other replicas.
+// Ring changes that operators request: plans and their rejection, removed nodes, and changes of replication.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -53,7 +53,7 @@ protected:
         EXPECT_TRUE(begun.ring) << begun.value();
         return planned.ring->plan;
     }
-    void settle() {
+    void finish_rebalancing() {
         for (int i = 0; i < 600 && !cluster_.is_settled(1); ++i) cluster_.run(milliseconds(100));
         EXPECT_TRUE(cluster_.is_settled(1)) << ask({}).ring->waits_for;
         cluster_.run(seconds(3));
@@ -74,12 +74,12 @@ protected:
     TestCluster cluster_{options()};
 };
 
-TEST_F(RingChangesTest, AMachineThatHasMovedStandsElsewhereInTheRing) {
+TEST_F(RingChangesTest, APlanChangesTheRackAndDataCentreOfANode) {
     port::RingRequest request = plan();
     request.rack = {{"node 2", "r7"}};
     request.datacentre = {{"node 2", "west"}};
     begin(request);
-    settle();
+    finish_rebalancing();
     const Member* moved = cluster_.at(1).node->ring().member(cluster_.at(2).ledger->state().node);
     ASSERT_NE(moved, nullptr);
     EXPECT_EQ(moved->datacentre + "/" + moved->rack, "west/r7");
@@ -94,19 +94,19 @@ TEST_F(RingChangesTest, AMemberLeavesWithItsDataMovedFirst) {
     EXPECT_EQ(planned.ring->nodes[1].held_then, 0u);
     EXPECT_EQ(planned.ring->before.nodes, 1u) << "two of three must answer";
     begin(request);
-    settle();
+    finish_rebalancing();
     EXPECT_EQ(cluster_.at(1).node->ring().members.size(), 3u);
     expect_all_there({1, 3, 4});
 }
 
-/// Four nodes, of which the last leaves: its partitions are joint.
+/// A cluster of four nodes, of which the last is leaving and has joint partitions.
 class Leaving : public testing::Test {
 protected:
     static ClusterOptions options() {
         ClusterOptions out;
         out.nodes = 4;
         out.by_claims = true;
-        out.limits.convergence_target = seconds(24 * 3600);  // or a comparison would bring what is missing
+        out.limits.convergence_target = seconds(24 * 3600);  // Otherwise anti-entropy would supply the missing writes.
         return out;
     }
     Leaving() {
@@ -132,7 +132,7 @@ protected:
     TestCluster cluster{options()};
 };
 
-TEST_F(Leaving, AHintIsNoSafeCopyWhereItsPartitionIsHandedOver) {
+TEST_F(Leaving, ALeavingMemberDoesNotAcknowledgeHintsForJointPartitions) {
     TestNode& leaver = cluster.at(4);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
     const Bytes entry = cluster.at(1).engine->last_entry;
@@ -153,10 +153,9 @@ TEST_F(Leaving, AHintIsNoSafeCopyWhereItsPartitionIsHandedOver) {
     }
 }
 
-/// A member that leaves serves clients to the end. What one of the replicas missed of its last writes it still
-/// delivers.
-TEST_F(Leaving, AMemberIsLetGoWhenAllReplicasHaveItsWrites) {
-    // The partitions are compared, and the next step is not taken yet.
+/// A leaving member serves clients until the end, and still delivers the writes that a replica has missed.
+TEST_F(Leaving, AMemberLeavesOnlyOnceAllReplicasHaveItsWrites) {
+    // The partitions have been compared, but the next step has not been taken yet.
     cluster.hold_back("gossip_delta");
     cluster.run(seconds(2));
     std::vector<std::string> written;
@@ -182,7 +181,7 @@ TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
     port::RingRequest request = plan();
     request.capacity = {{"node 1", 3}};
     begin(request);
-    settle();
+    finish_rebalancing();
     for (const std::uint32_t node : {1u, 2u, 3u, 4u})
         cluster_.at(node).step(port::BusyMeasured{node == 1 ? 800u : 400u, nullptr});
     cluster_.run(seconds(70));
@@ -193,7 +192,7 @@ TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
     EXPECT_EQ(advice.busy_milli, 600u) << "node 1 does half of the work";
 }
 
-TEST_F(RingChangesTest, ANoteOfAutoscaleIsShownForItsTimeAndKeptForLonger) {
+TEST_F(RingChangesTest, TheAutoscalersNoteExpiresButItsStateIsKept) {
     port::RingRequest request, status;
     request.action = Action::note;
     request.note = {{{"", "autoscale gets no nodes"}}, seconds(60), "a memory", 7};
@@ -207,7 +206,7 @@ TEST_F(RingChangesTest, ANoteOfAutoscaleIsShownForItsTimeAndKeptForLonger) {
     EXPECT_EQ(ask(status).ring->note.memory, "a memory");
 }
 
-TEST_F(RingChangesTest, APlanIsCommittedOnceAndOnlyWhileItHolds) {
+TEST_F(RingChangesTest, APlanCannotBeCommittedTwiceOrWhenOutdated) {
     port::RingRequest request = plan();
     request.leave = {"node 2"};
     const Answer early = ask(request);
@@ -220,10 +219,10 @@ TEST_F(RingChangesTest, APlanIsCommittedOnceAndOnlyWhileItHolds) {
     ASSERT_TRUE(outdated.failure);
     EXPECT_NE(outdated.failure->error.detail.find("has changed since"), std::string::npos) << outdated.value();
     EXPECT_EQ(ask(commit(17)).failure->error.code, Code::not_found);
-    settle();
+    finish_rebalancing();
 }
 
-TEST_F(RingChangesTest, WhatWouldHurtIsRefusedWithTheOptionThatAllowsIt) {
+TEST_F(RingChangesTest, ARiskyPlanIsRefusedWithTheOptionThatAllowsIt) {
     port::RingRequest request = plan();
     request.leave = {"node 2", "node 3"};
     const Answer refused = ask(request);
@@ -243,12 +242,12 @@ TEST_F(RingChangesTest, ANodeThatNeverComesBackIsNotWaitedFor) {
     port::RingRequest request = plan();
     request.dead = {"node 4"};
     begin(request);
-    settle();
+    finish_rebalancing();
     EXPECT_EQ(cluster_.at(1).node->ring().members.size(), 3u);
     expect_all_there({1, 2, 3});
 }
 
-TEST_F(RingChangesTest, NothingSetsOutWhileItIsPausedAndCancelGoesBack) {
+TEST_F(RingChangesTest, PauseHoldsARebalancingAndCancelRevertsIt) {
     const std::uint32_t newcomer = cluster_.add(wire::JoinMode::manual);
     cluster_.run(seconds(3));
     EXPECT_EQ(ask({}).ring->waiting, std::vector<std::string>{"node 5"});
@@ -264,20 +263,20 @@ TEST_F(RingChangesTest, NothingSetsOutWhileItIsPausedAndCancelGoesBack) {
     EXPECT_TRUE(ask(pause).ring);
     pause.action = Action::resume;
     (void)ask(pause);
-    settle();
+    finish_rebalancing();
     EXPECT_EQ(cluster_.at(1).node->ring().members.size(), 4u);
     EXPECT_EQ(cluster_.at(1).node->ring().member(NodeId{newcomer}), nullptr);
     expect_all_there({1, 2, 3, 4});
 }
 
-TEST_F(RingChangesTest, ATableGetsMoreReplicasAndFewer) {
+TEST_F(RingChangesTest, ReplicasOfATableCanBeAddedAndRemoved) {
     const Answer altered = administer({port::AlterTable{"default", {{"replicas", "4"}}}});
     ASSERT_TRUE(altered.table) << altered.value();
     EXPECT_EQ(altered.table->replication.replicas, 4u);
-    settle();
+    finish_rebalancing();
     for (std::uint32_t node = 1; node <= 4; ++node) EXPECT_EQ(held_by(node), 60u) << node;
     ASSERT_TRUE(administer({port::AlterTable{"default", {{"replicas", "2"}}}}).table);
-    settle();
+    finish_rebalancing();
     cluster_.run(seconds(10));
     std::size_t copies = 0;
     for (std::uint32_t node = 1; node <= 4; ++node) copies += held_by(node);

@@ -1,4 +1,4 @@
-// What the agreed state keeps of rings that another plan overtook.
+// What the cluster metadata retains of rings that a later plan has overtaken.
 #include <gtest/gtest.h>
 
 #include "balance/ring_plan.h"
@@ -21,14 +21,14 @@ ledger::Agreed moving_to(const Ring& wanted) {
     return out;
 }
 
-/// All partitions have come to the wanted ring, in an epoch of their own.
+/// Advances all partitions to the target ring in a new epoch.
 void step(ledger::Agreed& state) {
     state.ring.epoch.value += 1;
     state.move.spans = {port::RingSpan{0, static_cast<std::uint32_t>(state.move.former.size()),
                                        port::MoveStage::settled, state.ring.epoch}};
 }
 
-TEST(RingPlan, WhoTookWritesStaysAMemberUntilTheMoveEnds) {
+TEST(RingPlan, ANodeThatAcceptedWritesStaysAMemberUntilTheMoveEnds) {
     ledger::Agreed state = moving_to(ring_of(0, {1, 2, 3}));
     step(state);
     // Node 4 still has hints, or the move would have ended.
@@ -44,7 +44,7 @@ TEST(RingPlan, WhoTookWritesStaysAMemberUntilTheMoveEnds) {
     EXPECT_EQ(state.member(NodeId{4}), nullptr) << "given up";
 }
 
-TEST(RingPlan, WhoComesBackLeavesNoMore) {
+TEST(RingPlan, ALeavingNodeThatIsAddedAgainStopsLeaving) {
     ledger::Agreed state = moving_to(ring_of(0, {1, 2, 3}));
     step(state);
     ASSERT_TRUE(begin_move(state, WantedRing{ring_of(0, {1, 2}), {}, {}, 11}, true));

@@ -1,8 +1,8 @@
-// Whoever dies for good while partitions move, and whatever operators have done since: giving the node up ends the
-// move, and no partition loses its last living copy on the way.
+// If any node dies during a rebalancing, force-removing it completes the rebalancing, whatever operators have done
+// since, and no partition loses its last surviving copy.
 //
-// The cluster is its agreed state alone. Between two epochs every member that is up has heard of the latest, has been
-// sent what it will own, and has compared what it is asked to; so each step is taken that can be taken at all.
+// The cluster is modelled by its metadata alone. Between two epochs, every live member learns the latest epoch,
+// receives its data and completes its comparisons, so every possible step is taken.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -29,16 +29,17 @@ Member member_of(std::uint64_t node) {
     return Member{NodeId{node}, "dc1", "r" + std::to_string(node), 1};
 }
 
-/// Both at all nodes; `usual` is the one that they were set up with.
+/// Every node has both replicators, and `usual` is the configured one.
 ring::Replicators replicators(const std::string& usual) {
     static const datacentre_aware::DatacentreAware by_datacentre;
     static const simple::Simple next_nodes;
     return {usual, {{"datacentre_aware", {&by_datacentre, "1", ""}}, {"simple", {&next_nodes, "1", ""}}}};
 }
 
-class Town {
+class ModelCluster {
 public:
-    explicit Town(std::uint32_t replicas, const std::string& replicator = "datacentre_aware", std::uint32_t centres = 1)
+    explicit ModelCluster(std::uint32_t replicas, const std::string& replicator = "datacentre_aware",
+                          std::uint32_t centres = 1)
         : replicators_(replicators(replicator)) {
         port::Table first;
         first.id = table;
@@ -58,7 +59,7 @@ public:
         for (std::uint32_t p = 0; p < partitions; ++p) copies_[p] = holders(p);
     }
 
-    /// Another table, with so many replicas.
+    /// Adds a table with this many replicas.
     void add_table(std::uint32_t replicas) {
         port::Table more = state_.tables.front();
         more.id = TableId{++state_.last_table};
@@ -67,7 +68,7 @@ public:
         state_.tables.push_back(more);
     }
 
-    /// Another table, which lies only in this data centre.
+    /// Adds a table that is stored only in this data centre.
     void add_table_in(const std::string& datacentre) {
         add_table(2);
         state_.tables.back().replication.per_datacentre = {{datacentre, 2}};
@@ -94,7 +95,7 @@ public:
             return begin_move(next, *back, true);
         });
     }
-    /// False: nothing can be done now.
+    /// Takes the next step of the rebalancing, and returns false if none is possible.
     bool step() {
         return change([&](ledger::Agreed& next) -> Result<void> {
                    if (take_steps(next, replicators_, reports(), false).changed) return {};
@@ -144,7 +145,7 @@ private:
         }
         return out;
     }
-    /// Who owns a partition no more drops it; who will is sent it by those that are up.
+    /// A former owner drops its copy of a partition, and a future owner receives one from the live nodes.
     void look_at_copies() {
         lost_ = 0;
         for (auto& [partition, copies] : copies_) {
@@ -159,39 +160,39 @@ private:
     equal_partitions::EqualPartitions partitioner_{partitions};
     ring::Replicators replicators_;
     ledger::Agreed state_;
-    std::map<NodeId, Epoch> dead_;  ///< with the last one that it has heard of
+    std::map<NodeId, Epoch> dead_;  ///< The last epoch that each dead node had seen.
     std::map<std::uint32_t, std::set<NodeId>> copies_;
     std::uint32_t lost_ = 0;
 };
 
 /// With two data centres, dc1 consists of the nodes 2 and 4.
-TEST(WayOut, ATableThatLayOnlyInALostDataCentreDoesNotHoldUpTheOthers) {
-    Town town(2, "datacentre_aware", 2);
-    town.add_table_in("dc1");
+TEST(WayOut, ATableStoredOnlyInALostDataCentreDoesNotBlockTheOthers) {
+    ModelCluster cluster(2, "datacentre_aware", 2);
+    cluster.add_table_in("dc1");
     RingEdit edit;
     edit.dead = {NodeId{2}, NodeId{4}};
-    for (const NodeId node : edit.dead) town.die(node, true);
-    ASSERT_TRUE(town.plan(edit));
-    town.run();
-    EXPECT_FALSE(town.state().move.any()) << town.waits_for();
-    EXPECT_EQ(town.lost(), 0u);
+    for (const NodeId node : edit.dead) cluster.die(node, true);
+    ASSERT_TRUE(cluster.plan(edit));
+    cluster.run();
+    EXPECT_FALSE(cluster.state().move.any()) << cluster.waits_for();
+    EXPECT_EQ(cluster.lost(), 0u);
 }
 
-TEST(WayOut, ADataCentreThatLeavesKeepsTheLastCopyOfATableAndSaysSo) {
-    Town town(2, "datacentre_aware", 2);
-    town.add_table_in("dc1");
+TEST(WayOut, ADataCentreCannotLeaveWithTheLastCopyOfATable) {
+    ModelCluster cluster(2, "datacentre_aware", 2);
+    cluster.add_table_in("dc1");
     RingEdit edit;
     edit.leave = {NodeId{2}, NodeId{4}};
-    ASSERT_TRUE(town.plan(edit));
-    town.run();
-    EXPECT_EQ(town.waits_for(),
+    ASSERT_TRUE(cluster.plan(edit));
+    cluster.run();
+    EXPECT_EQ(cluster.waits_for(),
               "table 'u' would have no replicas on the remaining nodes: move it with `ashlar table alter u --replicas "
               "DATACENTRE=N`, or drop it");
     RingEdit altered;
     altered.replication = {{TableId{2}, Replication{2, {{"dc2", 2}}}}};
-    ASSERT_TRUE(town.plan(altered));
-    town.run();
-    EXPECT_FALSE(town.state().move.any()) << town.waits_for();
+    ASSERT_TRUE(cluster.plan(altered));
+    cluster.run();
+    EXPECT_FALSE(cluster.state().move.any()) << cluster.waits_for();
 }
 
 RingEdit replicas(std::uint32_t count) {
@@ -203,10 +204,10 @@ RingEdit replicas(std::uint32_t count) {
 struct Change {
     const char* name;
     RingEdit edit;
-    const char* replicator = "datacentre_aware";  ///< before
+    const char* replicator = "datacentre_aware";  ///< The replicator before the change.
     std::uint32_t centres = 1;
-    /// Of a key that the dead node alone owned, copies that were sent ahead go when other nodes shall own it: its plan
-    /// is refused for that.
+    /// The minimum number of replicas. With a single one, a key of the dead node could lose the copies that were sent
+    /// ahead when it is assigned to other nodes, and such a plan is rejected.
     std::uint32_t replicas = 1;
 };
 
@@ -229,39 +230,39 @@ std::vector<Change> changes() {
     return out;
 }
 
-/// What operators do once a node is dead, before they give it up.
-const std::vector<std::pair<const char*, std::function<void(Town&)>>> meddling = {
-    {"nothing", [](Town&) {}},
-    {"cancel", [](Town& town) { (void)town.cancel(); }},
+/// The actions that operators may take after a node has died and before they force-remove it.
+const std::vector<std::pair<const char*, std::function<void(ModelCluster&)>>> meddling = {
+    {"nothing", [](ModelCluster&) {}},
+    {"cancel", [](ModelCluster& cluster) { (void)cluster.cancel(); }},
     {"cancel twice",
-     [](Town& town) {
-         (void)town.cancel();
-         town.run();
-         (void)town.cancel();
+     [](ModelCluster& cluster) {
+         (void)cluster.cancel();
+         cluster.run();
+         (void)cluster.cancel();
      }},
-    {"alter", [](Town& town) { (void)town.plan(replicas(4)); }},
+    {"alter", [](ModelCluster& cluster) { (void)cluster.plan(replicas(4)); }},
     {"alter and cancel",
-     [](Town& town) {
-         (void)town.plan(replicas(4));
-         town.run();
-         (void)town.cancel();
+     [](ModelCluster& cluster) {
+         (void)cluster.plan(replicas(4));
+         cluster.run();
+         (void)cluster.cancel();
      }},
     {"another plan",
-     [](Town& town) {
+     [](ModelCluster& cluster) {
          RingEdit edit;
          edit.leave = {NodeId{4}};
-         (void)town.plan(edit);
+         (void)cluster.plan(edit);
      }},
 };
 
-TEST(WayOut, GivingUpWhoeverDiedInWhateverStageEndsTheMove) {
+TEST(WayOut, ForceRemovingADeadNodeCompletesTheMoveFromAnyStage) {
     // All scenes take a quarter of an hour under a sanitizer.
     const std::size_t one_in = std::getenv("ASHLAR_BRIEF") == nullptr ? 1 : 29;
     std::size_t scenes = 0, tried = 0, overtaken = 0;
     for (const Change& change : changes()) {
         for (int steps = 0; steps < 20; ++steps) {
-            Town begun(std::max(1 + static_cast<std::uint32_t>(steps % 2), change.replicas), change.replicator,
-                       change.centres);
+            ModelCluster begun(std::max(1 + static_cast<std::uint32_t>(steps % 2), change.replicas), change.replicator,
+                               change.centres);
             ASSERT_TRUE(begun.plan(change.edit)) << change.name;
             for (int i = 0; i < steps / 2; ++i) begun.step();
             if (!begun.state().move.any()) break;
@@ -269,35 +270,36 @@ TEST(WayOut, GivingUpWhoeverDiedInWhateverStageEndsTheMove) {
                 for (const auto& [what, meddle] : meddling) {
                     for (const bool has_heard : {true, false}) {
                         if (scenes++ % one_in != 0) continue;
-                        Town town = begun;
+                        ModelCluster cluster = begun;
                         const std::string scene = std::string(change.name) + ", " + std::to_string(steps / 2) +
                                                   " steps, n" + std::to_string(dead.value) + " dies, " + what;
                         SCOPED_TRACE(scene);
-                        town.die(dead, has_heard);
-                        town.run();
-                        meddle(town);
-                        town.run();
-                        // With one replica some is gone with it, and nothing more when it is given up.
-                        const std::uint32_t lost = town.lost();
+                        cluster.die(dead, has_heard);
+                        cluster.run();
+                        meddle(cluster);
+                        cluster.run();
+                        // With a single replica, some data dies with the node, but force-removing the node must lose no
+                        // more.
+                        const std::uint32_t lost = cluster.lost();
                         if (steps % 2 == 1) {
                             ASSERT_EQ(lost, 0u);
                         }
-                        if (town.state().member(dead) == nullptr) continue;
-                        if (town.state().move.any()) {
-                            EXPECT_EQ(town.waits_for(), "n" + std::to_string(dead.value) + " is down");
+                        if (cluster.state().member(dead) == nullptr) continue;
+                        if (cluster.state().move.any()) {
+                            EXPECT_EQ(cluster.waits_for(), "n" + std::to_string(dead.value) + " is down");
                         }
                         RingEdit give_up;
                         give_up.dead = {dead};
-                        const auto given_up = town.plan(give_up);
+                        const auto given_up = cluster.plan(give_up);
                         ASSERT_TRUE(given_up) << given_up.error().detail;
-                        overtaken += std::ranges::any_of(town.state().move.spans, [](const port::RingSpan& span) {
+                        overtaken += std::ranges::any_of(cluster.state().move.spans, [](const port::RingSpan& span) {
                             return span.towards != port::RingSpan::wanted;
                         });
-                        ASSERT_EQ(town.lost(), lost);
-                        town.run();
-                        EXPECT_FALSE(town.state().move.any()) << town.waits_for();
-                        EXPECT_EQ(town.state().member(dead), nullptr);
-                        EXPECT_EQ(town.lost(), lost);
+                        ASSERT_EQ(cluster.lost(), lost);
+                        cluster.run();
+                        EXPECT_FALSE(cluster.state().move.any()) << cluster.waits_for();
+                        EXPECT_EQ(cluster.state().member(dead), nullptr);
+                        EXPECT_EQ(cluster.lost(), lost);
                         ++tried;
                     }
                 }
@@ -308,100 +310,101 @@ TEST(WayOut, GivingUpWhoeverDiedInWhateverStageEndsTheMove) {
     EXPECT_GT(overtaken, 100u / one_in) << "some die while their partitions change owners";
 }
 
-TEST(WayOut, ACancelledMoveLeavesWhatOthersHaveAlteredMeanwhile) {
+TEST(WayOut, CancellingAMoveKeepsTablesThatWereAlteredMeanwhile) {
     for (int steps = 0; steps < 5; ++steps) {
-        Town town(2);
-        const std::set<NodeId> before = town.members();
-        ASSERT_TRUE(town.plan(changes()[0].edit));
-        for (int i = 0; i < steps; ++i) town.step();
-        if (!town.state().move.any()) break;
-        ASSERT_TRUE(town.plan(replicas(3)));
-        town.step();
-        ASSERT_TRUE(town.cancel());
-        const auto again = town.cancel();
+        ModelCluster cluster(2);
+        const std::set<NodeId> before = cluster.members();
+        ASSERT_TRUE(cluster.plan(changes()[0].edit));
+        for (int i = 0; i < steps; ++i) cluster.step();
+        if (!cluster.state().move.any()) break;
+        ASSERT_TRUE(cluster.plan(replicas(3)));
+        cluster.step();
+        ASSERT_TRUE(cluster.cancel());
+        const auto again = cluster.cancel();
         ASSERT_FALSE(again);
         EXPECT_NE(again.error().detail.find("already been cancelled"), std::string::npos) << again.error().detail;
-        town.run();
-        EXPECT_FALSE(town.state().move.any());
-        EXPECT_EQ(town.members(), before);
-        EXPECT_EQ(town.state().tables[0].replication.replicas, 3u) << "after " << steps << " steps";
+        cluster.run();
+        EXPECT_FALSE(cluster.state().move.any());
+        EXPECT_EQ(cluster.members(), before);
+        EXPECT_EQ(cluster.state().tables[0].replication.replicas, 3u) << "after " << steps << " steps";
     }
 }
 
-/// Of every partition, whom it says to own it.
-std::vector<std::set<NodeId>> all_holders(const Town& town) {
+/// Returns the owners of every partition.
+std::vector<std::set<NodeId>> all_holders(const ModelCluster& cluster) {
     std::vector<std::set<NodeId>> out;
-    for (std::uint32_t p = 0; p < partitions; ++p) out.push_back(town.holders(p));
+    for (std::uint32_t p = 0; p < partitions; ++p) out.push_back(cluster.holders(p));
     return out;
 }
 
-TEST(WayOut, AnotherReplicatorTakesOverAndGivesBack) {
+TEST(WayOut, TheReplicatorCanBeChangedAndChangedBack) {
     RingEdit by_datacentre, next_nodes;
     by_datacentre.replicator = "datacentre_aware";
     next_nodes.replicator = "simple";
     for (int steps = 0; steps < 8; ++steps) {
         SCOPED_TRACE(steps);
-        Town town(2, "simple", 2);
-        const auto before = all_holders(town);
-        ASSERT_FALSE(town.plan(next_nodes)) << "it is that already";
-        ASSERT_TRUE(town.plan(by_datacentre));
-        EXPECT_EQ(town.state().replicator, "datacentre_aware");
-        EXPECT_EQ(town.state().move.former.at(0).replicator, "simple") << "whatever the nodes are set up with by then";
-        for (int i = 0; i < steps; ++i) town.step();
-        if (town.state().move.any()) {
-            Town cancelled = town;
+        ModelCluster cluster(2, "simple", 2);
+        const auto before = all_holders(cluster);
+        ASSERT_FALSE(cluster.plan(next_nodes)) << "it is that already";
+        ASSERT_TRUE(cluster.plan(by_datacentre));
+        EXPECT_EQ(cluster.state().replicator, "datacentre_aware");
+        EXPECT_EQ(cluster.state().move.former.at(0).replicator, "simple")
+            << "whatever the nodes are set up with by then";
+        for (int i = 0; i < steps; ++i) cluster.step();
+        if (cluster.state().move.any()) {
+            ModelCluster cancelled = cluster;
             ASSERT_TRUE(cancelled.cancel());
             cancelled.run();
             EXPECT_FALSE(cancelled.state().move.any());
             EXPECT_EQ(cancelled.state().replicator, "simple");
             EXPECT_EQ(all_holders(cancelled), before);
         }
-        town.run();
-        ASSERT_FALSE(town.state().move.any());
-        for (const std::set<NodeId>& owners : all_holders(town)) {
+        cluster.run();
+        ASSERT_FALSE(cluster.state().move.any());
+        for (const std::set<NodeId>& owners : all_holders(cluster)) {
             std::map<std::string, int> centres;
-            for (const NodeId owner : owners) ++centres[town.state().member(owner)->datacentre];
+            for (const NodeId owner : owners) ++centres[cluster.state().member(owner)->datacentre];
             EXPECT_EQ(centres, (std::map<std::string, int>{{"dc1", 2}, {"dc2", 2}}));
         }
-        ASSERT_TRUE(town.plan(next_nodes));
-        town.run();
-        for (const std::set<NodeId>& owners : all_holders(town)) EXPECT_EQ(owners.size(), 2u);
+        ASSERT_TRUE(cluster.plan(next_nodes));
+        cluster.run();
+        for (const std::set<NodeId>& owners : all_holders(cluster)) EXPECT_EQ(owners.size(), 2u);
     }
 }
 
 TEST(WayOut, ATableThatTheOtherReplicatorCannotPlaceIsNamed) {
-    Town town(2, "datacentre_aware", 2);
+    ModelCluster cluster(2, "datacentre_aware", 2);
     RingEdit named, next_nodes;
     named.replication = {{table, Replication{0, {{"dc1", 2}, {"dc2", 1}}}}};
     next_nodes.replicator = "simple";
-    ASSERT_TRUE(town.plan(named));
-    town.run();
-    const auto refused = town.plan(next_nodes);
+    ASSERT_TRUE(cluster.plan(named));
+    cluster.run();
+    const auto refused = cluster.plan(next_nodes);
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().detail.find("table 't' could not be served with simple: "), std::string::npos)
         << refused.error().detail;
 }
 
-/// The dead do not come back, and what somebody altered meanwhile is no part of that plan.
-TEST(WayOut, CancellingAPlanForTheDeadLeavesTables) {
-    Town town(2);
-    town.add_table(3);  // so the ring is the same with other replicas of the first
-    town.die(NodeId{3}, true);
+/// A force-removal cannot be cancelled, and a table that was altered meanwhile is not part of that plan.
+TEST(WayOut, CancellingAForceRemovalFailsAndRevertsNoTable) {
+    ModelCluster cluster(2);
+    cluster.add_table(3);  // With this table, the replicas of the first one do not affect the ring.
+    cluster.die(NodeId{3}, true);
     RingEdit give_up;
     give_up.dead = {NodeId{3}};
-    ASSERT_TRUE(town.plan(give_up));
-    ASSERT_TRUE(town.plan(replicas(3)));
-    EXPECT_FALSE(town.cancel());
-    EXPECT_EQ(town.state().tables[0].replication.replicas, 3u);
+    ASSERT_TRUE(cluster.plan(give_up));
+    ASSERT_TRUE(cluster.plan(replicas(3)));
+    EXPECT_FALSE(cluster.cancel());
+    EXPECT_EQ(cluster.state().tables[0].replication.replicas, 3u);
 }
 
-TEST(WayOut, WhereOnlyATableMovesItGetsItsReplicasBack) {
-    Town town(2);
-    ASSERT_TRUE(town.plan(replicas(3)));
-    ASSERT_TRUE(town.cancel());
-    town.run();
-    EXPECT_FALSE(town.state().move.any());
-    EXPECT_EQ(town.state().tables[0].replication.replicas, 2u);
+TEST(WayOut, CancellingAChangeOfReplicationRevertsTheTable) {
+    ModelCluster cluster(2);
+    ASSERT_TRUE(cluster.plan(replicas(3)));
+    ASSERT_TRUE(cluster.cancel());
+    cluster.run();
+    EXPECT_FALSE(cluster.state().move.any());
+    EXPECT_EQ(cluster.state().tables[0].replication.replicas, 2u);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// A node that has returned stands aside from reads until it has the writes that others kept for it.
+// After a node returns, reads avoid it until it has received the hints that other nodes hold for it.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -6,8 +6,8 @@
 namespace ashlar::test {
 namespace {
 
-/// Nodes 1 to 3 own everything. 2 and 3 were down while "key" was written, and are back; their hints are under way.
-/// Node 1 seems slow to the others, so that 2 and 3 are asked first.
+/// Nodes 1 to 3 own everything. Nodes 2 and 3 were down while "key" was written, and are back, but their hints have not
+/// arrived yet. Node 1 is suspect, so that reads go to nodes 2 and 3 first.
 class Returned : public testing::Test {
 protected:
     Returned() {
@@ -38,14 +38,14 @@ TEST_F(Returned, ReadsSeeTheWriteThoughAQuorumOfOwnersLacksIt) {
     port::Request page;
     page.call = port::Call::scan;
     EXPECT_EQ(cluster_.call(4, page).items.size(), 1u);
-    // Once the hints are there, two owners are enough again.
+    // Once the hints have arrived, two replicas are enough again.
     cluster_.let_go();
     cluster_.run(seconds(3));
     EXPECT_EQ(held(cluster_, 2, "key"), "value");
     EXPECT_EQ(asked_for_a_read(), 2u);
 }
 
-TEST_F(Returned, NoReadIsRefusedForIt) {
+TEST_F(Returned, WaitingForHintsMakesNoReadFail) {
     const Instant before = cluster_.at(4).now.steady;
     cluster_.silence(1, 4);  // nobody has noticed
     EXPECT_TRUE(cluster_.get(4, "key").ok());
@@ -57,7 +57,7 @@ TEST_F(Returned, NoReadIsRefusedForIt) {
     EXPECT_TRUE(cluster_.call(4, page).ok());
 }
 
-TEST_F(Returned, HintsThatNeverComeAreNotWaitedForForEver) {
+TEST_F(Returned, TheWaitForHintsTimesOut) {
     cluster_.run(seconds(301));
     const std::uint64_t before = cluster_.said("read_request");
     EXPECT_TRUE(cluster_.get(4, "key").ok());

@@ -25,7 +25,7 @@ TEST(HintsHeldUp, OneUnreadableEntryDoesNotHoldUpTheOtherHints) {
     EXPECT_EQ(held(cluster, 3, "key-2"), "value");
 }
 
-TEST(HintsHeldUp, HintsOfAnEarlierLifeThatCouldNotBeCountedArePaidAllTheSame) {
+TEST(HintsHeldUp, HintsThatCouldNotBeCountedAtStartupAreStillDelivered) {
     TestCluster cluster(3);
     cluster.lose({3});
     for (int i = 0; i < 5; ++i) cluster.put(1, "key-" + std::to_string(i), "value");
@@ -42,7 +42,7 @@ TEST(HintsHeldUp, HintsOfAnEarlierLifeThatCouldNotBeCountedArePaidAllTheSame) {
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
 }
 
-TEST(HintsHeldUp, OneThatWasTakenIsNotGivenAgainWhileItsRecordCannotBeSettled) {
+TEST(HintsHeldUp, AnAcknowledgedHintIsNotResentWhileItsRecordCannotBeClosed) {
     TestCluster cluster(3);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -59,7 +59,7 @@ TEST(HintsHeldUp, OneThatWasTakenIsNotGivenAgainWhileItsRecordCannotBeSettled) {
 }
 
 /// A suspect owner is still sent hints. Those it never received must be sent again as soon as it is back.
-TEST(HintsHeldUp, AnOwnerThatIsSuspectNoMoreIsGivenThemAtOnce) {
+TEST(HintsHeldUp, HintsAreResentAsSoonAsTheirOwnerIsNoLongerSuspect) {
     TestCluster cluster(3);
     cluster.isolate(3);
     cluster.tell(3, PeerState::suspect);
@@ -75,7 +75,7 @@ TEST(HintsHeldUp, AnOwnerThatIsSuspectNoMoreIsGivenThemAtOnce) {
     EXPECT_EQ(held(cluster, 3, "key"), "value");
 }
 
-TEST(HintsHeldUp, AnOwnerThatBeganANewLifeBeforeAnybodyMissedItIsGivenThemAtOnce) {
+TEST(HintsHeldUp, HintsAreResentAtOnceAfterAnUnnoticedRestartOfTheirOwner) {
     TestCluster cluster(3);
     cluster.isolate(3);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -88,7 +88,7 @@ TEST(HintsHeldUp, AnOwnerThatBeganANewLifeBeforeAnybodyMissedItIsGivenThemAtOnce
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
 }
 
-TEST(HintsHeldUp, RecordsThatCannotBeReadAreTold) {
+TEST(HintsHeldUp, UnreadableRecordsAreReportedOnce) {
     TestCluster cluster(3);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -110,8 +110,8 @@ TEST(HintsHeldUp, RecordsThatCannotBeReadAreTold) {
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
 }
 
-/// After a restart only the records tell which hints there are, and some of them are in a bad block.
-TEST(HintsHeldUp, ABadBlockOfRecordsHoldsUpNoOthersAndIsGivenUpBehindThem) {
+/// After a restart, the hints are known only from their records, some of which are in a damaged block.
+TEST(HintsHeldUp, ABadBlockOfRecordsIsDiscardedAfterTheOtherHintsAreDelivered) {
     for (const bool is_restarted : {false, true}) {
         TestCluster cluster(3);
         cluster.lose({3});
@@ -141,7 +141,7 @@ TEST(HintsHeldUp, ABadBlockOfRecordsHoldsUpNoOthersAndIsGivenUpBehindThem) {
 }
 
 /// A small file is a single block, with hint records and the entries they refer to.
-TEST(HintsHeldUp, AnEntryThatStandsInTheBadBlockItselfDoesNotKeepIt) {
+TEST(HintsHeldUp, AHintedEntryInsideABadBlockDoesNotPreventDiscardingIt) {
     TestCluster cluster(3);
     cluster.lose({3});
     for (int i = 0; i < 5; ++i) ASSERT_TRUE(cluster.put(1, "key-" + std::to_string(i), "value").ok());
@@ -157,7 +157,7 @@ TEST(HintsHeldUp, AnEntryThatStandsInTheBadBlockItselfDoesNotKeepIt) {
     EXPECT_EQ(ill.node->facts().problem, "");
 }
 
-TEST(HintsHeldUp, RecordsInABadBlockAreToldWhereNoneIsCounted) {
+TEST(HintsHeldUp, RecordsInABadBlockAreReportedEvenIfNoHintIsCounted) {
     TestCluster cluster(3);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -171,7 +171,7 @@ TEST(HintsHeldUp, RecordsInABadBlockAreToldWhereNoneIsCounted) {
         << ill.node->facts().problem;
 }
 
-TEST(HintsHeldUp, ABlockThatWaitsForPeopleIsToldBesideWhatPassesByItself) {
+TEST(HintsHeldUp, TheStatusReportsABadBlockAndMissedWritesTogether) {
     port::Limits limits;
     limits.hint_bytes = 100;
     TestCluster cluster(ClusterOptions{3, 3, "dotted_version_vector", 1, limits});
@@ -184,8 +184,8 @@ TEST(HintsHeldUp, ABlockThatWaitsForPeopleIsToldBesideWhatPassesByItself) {
     EXPECT_NE(problem.find("cannot be repaired: it may contain hints"), std::string::npos) << problem;
 }
 
-/// Else each turn would cost more with every node that comes and goes.
-TEST(HintsHeldUp, NothingIsKeptOfOwnersThatHaveLeft) {
+/// Otherwise every node that ever joined would add to the cost of each turn of the event loop.
+TEST(HintsHeldUp, TheQueuesOfOwnersThatHaveLeftAreRemoved) {
     TestNode stage;
     port::Turn turn{stage.now, stage};
     port::Works works;

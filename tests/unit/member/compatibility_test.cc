@@ -39,7 +39,7 @@ TEST(CompatibilityCheck, NamesBothSidesOfEveryDifference) {
     EXPECT_EQ(member::difference(ours, theirs), "") << "0.4.0";
 }
 
-TEST(CompatibilityCheck, OnlyWhatATableUsesCountsAndItsFormat) {
+TEST(CompatibilityCheck, ComparesOnlyPluginsInUseAndOnlyByTheirFormat) {
     const wire::LoadedFormat usual{kit::resolver_tag("a"), 1};
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     const auto differ = [&](const member::Resolvers& used) {
@@ -67,7 +67,7 @@ TEST(CompatibilityCheck, OnlyWhatATableUsesCountsAndItsFormat) {
     }
 }
 
-TEST(CompatibilityCheck, WhoLacksAResolverCannotMakeTheFirstRingButStaysAMember) {
+TEST(CompatibilityCheck, ANodeWithoutAResolverCannotFoundAClusterButStaysAMember) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.formats = {{kit::resolver_tag("mine"), 1}};
     EXPECT_EQ(member::difference(ours, theirs, {"mine"}), "") << "an older version does not say";
@@ -80,23 +80,23 @@ TEST(CompatibilityCheck, WhoLacksAResolverCannotMakeTheFirstRingButStaysAMember)
     EXPECT_TRUE(member::lacks_resolver(theirs, "mine"));
 }
 
-/// Its first words are in the oldest protocol, which cannot name them.
-TEST(CompatibilityCheck, ARestartedNodeHasNoFormatsUntilItSaysThem) {
+/// A restarted node first gossips in the oldest protocol, which cannot carry formats.
+TEST(CompatibilityCheck, ARestartedNodeHasNoFormatsUntilItReportsThem) {
     member::Roster roster(GossipCluster::entry(1), seconds(1));
     wire::RosterEntry said = GossipCluster::entry(2);
     said.formats = {{kit::resolver_tag("old"), 1}};
-    roster.take(said, member::Source::own, Instant{100});
+    roster.merge(said, member::Source::own, Instant{100});
     said.formats.clear();
     ++said.heartbeat;
-    roster.take(said, member::Source::own, Instant{200});
+    roster.merge(said, member::Source::own, Instant{200});
     EXPECT_EQ(roster.find(NodeId{2})->entry().formats.size(), 1u) << "the same process";
     ++said.incarnation;
-    roster.take(said, member::Source::own, Instant{300});
+    roster.merge(said, member::Source::own, Instant{300});
     EXPECT_TRUE(roster.find(NodeId{2})->entry().formats.empty());
     EXPECT_FALSE(member::lacks_resolver(roster.find(NodeId{2})->entry(), "new"));
 }
 
-TEST(CompatibilityCheck, AnotherFormatOfTheReplicatorKeepsOutMembersToo) {
+TEST(CompatibilityCheck, AnotherMajorVersionOfTheReplicatorExcludesEvenMembers) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     theirs.parts = "partitioner equal_partitions 1.0.0; replicator simple 2.0.0";
@@ -104,7 +104,7 @@ TEST(CompatibilityCheck, AnotherFormatOfTheReplicatorKeepsOutMembersToo) {
               "replicator is simple 1.0.0 on this node and simple 2.0.0 on the other");
 }
 
-TEST(CompatibilityCheck, OtherSettingsKeepOutWhoIsInNoRingYet) {
+TEST(CompatibilityCheck, DifferentSettingsExcludeOnlyNewNodes) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     ours.settings = "partitioner.mine.cuts 128; partitioner.mine.salt 7";
@@ -117,7 +117,7 @@ TEST(CompatibilityCheck, OtherSettingsKeepOutWhoIsInNoRingYet) {
     EXPECT_EQ(member::difference(ours, theirs), "") << "an older version does not say";
 }
 
-TEST(CompatibilityCheck, AnotherReplicatorKeepsOutWhoIsInNoRingYet) {
+TEST(CompatibilityCheck, ADifferentReplicatorExcludesOnlyNewNodes) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     theirs.parts = "partitioner equal_partitions 1.0.0; replicator datacentre_aware 1.0.0";
@@ -134,7 +134,7 @@ TEST(CompatibilityCheck, AnotherReplicatorKeepsOutWhoIsInNoRingYet) {
     EXPECT_EQ(member::without_replicator("partitioner a 1"), "partitioner a 1");
 }
 
-TEST(CompatibilityCheck, NodesThatShareAProtocolMeet) {
+TEST(CompatibilityCheck, NodesThatShareAProtocolAreCompatible) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.protocol_min = 1;
     ours.protocol_max = 2;
@@ -143,7 +143,7 @@ TEST(CompatibilityCheck, NodesThatShareAProtocolMeet) {
     EXPECT_EQ(member::difference(ours, theirs), "");
 }
 
-TEST(CompatibilityCheck, NodesWithOtherPluginsRefuseEachOtherInWords) {
+TEST(CompatibilityCheck, NodesWithDifferentPluginsRefuseEachOtherAndLogWhy) {
     GossipCluster cluster(21);
     cluster.move_in_up_to(3);
     wire::RosterEntry odd = GossipCluster::entry(4);
@@ -167,9 +167,9 @@ TEST(CompatibilityCheck, NodesWithOtherPluginsRefuseEachOtherInWords) {
               std::string::npos);
 }
 
-TEST(CompatibilityCheck, ARefusedMemberThatRunsIsToldFromADeadOne) {
+TEST(CompatibilityCheck, ARunningRefusedMemberIsDistinguishedFromADeadOne) {
     GossipCluster cluster(26);
-    cluster.seeds = {"n1:7", "n2:7", "n3:7"};  // it remembers the other members
+    cluster.seeds = {"n1:7", "n2:7", "n3:7"};  // A restarted node remembers the other members.
     cluster.move_in_up_to(3);
     cluster.run(seconds(5));
     ASSERT_TRUE(cluster.all_well());
@@ -193,7 +193,7 @@ TEST(CompatibilityCheck, ARefusedMemberThatRunsIsToldFromADeadOne) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(30))) << "its plugins agree again";
 }
 
-/// The first words between them are in the oldest protocol, which has no formats.
+/// The nodes first gossip in the oldest protocol, which cannot carry formats.
 TEST(CompatibilityCheck, NodesWithOtherFormatsRefuseEachOtherOnBothSides) {
     GossipCluster cluster(27);
     cluster.seeds = {"n1:7", "n2:7", "n3:7"};
@@ -219,7 +219,7 @@ TEST(CompatibilityCheck, NodesWithOtherFormatsRefuseEachOtherOnBothSides) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(30)));
 }
 
-TEST(CompatibilityCheck, AStrangerThatKeepsChangingItsWordsFillsNoLog) {
+TEST(CompatibilityCheck, ANodeThatKeepsChangingItsEntryCannotFloodTheLog) {
     GossipCluster cluster(25);
     cluster.move_in_up_to(2);
     cluster.run(seconds(5));
@@ -235,7 +235,7 @@ TEST(CompatibilityCheck, AStrangerThatKeepsChangingItsWordsFillsNoLog) {
     EXPECT_EQ(cluster.at(1).meter.value("member_entries_refused"), 500);
 }
 
-TEST(CompatibilityCheck, ARefusedNodeIsWelcomeOnceItAgrees) {
+TEST(CompatibilityCheck, ARefusedNodeIsAcceptedOnceItIsCompatible) {
     GossipCluster cluster(22);
     cluster.move_in_up_to(2);
     wire::RosterEntry odd = GossipCluster::entry(3);

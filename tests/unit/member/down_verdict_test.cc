@@ -17,7 +17,7 @@ class Verdict : public ::testing::Test {
 protected:
     Verdict() : roster(GossipCluster::entry(1), seconds(1)) {
         for (std::uint64_t node = 2; node <= 4; ++node)
-            roster.take(GossipCluster::entry(node), member::Source::own, Instant{100});
+            roster.merge(GossipCluster::entry(node), member::Source::own, Instant{100});
         for (member::Peer& peer : roster.peers) peer.proven = true;
     }
     member::Peer& of(std::uint64_t node) { return *roster.find(NodeId{node}); }
@@ -28,7 +28,7 @@ protected:
         wire::RosterEntry entry = of(by).entry();
         ++entry.heartbeat;
         entry.accuses = std::move(nodes);
-        roster.take(entry, member::Source::own, Instant{100});
+        roster.merge(entry, member::Source::own, Instant{100});
     }
     PeerState of_two(bool lenient = false, Instant fresh_from = Instant{50}) {
         member::gather_accusers(roster, fresh_from);
@@ -79,9 +79,9 @@ TEST_F(Verdict, AnAccuserMustBeBelievedAndItsWordFresh) {
 TEST_F(Verdict, AnAccusationDoesNotCountWhileItsAuthorHasLaterNews) {
     condemn(2, {Channel::gossip});
     accuse(4, {NodeId{2}});
-    member::take_heartbeats(roster, {{NodeId{4}, 5, 1, 4, 0}}, Instant{100});
+    member::merge_heartbeats(roster, {{NodeId{4}, 5, 1, 4, 0}}, Instant{100});
     EXPECT_EQ(of_two(), PeerState::down);
-    member::take_heartbeats(roster, {{NodeId{4}, 6, 1, 0, 5}}, Instant{100});
+    member::merge_heartbeats(roster, {{NodeId{4}, 6, 1, 0, 5}}, Instant{100});
     EXPECT_EQ(of_two(), PeerState::suspect) << "the news may be that it has withdrawn the accusation";
 }
 

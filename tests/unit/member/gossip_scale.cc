@@ -43,7 +43,7 @@ int main(int argc, char** argv) {
     }
     const auto only_if = [](bool applies, double most) { return applies ? std::optional(most) : std::nullopt; };
     test::LargeCluster cluster(nodes, detector, older_percent, number(5, 1));
-    bool ok = report_time("all nodes know each other", cluster.settle());
+    bool ok = report_time("all nodes know each other", cluster.await_all_alive());
     cluster.nodes.run(seconds(5));
 
     const test::LargeCluster::Idle idle = cluster.idle(seconds(static_cast<std::int64_t>(idle_seconds)));
@@ -58,6 +58,6 @@ int main(int argc, char** argv) {
     ok &= report_time("a third of all nodes is down everywhere", cluster.kill(nodes / 3), only_if(is_timed, 20));
     ok &= report("live nodes marked down", static_cast<double>(cluster.live_marked_down()), "", 0);
     cluster.restart_killed();
-    ok &= report_time("the restarted nodes are alive everywhere", cluster.settle());
+    ok &= report_time("the restarted nodes are alive everywhere", cluster.await_all_alive());
     return ok ? 0 : 1;
 }

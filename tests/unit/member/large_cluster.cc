@@ -65,7 +65,7 @@ std::optional<Duration> LargeCluster::poll(const std::function<bool()>& is_done)
     return std::nullopt;
 }
 
-std::optional<Duration> LargeCluster::settle() {
+std::optional<Duration> LargeCluster::await_all_alive() {
     return poll([this] {
         for (std::uint64_t node : running_) {
             const TestNode& observer = nodes.at(node);

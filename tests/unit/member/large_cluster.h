@@ -16,13 +16,13 @@ public:
     /// `detector` is a plugin's name. Of every hundred nodes, `older_percent` speak protocol 12.
     LargeCluster(std::uint64_t nodes, const std::string& detector, std::uint64_t older_percent, std::uint64_t seed);
 
-    /// The time until every running node finds all running nodes alive.
-    std::optional<Duration> settle();
+    /// Runs until every running node finds all running nodes alive, and returns how long that took.
+    std::optional<Duration> await_all_alive();
 
     struct Idle {
-        std::uint64_t state_changes = 0;  ///< in all nodes' views; each suspicion is at least one
-        std::uint64_t mean_bytes = 0;     ///< sent by a node in a second
-        std::uint64_t most_bytes = 0;     ///< the same for the node that sent most
+        std::uint64_t state_changes = 0;  ///< The state changes seen by all nodes. Each suspicion causes at least one.
+        std::uint64_t mean_bytes = 0;     ///< The bytes that an average node sends per second.
+        std::uint64_t most_bytes = 0;     ///< The bytes that the busiest node sends per second.
         std::uint64_t mean_messages = 0;
     };
     Idle idle(Duration time);

@@ -13,7 +13,7 @@ class AHundredNodes : public ::testing::TestWithParam<const char*> {};
 TEST_P(AHundredNodes, SuspectNoLiveNodeAndFindTheDead) {
     const bool is_timed = std::string(GetParam()) == "heartbeat";
     LargeCluster cluster(100, GetParam(), 0, 1);
-    ASSERT_TRUE(cluster.settle());
+    ASSERT_TRUE(cluster.await_all_alive());
     const LargeCluster::Idle idle = cluster.idle(seconds(15));
     EXPECT_EQ(idle.state_changes, 0u);
     EXPECT_LT(idle.most_bytes, 40'000u);
@@ -22,7 +22,7 @@ TEST_P(AHundredNodes, SuspectNoLiveNodeAndFindTheDead) {
     EXPECT_LE(*took, seconds(is_timed ? 20 : 35));
     EXPECT_EQ(cluster.live_marked_down(), 0);
     cluster.restart_killed();
-    EXPECT_TRUE(cluster.settle());
+    EXPECT_TRUE(cluster.await_all_alive());
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, AHundredNodes, ::testing::Values("heartbeat", "phi_accrual", "swim"),
@@ -30,7 +30,7 @@ INSTANTIATE_TEST_SUITE_P(Each, AHundredNodes, ::testing::Values("heartbeat", "ph
 
 TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndFindTheDead) {
     LargeCluster cluster(100, "heartbeat", 50, 2);
-    ASSERT_TRUE(cluster.settle());
+    ASSERT_TRUE(cluster.await_all_alive());
     EXPECT_EQ(cluster.idle(seconds(10)).state_changes, 0u);
     const auto took = cluster.kill(10);
     ASSERT_TRUE(took);

@@ -19,7 +19,7 @@ Token token_of(View key) {
     return kit::hash64(key);
 }
 
-/// A value as the counter-th write of a node.
+/// Returns an entry that holds a value as write number `counter` of node `by`.
 Bytes entry_of(TestNode& stage, View value, std::uint32_t by, std::uint64_t counter, View context = {}) {
     Change change;
     change.value = value;
@@ -41,7 +41,7 @@ void plant(TestCluster& cluster, std::uint32_t node, View key, View entry) {
     stage.step(port::Heard{wire::Sender{NodeId{other}, 1}, port::Channel::background, &hint});
 }
 
-/// The same for many keys; returns their total size.
+/// Stores many keys on this node only, and returns their total size.
 std::uint64_t plant_many(TestCluster& cluster, std::uint32_t node, int keys, View value) {
     std::uint64_t bytes = 0;
     for (int i = 0; i < keys;) {
@@ -81,14 +81,14 @@ void expect_equal(TestCluster& cluster, std::size_t keys, std::uint32_t nodes = 
     for (std::uint32_t node = 2; node <= nodes; ++node) EXPECT_TRUE(held(cluster, node) == first) << "node " << node;
 }
 
-/// The age of the node's oldest proof.
+/// Returns the node's convergence age.
 Duration age(TestCluster& cluster, std::uint32_t node) {
     for (const member::MemberStatus& standing : cluster.at(node).node->facts().standings)
         if (standing.entry->node == NodeId{node}) return standing.entry->convergence_age;
     return Duration{-1};
 }
 
-TEST(AntiEntropy, WhatOnlyOneReplicaHoldsReachesAllOfThem) {
+TEST(AntiEntropy, EntriesOfOneReplicaReachAllReplicas) {
     TestCluster cluster(quick());
     for (int i = 0; i < 30; ++i) {
         const auto node = static_cast<std::uint32_t>(i % 3 + 1);
@@ -117,7 +117,7 @@ TEST(AntiEntropy, ConvergenceAgeStaysBelowTheTarget) {
     }
 }
 
-TEST(AntiEntropy, EqualReplicasExchangeSumsAndWriteNothing) {
+TEST(AntiEntropy, EqualReplicasExchangeHashesAndWriteNothing) {
     TestCluster cluster(quick());
     for (int i = 0; i < 200; ++i) cluster.put(1, key_of(i), Bytes(500, 'x'));
     cluster.run(seconds(5));
@@ -136,7 +136,7 @@ TEST(AntiEntropy, EqualReplicasExchangeSumsAndWriteNothing) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(cluster.at(node).engine->stats().applied, applied[node - 1]);
 }
 
-/// Another table with the same owners.
+/// Creates another table with the same owners.
 TableId add_table(TestCluster& cluster, const std::string& name) {
     port::AdminRequest request{new_table(name)};
     request.deadline = cluster.at(1).now.steady + seconds(10);
@@ -145,7 +145,7 @@ TableId add_table(TestCluster& cluster, const std::string& name) {
     return cluster.at(1).take(ticket).value().table.value().id;
 }
 
-TEST(AntiEntropy, AnIdleClusterSaysAsMuchWithManyTablesAsWithOne) {
+TEST(AntiEntropy, AnIdleClusterSendsNoMoreMessagesWithManyTablesThanWithOne) {
     TestCluster cluster(quick());
     const auto idle = [&cluster] {
         cluster.run(seconds(5));
@@ -166,7 +166,7 @@ TEST(AntiEntropy, AnIdleClusterSaysAsMuchWithManyTablesAsWithOne) {
 }
 
 /// The hash of an entry does not depend on its table.
-TEST(AntiEntropy, AnEntryInOneTableHereAndInAnotherThereIsADifference) {
+TEST(AntiEntropy, TheSameEntryInDifferentTablesIsADifference) {
     TestCluster cluster(quick());
     const TableId other = add_table(cluster, "other");
     const Bytes entry = entry_of(cluster.at(1), "value", 1, 100);
@@ -184,7 +184,7 @@ TEST(AntiEntropy, AnEntryInOneTableHereAndInAnotherThereIsADifference) {
                 << "node " << node << ", table " << id.value;
 }
 
-/// What is written all the time is compared by itself, and costs no more than that.
+/// A partition that is written constantly gets its own rounds, and causes no rounds of other partitions.
 TEST(AntiEntropy, AHotKeyCostsARoundOfItsOwnPartitionAlone) {
     TestCluster cluster(quick());
     for (int i = 0; i < 50; ++i) cluster.put(1, key_of(i), "value");
@@ -201,7 +201,7 @@ TEST(AntiEntropy, AHotKeyCostsARoundOfItsOwnPartitionAlone) {
     EXPECT_EQ(cluster.said("hash_request"), quiet) << "it has returned to its group";
 }
 
-TEST(AntiEntropy, BytesFollowTheDifferenceAndNotTheData) {
+TEST(AntiEntropy, TrafficIsProportionalToTheDifferenceAndNotToTheData) {
     TestCluster cluster(quick());
     constexpr int keys = 40'000;
     const Bytes value(200, 'x');
@@ -214,7 +214,7 @@ TEST(AntiEntropy, BytesFollowTheDifferenceAndNotTheData) {
     cluster.run(seconds(5));
     expect_equal(cluster, keys + 1);
     const auto differing = cluster.repair_bytes() - before - idle;
-    // The token list of one bucket twice, and the entry twice: not the 10 MB of the data.
+    // The limit allows for one bucket's token list and the entry, twice each, which is far below the 10 MB of data.
     EXPECT_LT(differing, idle + 2 * (24u * 2000 + 1000));
 }
 
@@ -230,7 +230,7 @@ TEST(AntiEntropy, AnEmptyReplicaFetchesItsShareOnce) {
     EXPECT_LT(cluster.repair_bytes() - before, share * 12 / 10);
 }
 
-/// What one replica has sent is not compared with the others that hold the same.
+/// Data fetched from one replica is not compared again with replicas that had the same hash.
 TEST(AntiEntropy, AnEmptyReplicaAsksTheOthersForHashesOnlyOnce) {
     TestCluster cluster(3);
     for (int i = 0; i < 1000; ++i) ASSERT_TRUE(cluster.put(1, key_of(i), "value").ok());
@@ -239,7 +239,7 @@ TEST(AntiEntropy, AnEmptyReplicaAsksTheOthersForHashesOnlyOnce) {
     const std::uint32_t back = cluster.come_home_empty(3);
     cluster.run(seconds(3));
     EXPECT_EQ(held(cluster, back).size(), 1000u);
-    // For each partition both others, and once more by its first owner, which compares it in the new ring.
+    // Each partition is compared with both other nodes, and once more by its first owner in the new ring.
     EXPECT_LE(cluster.said("hash_request") - asked, 4 * cluster.at(1).node->ring().claims.size());
 }
 
@@ -294,7 +294,7 @@ void put_slowly(TestCluster& cluster, View key) {
     ASSERT_TRUE(cluster.at(1).take(ticket)->ok());
 }
 
-TEST(AntiEntropy, WhatAnOwnerMissedIsBroughtAsSoonAsItIsBackHoweverLongTheTargetIs) {
+TEST(AntiEntropy, MissedWritesAreRepairedWhenTheOwnerReturnsWhateverTheTarget) {
     TestCluster cluster(rare());
     cluster.lose({3});
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, key_of(i), "value").ok());
@@ -314,7 +314,7 @@ TEST(AntiEntropy, WhatAnOwnerMissedIsBroughtAsSoonAsItIsBackHoweverLongTheTarget
 }
 
 /// The owner is not marked down, so no change of its state shows when it answers again.
-TEST(AntiEntropy, WhatAnOwnerMissedIsBroughtSoonAfterItAnswersAgain) {
+TEST(AntiEntropy, MissedWritesAreRepairedSoonAfterTheOwnerRespondsAgain) {
     TestCluster cluster(rare());
     cluster.lose({3});
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, key_of(i), "value").ok());
@@ -325,8 +325,8 @@ TEST(AntiEntropy, WhatAnOwnerMissedIsBroughtSoonAfterItAnswersAgain) {
     expect_equal(cluster, 20);
 }
 
-/// Node 1 cannot prove anything with its own rounds, since it finds node 3 down.
-TEST(AntiEntropy, ARoundOfAnotherOwnerTakesTheMarksThatWereMadeBeforeIt) {
+/// Node 1 cannot verify anything with its own rounds, because it considers node 3 down.
+TEST(AntiEntropy, AnotherOwnersRoundClearsOnlyEarlierMarksOfMissedWrites) {
     TestCluster cluster(rare());
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -353,7 +353,7 @@ TEST(AntiEntropy, ARoundOfAnotherOwnerTakesTheMarksThatWereMadeBeforeIt) {
     EXPECT_EQ(round(seconds(1)), 0u);
 }
 
-TEST(AntiEntropy, AMarkOfWhatOthersOwnGoesWhenTheyHaveHadTimeToCompareIt) {
+TEST(AntiEntropy, ANonOwnerDropsItsMarkOfMissedWritesAfterTheConvergenceTarget) {
     ClusterOptions cast = quick(4);
     cast.limits.hint_bytes = 100;  // room for one hint
     TestCluster cluster(cast);
@@ -375,7 +375,7 @@ TEST(AntiEntropy, AMarkOfWhatOthersOwnGoesWhenTheyHaveHadTimeToCompareIt) {
     for (std::uint32_t owner : owners) EXPECT_TRUE(held(cluster, owner).contains("key")) << owner;
 }
 
-TEST(AntiEntropy, ARoundThatIsCutOffGoesOnWhereItWas) {
+TEST(AntiEntropy, AnInterruptedRoundFetchesNothingTwice) {
     TestCluster cluster(quick());
     for (int i = 0; i < 500; ++i)
         plant(cluster, 3, key_of(i), entry_of(cluster.at(3), Bytes(100, 'x'), 3, 100 + static_cast<std::uint64_t>(i)));
@@ -392,8 +392,8 @@ TEST(AntiEntropy, ARoundThatIsCutOffGoesOnWhereItWas) {
     EXPECT_EQ(fetched(), before) << "nothing is fetched twice";
 }
 
-/// By then the third owner holds every entry, so its visit brings nothing, and the second owner was visited before.
-TEST(AntiEntropy, WhatComesOnAnotherRoadDuringARoundReachesAllReplicasInThatRound) {
+/// By the time of its visit, the third owner has nothing new, and the second owner has already been visited.
+TEST(AntiEntropy, AHintThatArrivesDuringARoundReachesAllReplicasInThatRound) {
     TestCluster cluster(quick());
     ASSERT_TRUE(cluster.put(1, "key", "of all", all).ok());
     cluster.run(seconds(3));
@@ -415,7 +415,7 @@ TEST(AntiEntropy, WhatComesOnAnotherRoadDuringARoundReachesAllReplicasInThatRoun
     expect_equal(cluster, 1);
 }
 
-TEST(AntiEntropy, LostMessagesAreAskedForAgain) {
+TEST(AntiEntropy, LostRequestsAreRetried) {
     TestCluster cluster(quick());
     plant(cluster, 3, "key", entry_of(cluster.at(3), "value", 3, 100));
     cluster.silence(1, 3);
@@ -427,7 +427,7 @@ TEST(AntiEntropy, LostMessagesAreAskedForAgain) {
 }
 
 /// Node 3 can send, but receives nothing over the background transport.
-TEST(AntiEntropy, AReplicaThatAnswersNothingHoldsUpNobodyElse) {
+TEST(AntiEntropy, AnUnresponsiveReplicaDoesNotDelayTheOthers) {
     TestCluster cluster(quick());
     for (std::uint32_t other : {1u, 2u}) cluster.silence(other, 3);
     cluster.run(seconds(60));
@@ -443,14 +443,14 @@ TEST(AntiEntropy, AReplicaThatAnswersNothingHoldsUpNobodyElse) {
 }
 
 /// All nodes are up, and the second owner reaches the others.
-TEST(AntiEntropy, WhereTheRoundsOfTheFirstOwnerFailAnotherTakesOver) {
+TEST(AntiEntropy, AnotherOwnerTakesOverIfTheRoundsOfTheFirstFail) {
     TestCluster cluster(quick());
     cluster.silence(1, 3);
     cluster.run(seconds(90));
     EXPECT_LT(age(cluster, 2), seconds(10));
 }
 
-TEST(AntiEntropy, WhoTakesOverForAnOwnerThatIsDownComparesAsOften) {
+TEST(AntiEntropy, ComparisonsStayAsFrequentWhileTheFirstOwnerIsDown) {
     TestCluster cluster(quick());
     const auto rounds = [&cluster] {
         return cluster.at(2).node->facts().convergence.rounds + cluster.at(3).node->facts().convergence.rounds;
@@ -463,7 +463,7 @@ TEST(AntiEntropy, WhoTakesOverForAnOwnerThatIsDownComparesAsOften) {
     EXPECT_GE(rounds() - before, 9u) << "all partitions once a second";
 }
 
-TEST(AntiEntropy, AClosedWindowIsToldWhereReplicasWaitForIt) {
+TEST(AntiEntropy, TheStatusNamesAClosedRepairWindowAsTheCauseOfADelay) {
     ClusterOptions cast = quick();
     cast.limits.repair_window = port::DayWindow{65, 120};
     TestCluster cluster(cast);
@@ -479,7 +479,7 @@ TEST(AntiEntropy, AClosedWindowIsToldWhereReplicasWaitForIt) {
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
 }
 
-TEST(AntiEntropy, LargeEntriesTravelByTheLinkAndTooLargeOnesAreNamed) {
+TEST(AntiEntropy, LargeEntriesAreRepairedAndOversizedOnesPreventConvergence) {
     TestCluster cluster(quick());
     plant(cluster, 3, "large", entry_of(cluster.at(3), Bytes(2 << 20, 'x'), 3, 100));
     cluster.run(seconds(4));
@@ -519,7 +519,7 @@ TEST(AntiEntropy, AnotherEpochAndAnUnknownTableAreRefused) {
     EXPECT_EQ(answer_to(stage.node->ring().epoch, table), 0);
 }
 
-TEST(AntiEntropy, WhatIsNoEntryIsNotJoined) {
+TEST(AntiEntropy, APageWithAMalformedEntryIsRejected) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);
     const Bytes good = entry_of(stage, "value", 2, 100);

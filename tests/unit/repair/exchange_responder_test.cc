@@ -1,4 +1,4 @@
-// What a node answers to the comparisons that others begin.
+// How a node responds to the comparisons that other nodes start.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"

@@ -82,11 +82,11 @@ public:
     HashTrees forest;
     WriteTrackingEngine tracked;
     RangeHashes hashes;
-    std::function<void()> meanwhile;  ///< is called while each piece of work is under way
+    std::function<void()> meanwhile;  ///< Called while each piece of work is in progress.
     std::size_t works_run = 0;
 };
 
-/// What the hash of a range is defined to be. It shares no code with the trees except hash_of().
+/// Computes the hash of a range by its definition. It shares no code with the trees except hash_of().
 inline Delta plain_hash_of(StorageEngine& engine, const Joiner& joiner, TableId table, const TokenRange& tokens,
                            const Keep& keep) {
     ScanRange range;

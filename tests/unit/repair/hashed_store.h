@@ -54,7 +54,7 @@ public:
         change.expires = expires;
         write(token, change, false);
     }
-    /// Replaces all that the key holds.
+    /// Writes a tombstone that replaces all versions of the key.
     void remove(Token token, WallTime wall = WallTime{1}) {
         Change change;
         change.remove = true;
@@ -98,7 +98,7 @@ public:
         trees->forest.restore(std::move(read_trees(file)->buckets));
     }
 
-    /// Tells the trees of so many partitions of equal size, and returns them.
+    /// Divides the trees into this many partitions of equal size, and returns the partitions.
     std::vector<TokenRange> divide(Token count) {
         std::vector<TokenRange> partitions;
         std::vector<Token> firsts;

@@ -1,4 +1,4 @@
-// Anti-entropy within a group of keys: what travels is what differs, not what the group weighs.
+// Anti-entropy within a key group transfers only the keys that differ, however large the group is.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -15,7 +15,7 @@ protected:
         out.limits.convergence_target = seconds(3);
         out.limits.group_keys_warn = 1000;
         out.older = std::move(older);
-        // An older member could not read the setting; its tokens are shared under the partitioner `ordered`.
+        // An older member cannot read group_by, although its keys can share tokens under the `ordered` partitioner.
         if (out.older.empty()) out.group_by = "/";
         return out;
     }
@@ -45,7 +45,7 @@ protected:
         while (*cursor->next()) out.emplace(cursor->key().key, cursor->entry());
         return out;
     }
-    /// The bytes of all messages until the two are equal.
+    /// Lets the two nodes converge, and returns the bytes of all repair messages.
     std::uint64_t heal(std::size_t keys) {
         const std::uint64_t before = cluster->repair_bytes();
         cluster->let_go();
@@ -68,7 +68,7 @@ TEST_F(GroupRepair, OneMissedWriteInTwentyThousandMovesAtMost64KB) {
     }
 }
 
-TEST_F(GroupRepair, WhatBothLackAndHoldOtherwiseIsJoined) {
+TEST_F(GroupRepair, MissingAndConflictingKeysAreMergedInBothDirections) {
     begin();
     for (const std::uint32_t node : {1u, 2u}) plant(node, 0, 5000);
     plant(1, 5000, 5100);
@@ -78,7 +78,7 @@ TEST_F(GroupRepair, WhatBothLackAndHoldOtherwiseIsJoined) {
     EXPECT_LE(heal(5200), 1'500'000u) << "of 5 MB";
 }
 
-TEST_F(GroupRepair, HalfOfAGroupIsNoObstacle) {
+TEST_F(GroupRepair, AGroupInWhichMostKeysDifferIsRepaired) {
     begin();
     plant(1, 0, 6000, 2);
     plant(2, 0, 6000, 3);
@@ -92,7 +92,7 @@ TEST_F(GroupRepair, AnOlderPeerExchangesTheWholeToken) {
     EXPECT_GT(heal(2000), 2'000'000u);
 }
 
-TEST_F(GroupRepair, SoDoesOneThatHasGoneBackUnnoticed) {
+TEST_F(GroupRepair, APeerThatWasDowngradedUnnoticedExchangesTheWholeToken) {
     begin();
     cluster->change([](std::uint32_t, wire::Message& message) {
         if (auto* ask = std::get_if<wire::HashRequest>(&message)) ask->slice_bits = 0;
@@ -102,7 +102,7 @@ TEST_F(GroupRepair, SoDoesOneThatHasGoneBackUnnoticed) {
     heal(2000);
 }
 
-TEST_F(GroupRepair, AGroupThatHasGrownLargeIsToldToAllMembers) {
+TEST_F(GroupRepair, ALargeGroupIsGossipedToAllMembers) {
     begin();
     for (const std::uint32_t node : {1u, 2u}) plant(node, 0, 999);
     heal(999);
@@ -120,7 +120,7 @@ TEST_F(GroupRepair, AGroupThatHasGrownLargeIsToldToAllMembers) {
     for (const auto& seen : cluster->at(1).node->facts().standings) EXPECT_TRUE(seen.entry->large_groups.empty());
 }
 
-TEST(KeySlices, WhatAPeerAsksForIsBounded) {
+TEST(KeySlices, InvalidOrOversizedRequestsAreRejected) {
     EXPECT_TRUE(repair::check_slices({}, 14));
     EXPECT_FALSE(repair::check_slices({}, 15));
     EXPECT_FALSE(repair::check_slices({}, 200));

@@ -1,4 +1,4 @@
-// What is compared next, and how old the oldest proof is: for groups, and for partitions that were set apart.
+// The order of comparisons and the convergence age, for groups and for partitions that were set apart.
 #include "repair/scheduler/partition_schedule.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ Instant after(std::int64_t s) {
     return start + seconds(s);
 }
 
-/// Partitions that begin at these tokens; those with the same owners are one group, in both tables.
+/// Builds partitions that begin at these tokens. Those with the same owners form one group, which spans all tables.
 PartitionGroups groups_of(const std::vector<std::pair<Token, std::vector<NodeId>>>& partitions,
                           const std::vector<TableId>& tables = {table, other_table}) {
     PartitionGroups out;
@@ -40,7 +40,7 @@ PartitionGroups groups_of(const std::vector<std::pair<Token, std::vector<NodeId>
 
 const std::vector<NodeId> us{NodeId{1}, NodeId{2}}, them{NodeId{1}, NodeId{3}};
 
-/// Two groups: [0, 99] and [200, ...), [100, 199].
+/// Returns a schedule with two groups. The first has the tokens [0, 99] and [200, ...), and the second [100, 199].
 PartitionSchedule two() {
     PartitionSchedule schedule;
     schedule.follow(groups_of({{0, us}, {100, them}, {200, us}}), start);
@@ -58,7 +58,7 @@ Next alone(Token first) {
     return Next{PartitionGroups::none, {table, first}};
 }
 
-TEST(PartitionSchedule, TheGroupProvenLongestAgoIsNext) {
+TEST(PartitionSchedule, TheGroupVerifiedLongestAgoIsNext) {
     PartitionSchedule schedule = two();
     EXPECT_FALSE(schedule.next(after(19), interval, false, always));
     schedule.proven(0, after(10), Epoch{1}, {}, after(10));
@@ -76,12 +76,12 @@ TEST(PartitionSchedule, AQuietScheduleHasNoEntriesHoweverManyTablesThereAre) {
     EXPECT_EQ(schedule.groups().size(), 2u);
     EXPECT_TRUE(schedule.apart().empty());
     Convergence told;
-    schedule.tell(told, after(5));
+    schedule.report_convergence(told, after(5));
     EXPECT_EQ(told.tables.size(), 100u);
     EXPECT_EQ(told.tables[99].partitions, 3u);
 }
 
-TEST(PartitionSchedule, WhatDiffersIsDueAtOnceAndReturnsWithTheNextProofOfItsGroup) {
+TEST(PartitionSchedule, ADifferingPartitionIsDueAtOnceAndLaterRejoinsItsGroup) {
     PartitionSchedule schedule = two();
     GroupCells differing;
     differing.add(table, 1);  // [200, ...)
@@ -98,8 +98,8 @@ TEST(PartitionSchedule, WhatDiffersIsDueAtOnceAndReturnsWithTheNextProofOfItsGro
     EXPECT_TRUE(schedule.apart().empty());
 }
 
-/// A proof that did not count a partition says nothing about it.
-TEST(PartitionSchedule, WhatAProofLeavesOutKeepsItsAge) {
+/// A comparison that left a partition out says nothing about that partition.
+TEST(PartitionSchedule, APartitionLeftOutOfAComparisonKeepsItsAge) {
     PartitionSchedule schedule = two();
     GroupCells written;
     written.add(other_table, 0);
@@ -110,7 +110,7 @@ TEST(PartitionSchedule, WhatAProofLeavesOutKeepsItsAge) {
     EXPECT_FALSE(schedule.state_of({other_table, 0})->proven);
 }
 
-TEST(PartitionSchedule, PrioritisedOnesGoFirstAndOutsideTheWindowAlone) {
+TEST(PartitionSchedule, PriorityRepairsGoFirstAndAlsoRunOutsideTheWindow) {
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {150, 150}, after(1));
     EXPECT_EQ(schedule.next(after(1), interval, true, always), alone(100));
@@ -121,14 +121,14 @@ TEST(PartitionSchedule, PrioritisedOnesGoFirstAndOutsideTheWindowAlone) {
     EXPECT_EQ(schedule.next(after(31), interval, true, always), group(1));
 }
 
-TEST(PartitionSchedule, AProofOfTheGroupDoesNotEndAPriorityRepair) {
+TEST(PartitionSchedule, VerifyingTheGroupDoesNotEndAPriorityRepair) {
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {0, 0}, after(1));
     schedule.proven(0, after(5), Epoch{1}, {}, after(5));
     EXPECT_EQ(schedule.next(after(6), interval, true, always), alone(0));
 }
 
-TEST(PartitionSchedule, WhatOthersKeepYoungIsNotPassedOverForEver) {
+TEST(PartitionSchedule, APriorityRepairThatOtherOwnersKeepVerifyingIsNotStarved) {
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {0, 199}, after(1));
     int begun = 0;
@@ -142,7 +142,7 @@ TEST(PartitionSchedule, WhatOthersKeepYoungIsNotPassedOverForEver) {
     EXPECT_GE(begun, 15);
 }
 
-TEST(PartitionSchedule, ManyThatAreDueComeInOrderAndWhatIsPrioritisedComesBetween) {
+TEST(PartitionSchedule, DuePartitionsRunOldestFirstAndAPriorityRepairJumpsTheQueue) {
     constexpr Token count = 300;
     std::vector<std::pair<Token, std::vector<NodeId>>> all;
     for (Token token = 0; token < count; ++token) all.emplace_back(token, us);
@@ -168,7 +168,7 @@ TEST(PartitionSchedule, ManyThatAreDueComeInOrderAndWhatIsPrioritisedComesBetwee
     EXPECT_EQ(order, wanted);
 }
 
-TEST(PartitionSchedule, WhatRunsOrMustWaitIsPassedOver) {
+TEST(PartitionSchedule, RunningAndPostponedComparisonsAreSkipped) {
     PartitionSchedule schedule = two();
     schedule.groups()[0].running = true;
     schedule.groups()[1].not_before = after(50);
@@ -211,7 +211,7 @@ TEST(PartitionSchedule, APriorityRepairWaitsForAnOwnerThatIsDownAndNoLonger) {
     EXPECT_FALSE(schedule.next(after(1000), hours, false, always));
 }
 
-TEST(PartitionSchedule, AnotherRingKeepsWhatIsKnownOfTheSameTokens) {
+TEST(PartitionSchedule, ARingChangeKeepsTheStateOfUnchangedPartitions) {
     PartitionSchedule schedule = two();
     schedule.proven(0, after(10), Epoch{1}, {}, after(10));
     schedule.proven(1, after(15), Epoch{1}, {}, after(15));
@@ -226,7 +226,7 @@ TEST(PartitionSchedule, AnotherRingKeepsWhatIsKnownOfTheSameTokens) {
     EXPECT_FALSE(schedule.state_of({table, 250}));
 }
 
-TEST(PartitionSchedule, NothingIsProvenAboutANewOwner) {
+TEST(PartitionSchedule, ANewOwnerMakesAPartitionUnverified) {
     PartitionSchedule schedule = two();
     schedule.proven(1, after(10), Epoch{1}, {}, after(10));
     schedule.set_apart(Place{table, 100});
@@ -235,14 +235,14 @@ TEST(PartitionSchedule, NothingIsProvenAboutANewOwner) {
     EXPECT_FALSE(schedule.state_of({other_table, 100})->proven);
 }
 
-TEST(PartitionSchedule, ToldByTable) {
+TEST(PartitionSchedule, ReportsConvergenceForEachTable) {
     PartitionSchedule schedule = two();
     GroupCells written;
     written.add(table, 0);
     schedule.proven(0, after(10), Epoch{1}, written, after(10));
     schedule.find(Place{table, 0})->waiting_tombstones = 4;
     Convergence told;
-    schedule.tell(told, after(30));
+    schedule.report_convergence(told, after(30));
     ASSERT_EQ(told.tables.size(), 2u);
     EXPECT_EQ(told.tables[0].partitions, 3u);
     EXPECT_EQ(told.tables[0].never_proven, 2u);

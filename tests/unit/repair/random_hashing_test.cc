@@ -14,9 +14,9 @@
 namespace ashlar::repair {
 namespace {
 
-class RandomLife {
+class RandomRun {
 public:
-    RandomLife(const std::string& engine, const std::string& resolver, std::uint64_t seed)
+    RandomRun(const std::string& engine, const std::string& resolver, std::uint64_t seed)
         : random_(seed), store_(draw_options(engine, resolver)) {
         configure();
         for (std::uint64_t key = 0; key < keys_; key += 2) write(key);
@@ -231,12 +231,12 @@ private:
     const bool has_tiny_queues_ = random_.one_in(3), is_throttled_ = random_.one_in(3);
     std::vector<TokenRange> partitions_;
     WallTime now_{seconds(1000).us};
-    WallTime latest_ = now_;             ///< that the clock has shown
-    std::array<WallTime, 4> permits_{};  ///< of each partition
+    WallTime latest_ = now_;             ///< The latest time that the clock has shown.
+    std::array<WallTime, 4> permits_{};  ///< The purge permit of each partition.
     Keep engine_keep_{WallTime{0}, WallTime{0}};
     std::uint64_t counter_ = 0;
-    std::vector<Token> written_;       ///< since the last request began
-    std::vector<TokenRange> retired_;  ///< likewise
+    std::vector<Token> written_;       ///< The tokens written since the last request began.
+    std::vector<TokenRange> retired_;  ///< The ranges dropped since the last request began.
 };
 
 class RandomHashing : public testing::TestWithParam<std::tuple<std::string, std::string>> {};
@@ -247,14 +247,14 @@ TEST_P(RandomHashing, GivesTheHashesOfAPlainScanAndMostlyNeedsNone) {
     const std::uint64_t seeds = std::getenv("ASHLAR_DEEP") != nullptr ? 100 : 8;
     std::size_t answers = 0, answers_without_scan = 0, writes = 0;
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        RandomLife life(engine, resolver, kit::hash64(engine + resolver, seed));
+        RandomRun run(engine, resolver, kit::hash64(engine + resolver, seed));
         for (int step = 0; step < 1500; ++step) {
-            life.step();
+            run.step();
             ASSERT_FALSE(HasFailure()) << "seed " << seed << ", step " << step;
         }
-        answers += life.answers;
-        answers_without_scan += life.answers_without_scan;
-        writes += life.writes;
+        answers += run.answers;
+        answers_without_scan += run.answers_without_scan;
+        writes += run.writes;
     }
     RecordProperty("answers", kit::text(answers_without_scan, " of ", answers, " without a scan"));
     EXPECT_GT(writes, 3 * answers);

@@ -1,4 +1,4 @@
-// Repair jobs of operators: what they report when the ring, a table or the operator changes meanwhile.
+// What an operator's repair job reports if the ring changes, its table is dropped or it is cancelled.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -10,7 +10,7 @@ port::AdminRequest in_time(TestNode& stage, port::AdminCall call) {
     return {std::move(call), stage.now.steady + seconds(10)};
 }
 
-TEST(ExchangeOrders, AnOrderGoesOnThoughTheEpochChangesMeanwhile) {
+TEST(RepairJob, AJobContinuesAcrossAChangeOfTheEpoch) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, "key " + std::to_string(i), "value", all).ok());
@@ -50,7 +50,7 @@ node::AdminJob ended_by(TestCluster& cluster, port::AdminCall end) {
     return {};
 }
 
-TEST(ExchangeOrders, ACancelledOrderTellsWhatItLeft) {
+TEST(RepairJob, ACancelledJobReportsHowFarItGot) {
     TestCluster cluster(3);
     const node::AdminJob job = ended_by(cluster, port::CancelJob{});
     EXPECT_EQ(job.state, node::AdminJob::State::cancelled);
@@ -58,14 +58,14 @@ TEST(ExchangeOrders, ACancelledOrderTellsWhatItLeft) {
     EXPECT_GT(job.repair.partitions, 1u);
 }
 
-TEST(ExchangeOrders, AnOrderOfATableThatIsDroppedSaysSo) {
+TEST(RepairJob, AJobReportsThatItsTableWasDropped) {
     TestCluster cluster(3);
     const node::AdminJob job = ended_by(cluster, port::DropTable{"extra"});
     EXPECT_NE(job.repair.problem.find("the table has been dropped"), std::string::npos) << job.repair.problem;
 }
 
-/// Many partitions are compared together, and counted each for itself.
-TEST(ExchangeOrders, AVerifyOfManyTablesAsksLittleAndCountsEachPartition) {
+/// Many partitions share a round, but the report counts each of them.
+TEST(RepairJob, ADryRunOfManyTablesSendsFewRequestsAndCountsEachPartition) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);
     constexpr int tables = 40;

@@ -1,4 +1,4 @@
-// A tombstone may be purged only after all owners were proven to hold it, and no member can bring anything older.
+// A tombstone may be purged only once all owners are verified to hold it and no member can supply an older version.
 #include <gtest/gtest.h>
 
 #include "tables/hybrid_clock.h"
@@ -35,7 +35,7 @@ bool holds_anything(TestCluster& cluster, std::uint32_t node, View key) {
     return cluster.at(node).engine->get(EntryKey{kit::hash64(key), first_table, key})->state == Found::State::present;
 }
 
-TEST(SafeDeletes, ATombstoneMayGoOnAllOwnersOnceAllWereProvenToHoldIt) {
+TEST(SafeDeletes, ATombstoneMayBePurgedOnceAllOwnersAreVerifiedToHoldIt) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -73,7 +73,7 @@ TEST(SafeDeletes, ATombstoneFromAClockThatIsHoursSlowIsNotCoveredByEarlierPermit
     EXPECT_FALSE(may_forget(cluster, 2, "key", tables::latest_of(reading)));
 }
 
-TEST(SafeDeletes, TablesThatComeMeanwhileKeepNoneOfThem) {
+TEST(SafeDeletes, CreatingTablesDoesNotDelayAPurge) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -88,7 +88,7 @@ TEST(SafeDeletes, TablesThatComeMeanwhileKeepNoneOfThem) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-TEST(SafeDeletes, EveryOwnerTellsHowManyWait) {
+TEST(SafeDeletes, EveryOwnerReportsTheWaitingTombstones) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -101,7 +101,7 @@ TEST(SafeDeletes, EveryOwnerTellsHowManyWait) {
 }
 
 /// By then the tombstones wait only for the grace period. The node that led the rounds meanwhile no longer does.
-TEST(SafeDeletes, NobodyTellsOfWaitingForAnOwnerThatIsBack) {
+TEST(SafeDeletes, NoNodeReportsWaitingForAnOwnerThatIsBack) {
     ClusterOptions cast = prompt();
     cast.limits.tombstone_grace = seconds(600);
     TestCluster cluster(cast);
@@ -119,7 +119,7 @@ TEST(SafeDeletes, NobodyTellsOfWaitingForAnOwnerThatIsBack) {
     }
 }
 
-TEST(SafeDeletes, APermitOfWhoOwnsNothingThereIsNotBelieved) {
+TEST(SafeDeletes, APurgePermitFromANonOwnerIsIgnored) {
     for (const std::uint32_t liar : {4u, 2u}) {
         ClusterOptions cast = prompt(4);
         cast.limits.convergence_target = seconds(3600);  // no rounds of the nodes themselves
@@ -137,8 +137,8 @@ TEST(SafeDeletes, APermitOfWhoOwnsNothingThereIsNotBelieved) {
     }
 }
 
-/// The tombstone must stay on the other owners while one that is away holds what it covers.
-TEST(SafeDeletes, NothingComesBackFromAnOwnerThatWasAwayForLong) {
+/// The other owners must keep the tombstone while an unreachable owner still holds the deleted value.
+TEST(SafeDeletes, ADeletedValueDoesNotReappearAfterALongOutageOfAnOwner) {
     ClusterOptions cast = prompt();
     cast.limits.hint_bytes = 0;
     TestCluster cluster(cast);
@@ -155,8 +155,8 @@ TEST(SafeDeletes, NothingComesBackFromAnOwnerThatWasAwayForLong) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-/// A stand-in may hold an older copy.
-TEST(SafeDeletes, AMemberThatOwnsNothingThereBlocksThemWhileItIsAway) {
+/// A fallback node may hold an older copy.
+TEST(SafeDeletes, ANonOwnerThatIsDownBlocksThePurge) {
     TestCluster cluster(prompt(4));
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     cluster.lose({4});
@@ -169,7 +169,7 @@ TEST(SafeDeletes, AMemberThatOwnsNothingThereBlocksThemWhileItIsAway) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-TEST(SafeDeletes, AHintThatIsKeptForAnybodyBlocksThem) {
+TEST(SafeDeletes, AnyUndeliveredHintBlocksThePurge) {
     TestCluster cluster(prompt(5));
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value", Consistency{Level::all, 0}).ok());
@@ -177,7 +177,7 @@ TEST(SafeDeletes, AHintThatIsKeptForAnybodyBlocksThem) {
     for (std::uint32_t node : {4u, 5u})
         if (!cluster.at(node).node->facts().hints.empty()) keeper = node;
     ASSERT_NE(keeper, 0u) << "a stand-in keeps the write for node 3";
-    // Node 3 comes back, but the stand-in alone does not reach it.
+    // Node 3 comes back, but the fallback node cannot reach it.
     cluster.isolate(3, false);
     cluster.silence(3, keeper);
     cluster.tell(3, PeerState::alive);
@@ -189,12 +189,12 @@ TEST(SafeDeletes, AHintThatIsKeptForAnybodyBlocksThem) {
     cluster.isolate(3, false);
     cluster.run(seconds(30));
     EXPECT_EQ(held(cluster, 3, "key"), "(none)");
-    // The other copy on the stand-in is gone, too, since it has no hints left to deliver.
+    // The fallback node has dropped its copy too, because it has no hints left to deliver.
     EXPECT_FALSE(holds_anything(cluster, keeper, "key"));
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-TEST(SafeDeletes, AKeyThatIsWrittenAnewAfterItsDeleteStays) {
+TEST(SafeDeletes, AKeyThatIsWrittenAgainAfterItsDeleteSurvivesThePurge) {
     ClusterOptions cast = prompt();
     cast.limits.hint_bytes = 0;
     TestCluster cluster(cast);
@@ -210,7 +210,7 @@ TEST(SafeDeletes, AKeyThatIsWrittenAnewAfterItsDeleteStays) {
 }
 
 /// A node reports its clock in a proof, and the clock is set back: later writes must not be older than the permit.
-TEST(SafeDeletes, AClockThatIsSetBackALittleDatesNoWriteBeforeAProof) {
+TEST(SafeDeletes, AClockThatIsSetBackDatesNoWriteBeforeThePermit) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -263,8 +263,8 @@ TEST(SurveyedDeletes, NoSurveyRunsWithoutTombstones) {
     EXPECT_EQ(cluster.said("clear_request"), 0u);
 }
 
-/// Its clock is ahead, so the time at which it was last found clear looks later than the tombstone.
-TEST(SurveyedDeletes, AMemberThatIsDownHoldsThemBackWhateverItsClockShowed) {
+/// The member's clock is ahead, so the time at which it was last found clear looks later than the tombstone.
+TEST(SurveyedDeletes, AMemberThatIsDownBlocksThePurgeWhateverItsClockShowed) {
     TestCluster cluster(surveyed());
     cluster.at(5).now.wall = cluster.at(5).now.wall + seconds(50);
     ASSERT_TRUE(remove(cluster, 1, "earlier key").ok());
@@ -279,7 +279,7 @@ TEST(SurveyedDeletes, AMemberThatIsDownHoldsThemBackWhateverItsClockShowed) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-TEST(SurveyedDeletes, AMemberWithHintsHoldsThemBack) {
+TEST(SurveyedDeletes, AMemberWithHintsBlocksThePurge) {
     TestCluster cluster(surveyed());
     cluster.lose({3});
     cluster.put(1, "other key", "value");

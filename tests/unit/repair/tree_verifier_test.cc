@@ -38,7 +38,7 @@ protected:
         return cluster->at(2).engine->get({kit::hash64(name), table, name})->state == Found::State::present;
     }
     std::int64_t count(const std::string& name) { return cluster->at(2).host->meter().value("repair_" + name); }
-    /// Returns how much a counter of node 2 grows in some time.
+    /// Returns how much a counter of node 2 grows during `time`.
     std::int64_t growth(const std::string& name, Duration time) {
         const std::int64_t before = count(name);
         cluster->run(time);

@@ -34,7 +34,7 @@ TEST(WriteTracking, ABatchIsLookedUpWhenItIsLargeOrOld) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, AWriteBeyondTheKeysOfABatchMakesOnlyItsBucketStale) {
+TEST(WriteTracking, AWriteBeyondTheKeyLimitOfABatchMakesOnlyItsBucketStale) {
     HashedStore store(StoreOptions{.waiting_most = 3});
     fill_and_hash(store);
     for (Token token = 0; token < 3; ++token) store.put(token << 60, "tracked");
@@ -44,7 +44,7 @@ TEST(WriteTracking, AWriteBeyondTheKeysOfABatchMakesOnlyItsBucketStale) {
     EXPECT_EQ(store.expect_true(upper_half), 1);
 }
 
-TEST(WriteTracking, AWriteBeyondTheBytesOfABatchMakesOnlyItsBucketStale) {
+TEST(WriteTracking, AWriteBeyondTheByteLimitOfABatchMakesOnlyItsBucketStale) {
     HashedStore store;
     fill_and_hash(store);
     const Bytes entry = store.held({0, summed_table, HashedStore::key_at(0)});

@@ -35,7 +35,7 @@ Result<bool> BucketScan::step(const Snapshot& snapshot, const Joiner& joiner, st
             found_.through = at.token - 1;
             return true;
         }
-        if (auto taken = take(joiner, at, (*cursor)->entry()); !taken) return taken.error();
+        if (auto added = add_entry(joiner, at, (*cursor)->entry()); !added) return added.error();
         if (bytes_ - began < budget_bytes) continue;
         range_.resume = true;
         range_.after_token = at.token;
@@ -44,7 +44,7 @@ Result<bool> BucketScan::step(const Snapshot& snapshot, const Joiner& joiner, st
     }
 }
 
-Result<void> BucketScan::take(const Joiner& joiner, const EntryKey& key, View entry) {
+Result<void> BucketScan::add_entry(const Joiner& joiner, const EntryKey& key, View entry) {
     bytes_ += entry_charge_bytes + key.key.size() + entry.size();
     const auto timeline = timeline_of(joiner, key.table, key.key, entry);
     if (!timeline) return timeline.error();

@@ -15,7 +15,7 @@
 
 namespace ashlar::repair {
 
-/// Counts the keys that have a value. The default is more than any token has.
+/// The size of a token, counting only keys that have a value. The default exceeds the size of any real token.
 struct TokenSize {
     std::uint32_t keys = ~std::uint32_t{0};
     std::uint64_t bytes = ~std::uint64_t{0};
@@ -33,9 +33,11 @@ struct TokenTransition {
 struct ScannedBucket {
     std::vector<TokenContent> tokens;  ///< sorted, and without the tokens that hold nothing
     Token through = 0;                 ///< the scan is complete up to here
-    /// The latest expiry and purge that the scan has included, also of entries that it has left out.
+    /// The latest expiry and the latest purge that the scan has applied, including those that removed an entry
+    /// altogether.
     WallTime expired = before_all, purged = before_all;
-    /// The transitions to come, by token. TokenContent has the time of those that were too many to be listed.
+    /// The future transitions, sorted by token. If there were too many to list, TokenContent has the time of the next
+    /// one.
     std::vector<TokenTransition> transitions = {};
     bool lists_all_transitions = false;
     std::vector<LargeToken> large = {};  ///< the tokens that reach `large_from` in keys or bytes
@@ -53,14 +55,14 @@ public:
     std::uint64_t bytes() const { return bytes_; }
 
 private:
-    Result<void> take(const Joiner& joiner, const EntryKey& key, View entry);
+    Result<void> add_entry(const Joiner& joiner, const EntryKey& key, View entry);
     void note_size(const EntryKey& key, std::size_t entry_bytes);
 
     ScanRange range_;
     Keep keep_;
     std::size_t most_;
     TokenSize large_from_;
-    TokenSize size_;  ///< of the last token so far
+    TokenSize size_;  ///< The size so far of the token being scanned.
     ScannedBucket found_;
     std::uint64_t bytes_ = 0;
 };

@@ -1,17 +1,16 @@
-// The hash tree of one table: remembers the hashes of token ranges, so that they need not be read again.
+// The Merkle tree of one table, which remembers the hashes of token ranges so that they need not be read again.
 //
-// Buckets divide the token space at fixed borders: a bucket is the whole space, or a quarter of a bucket that had too
-// many keys, or keys of several partitions. So the tree knows the hash of each partition.
-// The borders do not depend on ownership: after a change of the ring only buckets that no longer lie in one
-// partition are scanned. Replicas may have split their buckets differently. They compare ranges, and the hash of a
-// range does not depend on the buckets.
+// Buckets divide the token space at fixed boundaries. A bucket is either the whole space, or a quarter of a bucket that
+// had too many keys or keys of several partitions, so the tree knows the hash of each partition. The boundaries do not
+// depend on ownership, and after a ring change only buckets that now span partitions are scanned. Replicas may have
+// split their buckets differently, because they compare ranges, whose hashes do not depend on the buckets.
 //
 // A bucket is either known or stale. A scan makes it known (begin(), then learn()), and from then on its hash follows
 // the writes (update()) and the passage of time (advance()). It becomes stale again when it has to be split, when
 // something has changed in a way that was not tracked (mark()), or after a number of writes that is about as large as
 // the bucket. The last rule costs about one read entry per write. It keeps bulk loads from being tracked key by key.
 //
-// A bucket takes 96 bytes, and the inner nodes a third of that. Loop only. Nothing here fails.
+// A bucket takes 96 bytes, and the inner nodes add a third to that. No operation can fail. Event loop only.
 //
 // Source: G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007, section 4.7 (Merkle trees
 // per key range); the fixed borders and the commutative hash are ours, for rings that change.
@@ -33,18 +32,18 @@ namespace ashlar::repair {
 
 class BucketTree {
 public:
-    /// A bucket with more than `full` keys is split in four. Four neighbours with less than a quarter of `full` between
-    /// them are merged again. `full`: at least 4.
+    /// A bucket with more than `full` keys is split in four, and four siblings with fewer than `full` / 4 keys in total
+    /// are merged again. `full` must be at least 4.
     explicit BucketTree(std::uint32_t full = 2000) : full_(full), nodes_(1) {}
 
     /// A bucket with this many keys may hold a large key group. It is scanned more often, which measures the group.
     void watch_from(std::uint32_t keys) { watched_ = keys; }
-    /// How many expiries, and how many purges, a bucket remembers from now on. At least 1.
+    /// Sets how many expiries, and how many purges, a bucket remembers. The capacity must be at least 1.
     void limit_transitions(std::size_t capacity) { capacity_ = capacity; }
 
     /// The first tokens of all partitions, ascending.
     using Partitions = std::shared_ptr<const std::vector<Token>>;
-    /// From now on a bucket with keys lies in one of these, as soon as it has been scanned.
+    /// Sets the partitions. A bucket that has keys and spans several of them is split when it is next scanned.
     void divide(Partitions partitions) { partitions_ = std::move(partitions); }
     /// Whether these tokens belong to several partitions.
     bool is_divided(const TokenRange& tokens) const;
@@ -63,10 +62,10 @@ public:
     /// Anything in this range may have changed.
     void mark_range(const TokenRange& range);
 
-    /// The first part of a range that has one answer.
+    /// The longest prefix of a range that a single tree node covers.
     struct Step {
-        TokenRange tokens;   ///< begins where the range does, ends within it
-        bool known = false;  ///< `content` is valid; else the tokens must be scanned
+        TokenRange tokens;   ///< The prefix.
+        bool known = false;  ///< If this is false, `content` is invalid and the tokens must be scanned.
         Content content;
     };
     Step first_of(const TokenRange& range, const Keep& keep) const;
@@ -75,18 +74,19 @@ public:
     /// The whole bucket that holds a token.
     Step bucket_of(Token token, const Keep& keep) const;
 
-    /// A scan of these tokens begins now; returns the number to pass to learn().
+    /// Notes that a scan of these tokens is beginning, and returns the number to pass to learn().
     std::uint32_t begin(const TokenRange& tokens);
-    /// Takes the result of that scan. The buckets that lie within the tokens become known, unless they were marked
-    /// during the scan. Even then the result shows whether they must be split. A scan that ends before its bucket does
-    /// is useful only if it found more than `full` keys. With `finer`, a bucket that is not nearly empty is split in
-    /// any case, because another replica asks for its parts.
+    /// Stores the result of a scan. The buckets within the tokens become known, unless they were marked during the
+    /// scan, in which case the result still shows whether they must be split. A scan that ends before its bucket does
+    /// is useful only if it found more than `full` keys. With `finer`, any bucket that is not nearly empty is split,
+    /// because another replica is asking for its parts.
     void learn(const TokenRange& tokens, std::uint32_t begun, const ScannedBucket& found, bool finer = false);
 
-    /// Divides the range along the buckets into at most `most` (at least 4) ranges; only itself if it is in one bucket.
+    /// Splits a range along bucket boundaries into at most `most` ranges, where `most` is at least 4. A range within
+    /// one bucket is returned whole.
     std::vector<TokenRange> cut(const TokenRange& range, std::size_t most) const;
 
-    /// About how many keys are in a range. A stale bucket counts with the keys that it had when it was last known.
+    /// Estimates the number of keys in a range. A stale bucket counts with the keys that it had when it was last known.
     std::uint64_t keys_about(const TokenRange& range) const { return keys_about(Place{0, whole_circle}, range); }
 
     /// What the entries of some ranges count towards a quota.
@@ -109,8 +109,8 @@ public:
         TokenRange tokens;
         Content content;
     };
-    /// Appends the known buckets that have changed since they were last taken, in order. It visits at most `most`
-    /// changed buckets, which it counts down, and returns whether those were all.
+    /// Appends, in order, the known buckets that have changed since this function last returned them. It visits at most
+    /// `most` changed buckets, decrements `most` for each, and returns whether none are left.
     bool take_changed(std::size_t& most, std::vector<Bucket>& out) {
         return take_changed(Place{0, whole_circle}, most, out);
     }
@@ -120,11 +120,12 @@ public:
 
 private:
     struct Node {
-        Content content;                               ///< of a bucket, or of an inner node, if it is fresh
-        std::unique_ptr<TransitionQueue> transitions;  ///< of a bucket, if it has had any since its scan
-        std::uint32_t quarters = 0;                    ///< the first of its four children; 0: this is a bucket
-        std::uint32_t scan = 0;         ///< of a bucket: the newest scan begun since the last mark; 0: none
-        std::uint32_t writes_left = 0;  ///< of a bucket: until it becomes stale
+        Content content;  ///< Valid only while `fresh` is set.
+        /// The bucket's future expiries and purges, if it has had any since its scan.
+        std::unique_ptr<TransitionQueue> transitions;
+        std::uint32_t quarters = 0;     ///< The index of the first of four children, or 0 for a bucket.
+        std::uint32_t scan = 0;         ///< The newest scan of the bucket since its last mark, or 0.
+        std::uint32_t writes_left = 0;  ///< The bucket becomes stale after this many more writes.
         bool fresh = false;
         bool has_changed = true;  ///< This bucket, or one below this node, is yet to be seen by take_changed().
     };
@@ -159,7 +160,7 @@ private:
     void advance(const Place& place, const TokenRange& range, const Keep& keep);
     void cut_in_four(const Place& place);
     void make_one(std::uint32_t node);
-    /// Whether a bucket with so many keys must be split.
+    /// Whether a bucket with this many keys must be split.
     bool is_too_large(const TokenRange& tokens, std::uint64_t keys) const {
         return tokens.first != tokens.last && (keys > full_ || (keys != 0 && is_divided(tokens)));
     }
@@ -172,10 +173,10 @@ private:
     std::uint32_t full_;
     std::uint32_t watched_ = ~std::uint32_t{0};
     std::size_t capacity_ = 16;
-    Partitions partitions_;  ///< none: one for all tokens
+    Partitions partitions_;  ///< If this is null, all tokens form one partition.
     std::uint32_t scans_ = 0;
-    std::vector<Node> nodes_;           ///< the first covers the whole table
-    std::vector<std::uint32_t> spare_;  ///< groups of four children that are free again
+    std::vector<Node> nodes_;           ///< The first element is the root.
+    std::vector<std::uint32_t> spare_;  ///< Groups of four children that are free again.
     std::size_t buckets_ = 1;
     std::uint64_t written_bytes_ = 0;
 };

@@ -1,4 +1,4 @@
-// How a BucketTree tells the size of a range.
+// How a BucketTree computes the size of a range.
 #include <algorithm>
 
 #include "repair/hash_tree/bucket_tree.h"

@@ -1,4 +1,4 @@
-// What a Merkle tree knows about a set of entries, and how that changes when values expire and tombstones are purged.
+// The summary that a Merkle tree keeps of a set of entries, and how expiries and purges change it.
 //
 // Plain values, usable on any thread.
 #pragma once
@@ -55,18 +55,18 @@ struct Transition {
 struct Content {
     SetHash sum;
     std::uint32_t keys = 0;
-    std::uint32_t tombstones = 0;    ///< keys that have only tombstones
-    WallTime expires = no_moment;    ///< no expiry that is still to come is earlier
-    WallTime forgotten = no_moment;  ///< no purge that is still to come is earlier
-    WallTime expired = before_all;   ///< the latest expiry that is included
-    WallTime purged = before_all;    ///< the latest purge that is included
-    std::uint64_t bytes = 0;         ///< what the entries count towards a quota (tables/table_usage.h)
+    std::uint32_t tombstones = 0;    ///< Keys that have only tombstones.
+    WallTime expires = no_moment;    ///< A lower bound on the time of the next expiry.
+    WallTime forgotten = no_moment;  ///< A lower bound on the time of the next purge.
+    WallTime expired = before_all;   ///< The latest expiry that is included.
+    WallTime purged = before_all;    ///< The latest purge that is included.
+    std::uint64_t bytes = 0;         ///< What the entries count towards a quota (tables/table_usage.h).
 
     bool has_due_transitions(const Keep& keep) const { return expires <= keep.now || forgotten < keep.forget_before; }
     bool holds(const Keep& keep) const {
         return !has_due_transitions(keep) && expired <= keep.now && purged < keep.forget_before;
     }
-    /// Whether it is valid for every clock reading and permit.
+    /// Whether the content is valid for every clock reading and purge permit.
     bool is_timeless() const {
         return expires == no_moment && forgotten == no_moment && expired == before_all && purged == before_all;
     }

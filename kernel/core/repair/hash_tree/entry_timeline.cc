@@ -8,7 +8,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// The content of an entry that was settled as of `now`.
+/// Returns the content of an entry that Joiner::settle has compacted as of `now`.
 Content content_of(View key, View settled, WallTime now) {
     Content content;
     if (settled.empty()) return content;
@@ -25,7 +25,7 @@ Content content_of(View key, View settled, WallTime now) {
         content.bytes = key.size() + tables::counted_bytes(serial->value);
         return content;
     }
-    WallTime newest{0};  // The entry is purged as a whole, when its newest tombstone may be.
+    WallTime newest{0};  // The entry is purged as a whole, once its newest tombstone can be purged.
     kit::EntryWalk walk(kit::without_records(settled));
     for (kit::StoredVersion version; walk.next(version);) {
         if (version.kind == VersionKind::value) content.bytes += tables::counted_bytes(version.value);

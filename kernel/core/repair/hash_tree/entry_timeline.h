@@ -1,8 +1,8 @@
 // What one entry contributes to a Merkle tree, now and at any later time.
 //
-// An entry is hashed in the form that Joiner::settle gives it, so that replicas have the same hash even if their
-// engines expire values and purge tombstones at different times. That form changes at moments that the entry itself
-// tells, so all of its future hashes can be computed when it is read once. Usable on any thread.
+// An entry is hashed in the compacted form that Joiner::settle gives it, so that replicas have the same hash even if
+// their engines expire values and purge tombstones at different times. The entry itself determines when that form
+// changes, so one read is enough to compute all of its future hashes. Usable on any thread.
 #pragma once
 
 #include <vector>
@@ -14,8 +14,8 @@ namespace ashlar::repair {
 
 /// A default timeline stands for a key without an entry.
 struct EntryTimeline {
-    Delta stored;                         ///< before any transition
-    std::vector<Transition> transitions;  ///< the expiries in ascending order, and then at most one purge
+    Delta stored;                         ///< The entry's contribution before any transition.
+    std::vector<Transition> transitions;  ///< The expiries in ascending order, and then at most one purge.
 };
 
 /// Fails if the entry is malformed.

@@ -8,7 +8,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// For the transitions of all buckets, unless there are so many buckets that each has the minimum.
+/// The memory for the transitions of all buckets. It is exceeded only if each bucket is down to its minimum.
 constexpr std::size_t transition_memory_bytes = 64 << 20;
 
 }  // namespace

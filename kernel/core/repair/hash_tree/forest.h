@@ -1,8 +1,8 @@
 // The Merkle trees of all tables of this node, and the writes that they do not include yet.
 //
-// A table gets its tree at the first request, with every bucket stale, unless a start has restored it. Writes
-// to a table without a tree are not tracked, and the node's own records (tables/hint_record.h) never have one. A write
-// that does not fit into the batch makes its bucket stale instead. RangeHashes moves the batches into the trees. Loop
+// A table gets its tree at the first request, with every bucket stale, unless a start has restored it. Writes to a
+// table without a tree are not tracked, and the node's own records (tables/hint_record.h) never have one. A write that
+// does not fit into the batch makes its bucket stale instead. RangeHashes moves the batches into the trees. Event loop
 // only.
 #pragma once
 
@@ -31,7 +31,7 @@ public:
 
     /// Call this before the engine applies the writes. It does no harm if the engine then rejects them.
     void track(std::span<const Write> batch, StorageEngine& engine);
-    /// Anything in a range may have changed (a block was discarded, a range was dropped); table {0}: in all tables.
+    /// Marks a range as stale, for example after a block was discarded. Table {0} stands for all tables.
     void mark_range(TableId table, const TokenRange& tokens);
 
     /// The number of tracked writes that are waiting for begin_update().
@@ -43,17 +43,17 @@ public:
     /// Takes the waiting writes, and returns those of their keys that lie in known buckets. Only one update may be in
     /// progress, and no scan may end before it does.
     std::shared_ptr<const WrittenKeys> begin_update();
-    /// Applies the changes of those keys.
+    /// Applies the changes of the keys that begin_update() returned.
     void end_update(const std::vector<std::optional<WrittenKeys::Change>>& changes);
-    /// Lets so many threads share the lookups of each further batch.
+    /// Sets how many threads share the lookups of each further batch.
     void plan_lookups(std::size_t threads) { lookup_threads_ = threads; }
 
     BucketTree& tree(TableId table);
-    /// The first tokens of all partitions of the ring, ascending (BucketTree::divide).
+    /// Passes the first tokens of all partitions, in ascending order, to every tree (BucketTree::divide).
     void divide(BucketTree::Partitions partitions);
     /// Names the tables with key groups, and the number of keys from which a group may be large.
     void watch(std::set<TableId> tables, std::uint32_t keys);
-    /// The table was dropped.
+    /// Removes the tree of a dropped table.
     void forget(TableId table) { trees_.erase(table); }
     std::size_t buckets() const;
     /// Divides the memory for expiries and purges among the present buckets. Call it from time to time.
@@ -65,8 +65,8 @@ public:
     SavedBuckets& saved() { return saved_; }
     /// Replaces the trees with the buckets of a saved file.
     void restore(SavedBuckets saved);
-    /// Returns some of the buckets that have changed since they were last taken, and that include all writes so far.
-    /// It visits at most `most` changed buckets, and sets `has_more` if there are others.
+    /// Returns buckets that have changed since this function last returned them, and that include all writes so far. It
+    /// visits at most `most` changed buckets, and sets `has_more` if there are others.
     std::vector<SavedBucket> take_changed(std::size_t most, bool& has_more);
     /// Makes take_changed() return every known bucket again.
     void note_all_changed();
@@ -83,7 +83,7 @@ private:
     std::size_t waiting_most_;
     std::set<TableId> watched_tables_;
     std::uint32_t watched_keys_ = 0;
-    std::size_t transitions_ = transitions_most;  ///< of each kind in a bucket
+    std::size_t transitions_ = transitions_most;  ///< The number of expiries, and of purges, that a bucket may queue.
     BucketTree::Partitions partitions_;
     std::map<TableId, BucketTree> trees_;
     SavedBuckets saved_;

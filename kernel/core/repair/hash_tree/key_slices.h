@@ -1,5 +1,5 @@
-// Slices of the keys of one token, by the first bits of their hash: what the hash tree is to tokens, for a group of
-// keys. They are not remembered, but summed when two replicas differ in the token.
+// Divides the keys of one token into *slices* by the first bits of their hash, so that replicas can narrow down a
+// difference within a key group. Slice hashes are not stored, but computed when two replicas differ in the token.
 #pragma once
 
 #include <memory>
@@ -12,15 +12,15 @@
 
 namespace ashlar::repair {
 
-/// `bits`: 1 to wire::slice_bits_max.
+/// `bits` must be between 1 and wire::slice_bits_max.
 inline std::uint32_t slice_of(View key, std::uint8_t bits) {
     return static_cast<std::uint32_t>(kit::hash64(key) >> (64 - bits));
 }
 bool is_among(View key, const wire::KeySlices& keys);
 
-/// Of what a peer has sent.
+/// Validates the slices that a peer has sent.
 Result<void> check_slices(const wire::KeySlices& keys);
-/// The same, and that their parts of so many bits are few enough for an answer.
+/// Validates a peer's request to split `within` into slices of `bits` bits, whose hashes must fit into one response.
 Result<void> check_slices(const wire::KeySlices& within, std::uint8_t bits);
 
 struct SliceRequest {
@@ -28,10 +28,10 @@ struct SliceRequest {
     Token token = 0;
     Keep keep;
     wire::KeySlices within;
-    std::uint8_t bits = 0;  ///< of the slices that are summed
+    std::uint8_t bits = 0;  ///< The number of bits of the slices that are hashed.
 };
 
-/// Reads the whole token from the disk: run it on the read queue. Entries count as in bucket_scan.h.
+/// Hashes the slices of a token, treating entries as BucketScan does. It reads the disk, so run it on the read queue.
 class SliceScan final : public Work {
 public:
     SliceScan(std::shared_ptr<const Snapshot> snapshot, const Joiner& joiner, SliceRequest request)
@@ -40,7 +40,7 @@ public:
     void run() noexcept override { outcome_ = walk(); }
     Result<void> finish() noexcept override { return outcome_; }
 
-    /// After finish(). Slices stand in the place of tokens: sorted, and without those that hold nothing.
+    /// The hashes of the non-empty slices, sorted and valid after finish(). Each `token` field holds a slice number.
     std::vector<TokenContent> sums;
 
 private:

@@ -1,7 +1,7 @@
-// The tokens with very many keys or bytes that hashing has met: groups of keys that grow too large.
+// Remembers the tokens in which scans have found very many keys or bytes, which reveal oversized key groups.
 //
 // The bucket of such a token is scanned again whenever a small share of its keys has been written (BucketTree), so the
-// sizes are nearly current. Loop only.
+// sizes are nearly current. Event loop only.
 #pragma once
 
 #include <map>
@@ -16,9 +16,10 @@ namespace ashlar::repair {
 
 class LargeTokens {
 public:
-    /// A scan has read all of these tokens.
+    /// Replaces the known large tokens in a range with those that a complete scan of it has found.
     void learn(TableId table, const TokenRange& tokens, const std::vector<LargeToken>& found);
-    /// The largest groups that this node owns, measured against `from`. Forgets the tokens that are none of them.
+    /// Returns the key groups of this node that exceed `from` the most. It also forgets tokens that are not in a
+    /// grouped table or that this node no longer serves.
     std::vector<wire::LargeGroup> groups(tables::Catalogue& catalogue, const TokenSize& from);
 
 private:

@@ -138,7 +138,7 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
         const BucketTree::Step step = tree.first_of(front.left, keep);
         if (!step.known) {
             const BucketTree::Step bucket = tree.bucket_of(front.left.first, keep);
-            if (bucket.known && bucket.content.keys == 0) {  // so is each of its parts
+            if (bucket.known && bucket.content.keys == 0) {  // Every part of an empty bucket is empty too.
                 pass(front, step.tokens.last);
                 continue;
             }
@@ -154,7 +154,7 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
                 next_piece(front);
                 continue;
             }
-            // Its partitions have permits of their own, so what this reads counts as if there were none.
+            // Each partition in the bucket has its own purge permit, so this scan applies none.
             if (front.wide && tree.is_divided(bucket.tokens)) {
                 next = Scan{bucket.tokens, Keep{keep.now, WallTime{0}}, true};
                 return false;

@@ -8,7 +8,7 @@
 //
 // If a stale bucket is larger than the requested range, only the requested part is scanned, until such parts have cost
 // as much as the whole bucket. A bucket with keys of several partitions is scanned whole, which splits it. If a scan
-// fails, so does the request, because an incomplete hash would prove something false. Loop only.
+// fails, so does the request, because an incomplete hash would prove something false. Event loop only.
 #pragma once
 
 #include <deque>
@@ -33,19 +33,20 @@ namespace ashlar::repair {
 struct HashRequest {
     TableId table;
     Keep keep;
-    bool by_token = false;  ///< the range is scanned even if the tree knows it
+    bool by_token = false;  ///< The range is scanned even if the tree knows it.
     std::vector<TokenRange> pieces;
-    std::vector<WallTime> permits{};           ///< one for each range instead of keep.forget_before; or none
-    std::size_t scans_most = ~std::size_t{0};  ///< what then is still unknown is reported as that
+    std::vector<WallTime> permits{};  ///< If not empty, each range uses its own permit instead of keep.forget_before.
+    std::size_t scans_most = ~std::size_t{0};  ///< Ranges that need more scans than this are reported as unknown.
 };
 struct HashReport {
-    std::vector<Content> pieces;       ///< one for each requested range
-    std::vector<std::size_t> unknown;  ///< indices of ranges that would have taken more scans than allowed
-    std::size_t scans = 0;             ///< that this request took
-    std::uint64_t scanned_bytes = 0;   ///< by those scans (BucketScan::bytes)
-    std::vector<TokenContent> tokens;  ///< by_token: sorted, at most tokens_max
-    Token through = 0;                 ///< by_token: complete up to here
-    std::optional<Content> expected;   ///< by_token: what the tree had for the range before the scan, if it knew
+    std::vector<Content> pieces;       ///< One for each requested range.
+    std::vector<std::size_t> unknown;  ///< Indices of ranges that would have taken more scans than allowed.
+    std::size_t scans = 0;             ///< The number of scans that this request needed.
+    std::uint64_t scanned_bytes = 0;   ///< The bytes that those scans read (BucketScan::bytes).
+    std::vector<TokenContent> tokens;  ///< With `by_token`, the content of at most tokens_max tokens, sorted.
+    Token through = 0;                 ///< With `by_token`, `tokens` is complete up to this token.
+    /// With `by_token`, the tree's content for the range before the scan, if it was known.
+    std::optional<Content> expected;
 };
 
 class RangeHashes {
@@ -62,15 +63,16 @@ public:
     RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works,
                 base::BackgroundPace& pace, Meter& meter, TokenSize large_from = {}, std::size_t lookup_threads = 1);
 
-    /// `then` gets the report later, or within the call if everything is known; overloaded: too many requests wait.
+    /// Calls `then` with the report, at once if no read is needed. It reports overloaded if too many requests are
+    /// waiting.
     void ask(const port::Turn& turn, HashRequest request, Then then);
     void pump(const port::Turn& turn);
     Instant due() const;
     /// While this is set, scans are not throttled for the sake of clients.
     void hurry(bool hurries) { hurries_ = hurries; }
-    /// Reads nothing more; waiting requests get no answer.
+    /// Stops all reading. Requests that are waiting get no response.
     void stop() { stopped_ = true; }
-    /// The largest groups of keys that scans have met, of those that reach `large_from`.
+    /// Returns the largest key groups that scans have found, among those that reach `large_from`.
     std::vector<wire::LargeGroup> large_groups(tables::Catalogue& catalogue) {
         return large_.groups(catalogue, large_from_);
     }
@@ -80,19 +82,19 @@ private:
         HashRequest request;
         Then then;
         HashReport report;
-        std::size_t piece = 0;     ///< the range being hashed
-        TokenRange left;           ///< what is left of it
-        bool wide = true;          ///< a stale bucket may be scanned whole, though only a part is requested
-        bool is_current = false;   ///< the tree includes the writes from before the request
-        bool is_advanced = false;  ///< the tree includes the transitions that are due in this range
+        std::size_t piece = 0;     ///< The range being hashed.
+        TokenRange left;           ///< The part of that range that has yet to be hashed.
+        bool wide = true;          ///< A stale bucket may be scanned whole, though only a part is requested.
+        bool is_current = false;   ///< The tree includes the writes from before the request.
+        bool is_advanced = false;  ///< The tree includes the transitions that are due in this range.
         Keep keep() const;
     };
     /// What to read next for the first request.
     struct Scan {
         TokenRange tokens;
         Keep keep;
-        bool divides = false;  ///< a bucket of several partitions: read for the tree alone
-        bool finer = false;    ///< a known bucket of which only a part is requested
+        bool divides = false;  ///< The bucket spans several partitions, and is scanned only to split it.
+        bool finer = false;    ///< A known bucket of which only a part is requested.
     };
     struct RunningScan {
         Scan wanted;
@@ -106,7 +108,7 @@ private:
     Instant scan_due() const { return hurries_ ? Instant{0} : scan_at_; }
     /// Moves the waiting writes into the trees, as of a snapshot that was taken just now.
     void update_trees(const port::Turn& turn, std::shared_ptr<const Snapshot> now);
-    /// Adds what is known. False: `next` must be scanned first.
+    /// Adds the hashes that the tree knows to the report. Returns false if `next` must be scanned first.
     bool advance(Waiting& front, Scan& next);
     void begin_scan(const port::Turn& turn, const Scan& next);
     void continue_scan(const port::Turn& turn);
@@ -117,7 +119,7 @@ private:
     /// Caches the tokens of a bucket that this scan has made known.
     void remember(TableId table, const Scan& done, const ScannedBucket& found);
     void scanned(Waiting& front, const Scan& done, const ScannedBucket& found);
-    /// The current range is complete up to `last`.
+    /// Notes that the current range has been hashed up to `last`.
     static void pass(Waiting& front, Token last);
     static void next_piece(Waiting& front);
     void answer(const port::Turn& turn, const Result<void>& outcome);
@@ -130,7 +132,7 @@ private:
     TokenSize large_from_;
     std::size_t lookup_threads_most_;
     LargeTokens large_;
-    /// In tokens: the cost of the last scan of the whole bucket, and of the scans of its parts since.
+    /// The cost, in tokens, of the last scan of a whole bucket and of the scans of its parts since then.
     struct Cost {
         std::size_t whole = 0;
         std::size_t parts = 0;
@@ -138,13 +140,14 @@ private:
     static constexpr std::size_t costs_most = 4096;
 
     RecentBuckets recent_;
-    std::map<std::pair<TableId, Token>, Cost> costs_;  ///< of buckets larger than the requested range, by first token
+    /// The costs of buckets that are larger than a requested range, by table and first token.
+    std::map<std::pair<TableId, Token>, Cost> costs_;
     std::deque<Waiting> waiting_;
     std::unique_ptr<RunningScan> scan_;
     base::Throttle throttle_;
-    Instant scan_at_{0};               ///< the next step of a scan must wait until then
-    Instant update_at_ = port::never;  ///< when the waiting writes have waited long enough
-    Instant full_batch_at_{0};         ///< until then a full batch keeps growing
+    Instant scan_at_{0};               ///< The next step of a scan must wait until then.
+    Instant update_at_ = port::never;  ///< When the waiting writes have waited long enough.
+    Instant full_batch_at_{0};         ///< Until then a full batch keeps growing.
     bool working_ = false;
     bool hurries_ = false;
     bool stopped_ = false;

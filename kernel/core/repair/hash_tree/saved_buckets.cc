@@ -76,7 +76,7 @@ void SavedBuckets::invalidate_file() {
     owed_.assign({DirtyMark{TableId{}, whole_circle}});
 }
 
-/// A bucket that the new one contains needs no mark yet, because every later mark of the new one overlaps it.
+/// A saved bucket inside the new one needs no dirty mark yet, because every later mark of the new bucket overlaps it.
 bool SavedBuckets::make_way(const SavedBucket& bucket) {
     const auto at = first_overlapping(bucket.table, bucket.tokens);
     if (!overlaps(at, bucket.table, bucket.tokens)) return buckets_.size() < buckets_most;

@@ -1,9 +1,9 @@
 // Remembers which Merkle tree buckets are in the file of saved trees, and invalidates them before their data changes.
 //
-// The file is never updated in place. Instead, the first change to a saved bucket is preceded by a dirty mark, which
-// is an ordinary write to the storage engine. Writes become durable in order, so no change survives a crash without its
+// The file is never updated in place. Instead, the first change to a saved bucket is preceded by a dirty mark, which is
+// an ordinary write to the storage engine. Writes become durable in order, so no change survives a crash without its
 // mark. Every bucket in the file is therefore either correct or overlapped by a mark with a later sequence number,
-// however old the bucket is, and saving needs no sync on the write path. Loop only.
+// however old the bucket is, and saving needs no sync on the write path. Event loop only.
 #pragma once
 
 #include <functional>
@@ -49,11 +49,11 @@ public:
     /// Lets the engine purge a mark that is no longer needed.
     void discard(const DirtyMark& mark) { obsolete_.push_back(mark); }
 
-    /// Returns whether a bucket with this content has yet to be saved. If so, it makes way for that bucket.
+    /// Returns whether this bucket has yet to be saved. If so, it invalidates a larger saved bucket that overlaps it.
     bool make_way(const SavedBucket& bucket);
     /// Adds a bucket in place of those that overlap it.
     void add(const SavedBucket& bucket);
-    /// Removes the buckets that a mark from the engine invalidates.
+    /// Removes the buckets that the mark invalidates, and returns whether there were any.
     void apply(const DirtyMark& mark) { erase(mark); }
 
     const Buckets& buckets() const { return buckets_; }

@@ -1,9 +1,9 @@
-// The hash of a set of entries: the sum, modulo 2^128, of the hashes of its members. So sets can be combined and taken
-// apart in any order, and the hash of a range is the sum of its buckets.
+// The hash of a set of entries is the sum of the entries' hashes, modulo 2^128. Entries can therefore be added and
+// removed in any order, and the hash of a range is the sum of the hashes of its buckets.
 //
-// Two different sets have the same hash by an accident of one in 2^128. That is no protection against malice, since
-// XXH3 has no secret. But a peer that lies gains nothing, since entries are only ever merged. The members are added,
-// not combined by exclusive or, so that an entry counted twice shows. Plain value, any thread.
+// Two different sets collide with a probability of one in 2^128. XXH3 is not keyed, so this does not protect against an
+// attacker, but a false hash cannot replace data, because entries are only ever merged. The hashes are added rather
+// than combined by exclusive or, so that counting an entry twice changes the result. Usable on any thread.
 //
 // Source: M. Bellare and D. Micciancio, "A New Paradigm for Collision-free Hashing: Incrementality at Reduced Cost",
 // EUROCRYPT 1997, section 5 (AdHash).
@@ -35,8 +35,8 @@ struct SetHash {
     bool operator==(const SetHash&) const = default;
 };
 
-/// The hash of one entry, in the form on which all replicas agree (Joiner::settle as of one moment). The token follows
-/// from the key, and each table has its own hashes.
+/// Hashes one entry in its compacted form, on which all replicas agree (Joiner::settle with the same time and permit).
+/// The token and the table are left out, because the key determines the token and each table has its own tree.
 inline SetHash hash_of(View key, View settled) {
     const kit::Hash128 hash = kit::checksum128(settled, kit::hash64(key));
     return SetHash{hash.low, hash.high};

@@ -4,7 +4,7 @@
 // The queue is bounded. When it is full, it drops its latest transitions and remembers their time as its horizon. The
 // bucket must be scanned again once the horizon has passed, so a scan is needed at most once per `capacity`
 // transitions. Each transition of the bucket is in one of three states, according to its time: it is included in the
-// bucket's content, queued, or beyond the horizon. Loop only.
+// bucket's content, queued, or beyond the horizon. Event loop only.
 #pragma once
 
 #include <array>

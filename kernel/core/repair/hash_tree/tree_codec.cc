@@ -39,7 +39,7 @@ void put_bucket(kit::Writer& out, const SavedBucket& bucket) {
         if ((stored >> i & 1) != 0) out.i64((content.*bucket_times[i]).us);
 }
 
-std::optional<SavedBucket> take_bucket(kit::Reader& in) {
+std::optional<SavedBucket> read_bucket(kit::Reader& in) {
     SavedBucket bucket;
     Content& content = bucket.content;
     const std::uint64_t table = in.varint();
@@ -120,7 +120,7 @@ Result<SavedTrees> read_trees(View bytes) {
         kit::Reader fields(body);
         trees.written = WallTime{fields.i64()};
         while (!fields.done()) {
-            const auto bucket = take_bucket(fields);
+            const auto bucket = read_bucket(fields);
             if (!bucket) return damaged;
             trees.as_of = std::max(trees.as_of, bucket->as_of);
             trees.buckets.add(*bucket);

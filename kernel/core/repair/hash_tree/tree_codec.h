@@ -14,7 +14,7 @@
 
 namespace ashlar::repair {
 
-/// Says whose buckets a file holds, and how they were computed.
+/// Identifies the node whose buckets a file holds, and how they were computed.
 struct TreeHeader {
     NodeId node;
     std::uint32_t life = 0;     ///< Only the run in this incarnation is known to have written the file's dirty marks.
@@ -27,7 +27,7 @@ struct TreeHeader {
 struct SavedTrees {
     TreeHeader header;
     SavedBuckets buckets;
-    Sequence as_of = 0;   ///< The highest of any bucket in the file.
+    Sequence as_of = 0;   ///< The highest SavedBucket::as_of in the file.
     WallTime written{0};  ///< The time of the last chunk.
 };
 

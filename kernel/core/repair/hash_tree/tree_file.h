@@ -1,8 +1,8 @@
 // The file `trees` beside the node metadata, which holds the saved buckets of the Merkle trees.
 //
-// The file is a cache. If it cannot be read or written, the node scans its data instead. But a file that a start has
-// not loaded would get no dirty marks (saved_buckets.h), so it is removed, and the start fails if that is impossible.
-// All methods but take() block, and only one may run at a time.
+// The file is a cache, and if it cannot be read or written, the node scans its data instead. A file that was not loaded
+// at startup would get no dirty marks (saved_buckets.h), so it must be removed, or else the start fails. All methods
+// except take() block, and only one may run at a time.
 #pragma once
 
 #include <memory>

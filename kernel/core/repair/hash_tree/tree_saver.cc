@@ -47,7 +47,7 @@ bool TreeSaver::collect() {
     std::vector<SavedBucket> changed;
     if (saved.prepare({}, engine_)) changed = forest_.take_changed(buckets_per_step, has_more);
     std::erase_if(changed, [&saved](const SavedBucket& bucket) { return !saved.make_way(bucket); });
-    // The marks of the buckets that these replace must be durable before these are.
+    // The dirty marks of the replaced buckets must be durable before the new buckets are.
     if (!changed.empty() && !saved.prepare({}, engine_)) {
         forest_.note_all_changed();
         changed.clear();

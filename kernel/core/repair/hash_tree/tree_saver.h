@@ -2,7 +2,7 @@
 //
 // A save collects the changed buckets in small steps, waits until the engine has synced the writes that they include,
 // and appends them to the file. After a start, and when most of the file is obsolete, all buckets are written to a new
-// one instead. Otherwise a node whose trees do not change writes nothing. Loop only.
+// one instead. Otherwise a node whose trees do not change writes nothing. Event loop only.
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ namespace ashlar::repair {
 
 class TreeSaver {
 public:
-    /// A stop saves for about this long. What is left is scanned after the next start.
+    /// A stopping node saves for about this long. The remaining buckets are scanned after the next start.
     static constexpr Duration patience = seconds(1);
 
     /// Without a file, nothing is saved.

@@ -25,10 +25,10 @@ Result<void> WriteTrackingEngine::retire(const Retirement& retirement) noexcept 
     // A purge changes no hash, because whether a tombstone counts depends on the permit alone (BucketTree).
     if (!retirement.whole) return engine_.retire(retirement);
     forest_.saved().invalidate(retirement.table, retirement.tokens);
-    // This must work on a full disk too. The mark is then written before the next write.
+    // Dropping a range must also work on a full disk, in which case the dirty mark is written before the next write.
     (void)forest_.saved().prepare({}, engine_);
     if (auto retired = engine_.retire(retirement); !retired) return retired;
-    // For a dropped table, no tree is the same as one that is all stale.
+    // A dropped table needs no tree, because a missing tree is equivalent to one that is entirely stale.
     if (retirement.tokens == whole_circle)
         forest_.forget(retirement.table);
     else

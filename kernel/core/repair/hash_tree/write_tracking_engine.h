@@ -1,5 +1,5 @@
-// The storage engine as the modules of a node see it. Whatever they write or drop is reported to the Merkle trees, and
-// whatever they write is also reported to the change feeds and watches.
+// The storage engine as the modules of a node see it. It reports every write and every dropped range to the Merkle
+// trees, and every write to the change feeds and watches.
 //
 // All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
 // a copy of its key, and the first write to a saved bucket also a dirty mark. Loop only, like the engine.

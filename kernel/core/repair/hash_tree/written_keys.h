@@ -25,7 +25,7 @@ public:
     struct Key {
         Token token = 0;
         TableId table;
-        std::uint32_t offset = 0, length = 0;  ///< of the key's bytes within the batch
+        std::uint32_t offset = 0, length = 0;  ///< The position of the key's bytes within the batch.
     };
     struct Change {
         EntryTimeline before, after;

@@ -12,21 +12,22 @@ namespace {
 
 /// How often to check which nodes are up and whether a round is due.
 constexpr Duration look_pause = seconds(1);
-/// While clients wait too long, the rounds of all partitions still begin within this time if data is known to be
-/// missing.
+/// If data is known to be missing, the rounds of all partitions begin within this time, even while client latency is
+/// high.
 constexpr Duration haste_span = seconds(20);
-/// Rounds in progress: while one waits for a peer, another can run. More of them if data is known to be missing, the
-/// fewer the longer clients of any member wait: they share syncs, and each holds a page of entries at most.
+/// The limits on concurrent rounds, so that one can run while another waits for a peer. Priority repairs may run more,
+/// unless client latency is high on some member, because they share syncs and each holds at most one page of entries.
 constexpr std::size_t rounds_most = 2, priority_rounds_most = 16;
-/// The first owner compares partitions that are about to change owners. What is not proven to this node after this time
-/// it compares itself: the result may have been lost.
+/// The first owner compares joint partitions. Another owner that has no result after this time compares them itself,
+/// because the message with the result may have been lost.
 constexpr Duration joint_patience = seconds(3);
-/// So many comparisons may begin in half an interval, even if few are due: what differs is repaired soon.
+/// At least this many comparisons may begin in half an interval, so that a difference is repaired soon even if the node
+/// leads few groups.
 constexpr std::size_t led_least = 64;
-/// Repair jobs of more partitions compare several in a round.
+/// A repair job with more partitions than this compares several of them in each round.
 constexpr std::size_t single_jobs_most = 256;
 
-/// "06:05", of a minute of the day.
+/// Formats a minute of the day, as in "06:05".
 std::string clock_text(std::uint16_t minute) {
     const int hours = minute / 60, rest = minute % 60;
     return kit::text(hours / 10, hours % 10, ":", rest / 10, rest % 10);
@@ -68,9 +69,9 @@ Duration AntiEntropy::interval() const {
     return Duration{std::max<std::int64_t>(tools_.limits.convergence_target.us / 3, 1)};
 }
 
-bool AntiEntropy::is_first(const Comparison& age, View datacentre) const {
+bool AntiEntropy::is_first(const Comparison& state, View datacentre) const {
     const Ring& ring = this->ring();
-    for (const NodeId owner : age.owners) {
+    for (const NodeId owner : state.owners) {
         if (owner == tools_.members.self().node) return true;
         const Member* member = ring.member(owner);
         if (!datacentre.empty() && member != nullptr && member->datacentre != datacentre) continue;
@@ -79,23 +80,23 @@ bool AntiEntropy::is_first(const Comparison& age, View datacentre) const {
     return false;
 }
 
-bool AntiEntropy::has_others(const Comparison& age, View datacentre) const {
-    return std::ranges::any_of(age.owners, [&](NodeId owner) {
+bool AntiEntropy::has_others(const Comparison& state, View datacentre) const {
+    return std::ranges::any_of(state.owners, [&](NodeId owner) {
         const Member* member = ring().member(owner);
         return owner != tools_.members.self().node &&
                (datacentre.empty() || (member != nullptr && member->datacentre == datacentre));
     });
 }
 
-/// The first owner that is up leads the rounds. If its rounds prove nothing for long, the next owner takes over, and so
-/// on. An owner that takes over begins one round in the time that it has waited, so several of them cause no storm.
-bool AntiEntropy::leads(const Comparison& age, Instant now) const {
+/// The first owner that is up leads the rounds. If its rounds keep failing, the next owner takes over, and so on. An
+/// owner that takes over begins only one round per waiting period, so several of them cannot cause a storm.
+bool AntiEntropy::leads(const Comparison& state, Instant now) const {
     std::int64_t before = 0;
-    for (const NodeId owner : age.owners) {
+    for (const NodeId owner : state.owners) {
         if (owner == tools_.members.self().node) break;
         if (tools_.members.state(owner) != PeerState::down) ++before;
     }
-    return before == 0 || now - age.led_at > Duration{tools_.limits.convergence_target.us * before};
+    return before == 0 || now - state.led_at > Duration{tools_.limits.convergence_target.us * before};
 }
 
 void AntiEntropy::prioritise(const port::Turn& turn, TableId table, const TokenRange& tokens) {
@@ -119,15 +120,15 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     for (auto& [name, running] : running_groups_) running.exchange->stop();
     running_groups_.clear();
     partitions_.follow(partition_groups(tools_.catalogue, tables), turn.now.steady);
-    // The epoch fence ends rounds over tokens with another term, and a round without all present owners proves nothing.
+    // Stop the rounds whose term or owners have changed, because peers would reject them and they could verify nothing.
     for (auto& [name, running] : running_) {
         for (const TokenRange& tokens : running.partitions) {
             if (holds_still(running, tokens)) continue;
             running.round->stop();
-            if (PartitionState* age = partitions_.find(running.table, tokens)) age->running = false;
+            if (PartitionState* state = partitions_.find(running.table, tokens)) state->running = false;
         }
     }
-    // A proof about other owners says nothing about these. A table that comes or goes changes no owner.
+    // Proofs about the former owners say nothing about the new ones. Creating or dropping a table changes no owner.
     if (moved) {
         proofs_.clear();
         awaited_.clear();
@@ -139,7 +140,7 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     find_unproven_joint();
     prioritise_joint(turn);
     check_at_ = turn.now.steady;
-    look_at_ = turn.now.steady;  // this node may own more than it has
+    look_at_ = turn.now.steady;  // This node may now own ranges whose data it lacks.
 }
 
 void AntiEntropy::watch_key_groups() {
@@ -165,19 +166,21 @@ void AntiEntropy::find_unproven_joint() {
         const std::vector<GroupState>& all = partitions_.groups();
         for (std::uint32_t group = 0; group < all.size(); ++group)
             if (all[group].of.is_joint && all[group].proven_in < all[group].of.term) groups.insert(group);
-        for (const auto& [place, age] : partitions_.apart())
-            if (all[age.group].of.is_joint && age.proven_in < tools_.catalogue.term(age.tokens)) places.insert(place);
+        for (const auto& [place, state] : partitions_.apart())
+            if (all[state.group].of.is_joint && state.proven_in < tools_.catalogue.term(state.tokens))
+                places.insert(place);
     }
     unproven_joint_ = std::move(places);
     unproven_joint_groups_ = std::move(groups);
 }
 
-/// Partitions whose owners are about to change are compared at once, mostly by their first owner: until they are proven
-/// equal their writes need both quorums.
+/// Gives priority to joint partitions, because their writes need both quorums until they are verified in sync. Normally
+/// their first owner compares them.
 void AntiEntropy::prioritise_joint(const port::Turn& turn) {
     const bool waits_long = turn.now.steady - joint_at_ > joint_patience;
-    const auto compare = [&](Comparison& age) {
-        if (!age.prioritised && (waits_long || is_first(age, {}))) PartitionSchedule::prioritise(age, turn.now.steady);
+    const auto compare = [&](Comparison& state) {
+        if (!state.prioritised && (waits_long || is_first(state, {})))
+            PartitionSchedule::prioritise(state, turn.now.steady);
     };
     for (const std::uint32_t group : unproven_joint_groups_) compare(partitions_.groups()[group]);
     for (const PartitionSchedule::Place& place : unproven_joint_)
@@ -186,13 +189,13 @@ void AntiEntropy::prioritise_joint(const port::Turn& turn) {
 }
 
 Epoch AntiEntropy::joint_proven() const {
-    // Until the schedule knows the present ring nothing is proven in it.
+    // Nothing counts as verified in a ring until the schedule has been updated for it.
     return epoch_ == ring().epoch && unproven_joint_.empty() && unproven_joint_groups_.empty() ? epoch_ : Epoch{};
 }
 
-void AntiEntropy::note_proof(const PartitionSchedule::Place& place, PartitionState& age, Epoch term) {
-    age.proven_in = std::max(age.proven_in, term);
-    if (age.proven_in >= tools_.catalogue.term(age.tokens)) unproven_joint_.erase(place);
+void AntiEntropy::note_proof(const PartitionSchedule::Place& place, PartitionState& state, Epoch term) {
+    state.proven_in = std::max(state.proven_in, term);
+    if (state.proven_in >= tools_.catalogue.term(state.tokens)) unproven_joint_.erase(place);
 }
 
 void AntiEntropy::pump(const port::Turn& turn) {
@@ -205,7 +208,7 @@ void AntiEntropy::pump(const port::Turn& turn) {
         check_at_ = std::min(check_at_, turn.now.steady);
         oldest_ = partitions_.oldest(turn.now.steady);
         tools_.forest.share_transition_memory();
-        look_who_is_up(turn.now.steady);
+        update_down_members(turn.now.steady);
         prioritise_missed(turn);
         prioritise_missing(turn);
         prioritise_past(turn);
@@ -231,7 +234,8 @@ void AntiEntropy::count_led() {
         std::ranges::count_if(partitions_.apart(), [this](const auto& at) { return is_first(at.second, {}); }));
 }
 
-/// What this node lacks is compared with its group first, which fills all tables that hold nothing there.
+/// Gives priority to the ranges that this node lacks. Their groups are compared first, which completes all tables that
+/// are empty there at once.
 void AntiEntropy::prioritise_missing(const port::Turn& turn) {
     if (!tools_.missing.any()) return;
     const base::TokenRanges gaps = tools_.missing.tokens();
@@ -241,15 +245,15 @@ void AntiEntropy::prioritise_missing(const port::Turn& turn) {
         });
         if (lacks) PartitionSchedule::prioritise(group, turn.now.steady);
     }
-    for (const auto& [place, age] : partitions_.apart())
-        if (!tools_.missing.complete(place.first, age.tokens))
+    for (const auto& [place, state] : partitions_.apart())
+        if (!tools_.missing.complete(place.first, state.tokens))
             PartitionSchedule::prioritise(kit::existing(partitions_.find(place), "the partition is scheduled"),
                                           turn.now.steady);
     partitions_.changed();
 }
 
-/// Partitions that wait for an owner are compared as soon as it is back.
-void AntiEntropy::look_who_is_up(Instant now) {
+/// Notes which members are down, and resumes the comparisons that were waiting for a member that is back.
+void AntiEntropy::update_down_members(Instant now) {
     std::set<NodeId> down;
     busiest_milli_ = 0;
     for (const Member& member : ring().members) {
@@ -271,8 +275,8 @@ void AntiEntropy::prioritise_missed(const port::Turn& turn) {
     const bool member = ring().member(tools_.members.self().node) != nullptr;
     for (const auto& [table, token] : tools_.missed.missed()) {
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
-        // If this node does not own the partition any more, it neither leads its rounds nor hears of them. The owners
-        // have compared it within the convergence target, or their own status says that they have not.
+        // A node that no longer owns the partition takes no part in its rounds, so it drops the mark after the
+        // convergence target. By then the owners have compared the partition, or their own status shows the delay.
         if (member && !partitions_.is_held(table, token))
             tools_.missed.forget_missed(table, TokenRange{token, token}, promised);
     }
@@ -283,8 +287,8 @@ void AntiEntropy::prioritise_past(const port::Turn& turn) {
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
 }
 
-/// The pause between two rounds. Rounds are spread over half an interval: all partitions of a new cluster are due at
-/// once, and would stay in step. Priority repairs are delayed only for the sake of clients.
+/// Returns the pause between two rounds. Rounds are spread over half an interval, because all partitions of a new
+/// cluster are due at once and would otherwise stay in step. Priority repairs are delayed only to protect clients.
 Duration AntiEntropy::even_pause() const {
     const auto spread = [](Duration span, std::size_t rounds) {
         return Duration{span.us / static_cast<std::int64_t>(std::max<std::size_t>(rounds, 1))};
@@ -310,9 +314,9 @@ void AntiEntropy::begin_rounds(const port::Turn& turn) {
         }
         check_at_ = std::max(check_at_, begun_at_ + even_pause());
         if (turn.now.steady < check_at_) return;
-        const bool hastened_only = !tools_.limits.repair_window.covers(turn.now.wall);
-        const auto next = partitions_.next(turn.now.steady, interval(), hastened_only, [&](const Comparison& age) {
-            return age.prioritised || leads(age, turn.now.steady);
+        const bool prioritised_only = !tools_.limits.repair_window.covers(turn.now.wall);
+        const auto next = partitions_.next(turn.now.steady, interval(), prioritised_only, [&](const Comparison& state) {
+            return state.prioritised || leads(state, turn.now.steady);
         });
         if (!next) {
             check_at_ = look_at_;
@@ -351,8 +355,8 @@ Result<std::uint64_t> AntiEntropy::request(const port::Turn& turn, const RepairR
     return jobs_.open(turn, joined(std::move(jobs)), std::move(then));
 }
 
-/// With many tables there are many partitions, most of them empty or equal: those of a table with the same owners are
-/// compared in one round, unless their hashes are made with a permit to purge tombstones.
+/// Combines the partitions of a table that have the same owners into one round, because with many tables most of them
+/// are empty or in sync. A partition with a purge permit stays separate, since its hashes depend on that permit.
 std::vector<Job> AntiEntropy::joined(std::vector<Job> jobs) const {
     if (jobs.size() <= single_jobs_most) return jobs;
     std::vector<Job> out;
@@ -375,7 +379,7 @@ std::vector<Job> AntiEntropy::joined(std::vector<Job> jobs) const {
 
 Convergence AntiEntropy::convergence() const {
     Convergence out = so_far_;
-    partitions_.tell(out, pumped_at_.steady);
+    partitions_.report_convergence(out, pumped_at_.steady);
     if (out.waiting_tombstones == 0) return out;
     // A node that does not lead the rounds still knows which members are down.
     for (const Member& member : ring().members)
@@ -388,7 +392,7 @@ Convergence AntiEntropy::convergence() const {
 std::string AntiEntropy::problem() const {
     if (oldest_ <= tools_.limits.convergence_target) return {};
     const port::DayWindow& window = tools_.limits.repair_window;
-    // The closed window is the reason, whatever failed before: no round starts until it opens.
+    // A closed window takes precedence over any earlier failure, because no round starts until it opens.
     const std::string why = window.covers(pumped_at_.wall)
                                 ? so_far_.problem
                                 : kit::text("repair.window is closed until ", clock_text(window.from_minute), " UTC");
@@ -396,8 +400,8 @@ std::string AntiEntropy::problem() const {
     return kit::text("some replicas have not been verified in sync for ", oldest_.us / 1'000'000, " s: ", why);
 }
 
-void AntiEntropy::tell_owners(const port::Turn& turn, const Comparison& age, const wire::Message& end) const {
-    for (const NodeId owner : age.owners)
+void AntiEntropy::send_to_owners(const port::Turn& turn, const Comparison& state, const wire::Message& end) const {
+    for (const NodeId owner : state.owners)
         if (owner != tools_.members.self().node)
             (void)turn.effects.send(tools_.members.peer(owner, port::Channel::background), port::Channel::background,
                                     end);

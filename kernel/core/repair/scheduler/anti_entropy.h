@@ -1,14 +1,14 @@
-// Anti-entropy: replicas compare what they hold, range by range, and exchange what differs, until they are proven
-// equal.
+// Anti-entropy: replicas compare their data range by range, and exchange the entries that differ.
 //
-// AntiEntropy decides what is compared when (partition_schedule.h), runs the comparisons that this node starts and
-// answers those of other nodes (exchange_responder.h). Partitions with the same owners are compared together, in all
-// tables at once (repair/session/group_exchange.h). What differs then, or has another reason, gets a round of its own
-// (repair/session/sync_round.h). So the work follows what changed. It also runs operators' repair jobs (repair_jobs.h)
-// and keeps what rounds have proven (repair/tombstones/purge_proofs.h, repair/tombstones/purge_permits.h). The first
-// owner that is up starts a comparison, and so does any owner with a priority repair. Anti-entropy is always on, a few
-// comparisons at a time. An equal, idle cluster sends a few small hashes and writes nothing. Nothing here fails: what
-// cannot be compared now is tried again, and the convergence age rises meanwhile. Loop only.
+// AntiEntropy decides what to compare and when (partition_schedule.h), runs the comparisons that this node starts, and
+// responds to those of other nodes (exchange_responder.h). Partitions with the same owners form a group, which is
+// compared in all tables at once (repair/session/group_exchange.h). A partition that differs, holds tombstones or needs
+// a priority repair gets its own round (repair/session/sync_round.h), so the work is proportional to the changes.
+//
+// A successful comparison is called a *proof*. Proofs permit tombstones to be purged (repair/tombstones/purge_proofs.h)
+// and moving partitions to be switched. The first owner that is up starts a comparison, and so does any owner with a
+// priority repair or an operator's repair job (repair_jobs.h). An idle cluster that is in sync sends a few small hashes
+// and writes nothing. A comparison that fails is retried, and the convergence age rises meanwhile. Event loop only.
 //
 // anti_entropy.cc has the schedule, the jobs and the status, anti_entropy_groups.cc the comparisons of groups and their
 // results, anti_entropy_rounds.cc those of single partitions.
@@ -34,7 +34,7 @@ namespace ashlar::repair {
 /// A table whose replicas are compared.
 struct ComparedTable {
     TableId id;
-    bool forgets = false;  ///< its resolver allows the purge of tombstones (repair/tombstones/purge_rule.h)
+    bool forgets = false;  ///< The table's resolver allows tombstones to be purged (repair/tombstones/purge_rule.h).
 };
 
 class AntiEntropy {
@@ -42,37 +42,39 @@ public:
     /// `first_ref` is random at each start, so that a response meant for an earlier incarnation matches nothing.
     AntiEntropy(const Dependencies& parts, std::uint64_t first_ref);
 
-    /// Starts a repair job. Its partitions are compared one after the other, before all other rounds. `then` gets the
-    /// whole report, or why the job ended early (closed: the node stops). Returns the name of the job for progress()
-    /// and cancel(). Fails with overloaded if too many jobs are open, with not_found if the table is unknown.
+    /// Starts a repair job, whose partitions are compared one at a time, ahead of all other rounds. `then` receives the
+    /// complete report, or the error closed if the node stops first. Returns the job's ID for progress() and cancel().
+    /// Fails with overloaded if too many jobs are open, and with not_found if the table is unknown.
     Result<std::uint64_t> request(const port::Turn& turn, const RepairRequest& request, JobDone then);
-    /// Of an open job.
+    /// Returns the report so far, or nothing if the job has ended.
     std::optional<RepairReport> progress(std::uint64_t request) const { return jobs_.progress(request); }
     /// Skips the partitions that have not begun; `then` is called soon.
     void cancel(const port::Turn& turn, std::uint64_t request) { jobs_.cancel(turn, request); }
-    /// Priority repair: these tokens are compared before others (a discarded block, a missing range, dropped hints).
-    void prioritise(const port::Turn& turn, TableId table, const TokenRange& tokens);  ///< {0}: all tables
-    /// As of the last pump().
+    /// Compares these tokens ahead of others, for example after a discarded block or dropped hints. Table {0} means all
+    /// tables.
+    void prioritise(const port::Turn& turn, TableId table, const TokenRange& tokens);
+    /// Returns the convergence status as of the last pump().
     Convergence convergence() const;
-    /// For status: why replicas were not proven equal within the convergence target; or empty.
+    /// Explains why replicas were not verified in sync within the convergence target, or returns an empty string.
     std::string problem() const;
-    /// For gossip: the present epoch, if the former and the next owners of each partition of this node that is about to
-    /// change them (port::MoveStage::joint) were proven equal since that began; else 0.
+    /// Returns the current epoch if every joint partition of this node (port::MoveStage::joint) has been verified in
+    /// sync among its former and next owners since it became joint, and 0 otherwise. The result is gossiped.
     Epoch joint_proven() const;
-    /// For gossip: the time since the oldest proof, as of the last check.
+    /// Returns the convergence age as of the last check, which is gossiped.
     Duration oldest() const { return oldest_; }
     std::optional<Instant> in_sync_at() const { return partitions_.in_sync_at(pumped_at_.steady); }
-    /// No version that this node creates from now on may have an earlier timestamp: a proof has reported its clock.
-    WallTime stamps_from() const { return WallTime{tools_.told.us - tools_.limits.tombstone_grace.us}; }
-    /// The clock is now far behind stamps_from(). Forgets what was derived from its earlier readings.
+    /// The earliest timestamp that this node may give a new version. It has reported its clock in a proof, so a
+    /// tombstone with an earlier timestamp could be purged too soon.
+    WallTime stamps_from() const { return WallTime{tools_.reported_wall.us - tools_.limits.tombstone_grace.us}; }
+    /// Forgets all proofs and future permits, because the clock has been set back to well before stamps_from().
     void clock_fell_back(WallTime now) {
-        tools_.told = WallTime{0};
+        tools_.reported_wall = WallTime{0};
         proofs_.clear();
         awaited_.clear();
         permits_.forget_beyond(now);
     }
 
-    /// Requests from the rounds of other nodes, and the results that they report.
+    /// These handle the requests and results of the comparisons that other nodes lead.
     void hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask) { responder_.hear(turn, from, ask); }
     void hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask) { responder_.hear(turn, from, ask); }
     void hear(const port::Turn& turn, NodeId from, const wire::PushEntries& give) { responder_.hear(turn, from, give); }
@@ -80,34 +82,34 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::GroupResult& end);
     void hear(const port::Turn& turn, NodeId from, const wire::ClearRequest& ask) { survey_.hear(turn, from, ask); }
-    /// A response to a request of this node's own rounds.
+    /// Handles a response to a request of this node's own comparisons.
     void hear_answer(const port::Turn& turn, NodeId from, const wire::Message& answer) {
         requests_.hear(turn, from, answer);
     }
     void pump(const port::Turn& turn);
     Instant due() const;
-    /// Starts nothing more, and refuses every request.
+    /// Stops all comparisons, and rejects further requests.
     void stop(const port::Turn& turn);
 
 private:
-    /// The pause after a first failure. If the peer has only another epoch, one of the two is sent the newer state at
-    /// once.
+    /// The pause after a first failure. It is shorter if the peer merely has another epoch, because the node that is
+    /// behind receives the newer cluster metadata at once.
     static constexpr Duration retry_pause = seconds(2), catch_up_pause = milliseconds(50);
     /// A round in progress.
     struct Running {
         std::shared_ptr<SyncRound> round;
         TableId table;
-        std::vector<TokenRange> partitions;  ///< or, for a repair job, a part of one
+        std::vector<TokenRange> partitions;  ///< A repair job may cover only part of a partition.
         Instant began;
-        Epoch term;                              ///< of its tokens when it began
-        std::vector<NodeId> owners;              ///< the same
-        std::optional<Job> job;                  ///< of a repair job
-        std::uint32_t times_marked = 0;          ///< MissingRanges::times_marked() when it began
-        bool whole = false;                      ///< covers a whole partition and all its owners, and repairs
-        bool asks_all = false;                   ///< RoundRequest::asks_all
-        bool needs_survey = false;               ///< RoundRequest::needs_survey
-        std::optional<WallTime> surveyed_clock;  ///< AwaitedProofs::clock() when it began
-        std::uint64_t survey_generation = 0;     ///< AwaitedProofs::generation() when it began
+        Epoch term;                      ///< The term of the partitions when the round began.
+        std::vector<NodeId> owners;      ///< The owners of the partitions when the round began.
+        std::optional<Job> job;          ///< Set if the round belongs to a repair job.
+        std::uint32_t times_marked = 0;  ///< MissingRanges::times_marked() when the round began.
+        bool whole = false;              ///< The round covers whole partitions and all their owners, and is no dry run.
+        bool asks_all = false;           ///< RoundRequest::asks_all
+        bool needs_survey = false;       ///< RoundRequest::needs_survey
+        std::optional<WallTime> surveyed_clock;  ///< AwaitedProofs::clock() when the round began.
+        std::uint64_t survey_generation = 0;     ///< AwaitedProofs::generation() when the round began.
     };
     /// A comparison of a group in progress.
     struct RunningGroup {
@@ -120,7 +122,7 @@ private:
         Meter::Counter &rounds, &failed, &differing, &given, &given_bytes, &fetched, &fetched_bytes;
     };
     const Ring& ring() const { return *tools_.catalogue.ring(); }
-    /// Whether the term and the owners that a round began with are the present ones.
+    /// Whether the tokens still have the term and the owners that the round began with.
     bool holds_still(const Running& running, const TokenRange& tokens) const;
     // anti_entropy.cc
     Duration interval() const;
@@ -131,26 +133,26 @@ private:
     Duration even_pause() const;
     std::size_t most_rounds() const;
     void count_led();
-    void look_who_is_up(Instant now);
+    void update_down_members(Instant now);
     void prioritise_missed(const port::Turn& turn);
     void prioritise_past(const port::Turn& turn);
     void prioritise_missing(const port::Turn& turn);
     void find_unproven_joint();
     void prioritise_joint(const port::Turn& turn);
-    void note_proof(const PartitionSchedule::Place& place, PartitionState& age, Epoch term);
+    void note_proof(const PartitionSchedule::Place& place, PartitionState& state, Epoch term);
     void begin_rounds(const port::Turn& turn);
     /// Whether this node is the first owner that is up (in this data centre, if given).
-    bool is_first(const Comparison& age, View datacentre) const;
-    /// Whether another node owns it, too (in this data centre, if given).
-    bool has_others(const Comparison& age, View datacentre) const;
+    bool is_first(const Comparison& state, View datacentre) const;
+    /// Whether the partitions have an owner other than this node (in this data centre, if given).
+    bool has_others(const Comparison& state, View datacentre) const;
     /// Whether it is this node's turn to compare.
-    bool leads(const Comparison& age, Instant now) const;
-    void tell_owners(const port::Turn& turn, const Comparison& age, const wire::Message& end) const;
+    bool leads(const Comparison& state, Instant now) const;
+    void send_to_owners(const port::Turn& turn, const Comparison& state, const wire::Message& end) const;
 
     // anti_entropy_groups.cc
     void begin_group(const port::Turn& turn, std::uint32_t index);
     GroupExchangeRequest group_request(const port::Turn& turn, const GroupState& group) const;
-    /// How the other owners are told of a group.
+    /// Returns a result message that identifies the group to its other owners.
     wire::GroupResult result_of(const GroupState& group) const;
     GroupCells not_quiet(const port::Turn& turn, std::uint32_t index) const;
     void group_ended(const port::Turn& turn, std::uint64_t name, const GroupOutcome& outcome);
@@ -160,16 +162,17 @@ private:
     // anti_entropy_rounds.cc
     void begin(const port::Turn& turn, const PartitionSchedule::Place& place, const Job* job);
     RoundRequest round_request(const port::Turn& turn, TableId table, std::vector<TokenRange> partitions,
-                               const PartitionState& age, const Job* job) const;
+                               const PartitionState& state, const Job* job) const;
     std::vector<TokenRange> partitions_with(Instant now, const PartitionSchedule::Place& place) const;
     void ended(const port::Turn& turn, std::uint64_t name, const RoundResult& outcome);
     void ended(const port::Turn& turn, const Running& running, std::size_t partition, const RoundResult& outcome);
-    void conclude(const port::Turn& turn, const Running& running, PartitionState& age, const RoundResult& outcome);
-    void await_survey(const port::Turn& turn, const Running& running, PartitionState& age, const RoundResult& outcome);
+    void conclude(const port::Turn& turn, const Running& running, PartitionState& state, const RoundResult& outcome);
+    void await_survey(const port::Turn& turn, const Running& running, PartitionState& state,
+                      const RoundResult& outcome);
     PurgeProofs& proofs_of(TableId table);
     void prove(const port::Turn& turn, const AwaitedProofs::Proof& proof);
-    /// Postpones the partition after a round that proved nothing.
-    void put_off(Instant now, PartitionState& age, const RoundResult& outcome);
+    /// Postpones the next round of a partition after one has failed.
+    void put_off(Instant now, PartitionState& state, const RoundResult& outcome);
     void count(const RoundResult& outcome, std::size_t partitions);
 
     PendingRequests requests_;
@@ -188,25 +191,27 @@ private:
     std::map<std::uint64_t, RunningGroup> running_groups_;
     std::uint64_t names_ = 0;
     Epoch epoch_;
-    std::vector<ComparedTable> tables_;  ///< as of epoch_
-    /// The ring whose owners the proofs are about.
+    std::vector<ComparedTable> tables_;  ///< The tables as of epoch_.
+    /// The ring that the current proofs refer to.
     std::shared_ptr<const Ring> compared_ = std::make_shared<const Ring>();
-    bool compared_moving_ = false;                       ///< partitions moved in it
-    std::set<PartitionSchedule::Place> unproven_joint_;  ///< that were set apart
+    bool compared_moving_ = false;  ///< A rebalancing was in progress in that ring.
+    /// The joint partitions that are compared individually and have not been verified in their term.
+    std::set<PartitionSchedule::Place> unproven_joint_;
     std::set<std::uint32_t> unproven_joint_groups_;
-    Instant joint_at_{0};  ///< when the last of them was added
+    /// Joint partitions that stay unverified for long after this time are compared by every owner.
+    Instant joint_at_{0};
     Instant look_at_{0};
-    Instant check_at_{0};              ///< ages_ may have a partition that is due
-    Instant begun_at_{0};              ///< the last round that belonged to no job
-    Duration priority_pause_{0};       ///< after that round, if it was a priority repair
-    std::size_t led_ = 0;              ///< groups and partitions that this node compares, given which nodes are up
-    std::set<NodeId> down_;            ///< members, as of the last check
-    std::uint32_t busiest_milli_ = 0;  ///< the highest load of a member, as of the last check
-    bool has_priority_work_ = false;   ///< a priority repair could run, as of the last check
+    Instant check_at_{0};              ///< When partitions_ may next have a comparison that is due.
+    Instant begun_at_{0};              ///< When the last round outside a repair job began.
+    Duration priority_pause_{0};       ///< The pause after that round, if it was a priority repair.
+    std::size_t led_ = 0;              ///< The number of groups and partitions whose comparisons this node leads.
+    std::set<NodeId> down_;            ///< The members that were down at the last check.
+    std::uint32_t busiest_milli_ = 0;  ///< The highest load of a member, as of the last check.
+    bool has_priority_work_ = false;   ///< A priority repair could run, as of the last check.
     Duration oldest_{0};
     Now pumped_at_{};
     Counters counters_;
-    Convergence so_far_{};  ///< counts since this node started
+    Convergence so_far_{};  ///< Counts since this node started.
     bool stopped_ = false;
 };
 

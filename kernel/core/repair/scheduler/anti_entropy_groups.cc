@@ -6,15 +6,15 @@
 
 namespace ashlar::repair {
 
-/// Partitions that were set apart and are not ready to return to their group: they have something to repair or to
-/// purge, or need a scan.
+/// Returns the individually compared partitions that cannot rejoin their group yet, because they have something to
+/// repair or purge, or need a scan.
 GroupCells AntiEntropy::not_quiet(const port::Turn& turn, std::uint32_t index) const {
     GroupCells out;
-    for (const auto& [place, age] : partitions_.apart()) {
-        if (age.group != index) continue;
-        const bool is_busy = age.running || age.prioritised || age.differs || age.waiting_tombstones != 0;
-        const Keep keep = hashing_keep(turn.now.wall, permits_.known(place.first, age.tokens));
-        if (is_busy || !tools_.forest.tree(place.first).knows(age.tokens, keep)) out.add(place.first, age.number);
+    for (const auto& [place, state] : partitions_.apart()) {
+        if (state.group != index) continue;
+        const bool is_busy = state.running || state.prioritised || state.differs || state.waiting_tombstones != 0;
+        const Keep keep = hashing_keep(turn.now.wall, permits_.known(place.first, state.tokens));
+        if (is_busy || !tools_.forest.tree(place.first).knows(state.tokens, keep)) out.add(place.first, state.number);
     }
     return out;
 }
@@ -61,7 +61,7 @@ void AntiEntropy::begin_group(const port::Turn& turn, std::uint32_t index) {
 
 void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const GroupOutcome& outcome) {
     const auto at = running_groups_.find(name);
-    // After a change of the epoch the groups are others, and what was compared may have other owners.
+    // After a change of the epoch, the groups are different and the compared partitions may have other owners.
     if (at == running_groups_.end() || epoch_ != ring().epoch) return;
     const RunningGroup running = std::move(at->second);
     running_groups_.erase(at);
@@ -75,14 +75,14 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
     partitions_.set_apart(running.group, outcome.differing, true);
     const std::vector<TokenRange> tokens = partitions_.tokens_of(group.of);
     for (const auto& [cell, keys] : outcome.keys)
-        if (PartitionState* age = partitions_.find({cell.first, tokens[cell.second].first})) age->keys = keys;
+        if (PartitionState* state = partitions_.find({cell.first, tokens[cell.second].first})) state->keys = keys;
     if (outcome.answered) {
         const bool had_failed = group.failures != 0;
         group.prioritised = group.prioritised && running.began <= group.prioritised_at;
         group.failures = 0;
         group.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
         partitions_.proven(running.group, running.began, epoch_, outcome.left_out, turn.now.steady);
-        // A peer that answers again can be retried for what else it owns.
+        // The owners are responding again, so their other priority repairs can be retried at once.
         if (had_failed) partitions_.returned({group.owners.begin(), group.owners.end()}, turn.now.steady);
         fill_group(turn, running, outcome.left_out);
         end.age = turn.now.steady - running.began;
@@ -92,20 +92,21 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
         ++so_far_.rounds_failed;
         counters_.failed.add();
         so_far_.problem = outcome.problem;
-        const bool passes = std::ranges::any_of(outcome.silent, [this](NodeId node) { return !down_.contains(node); });
-        // Another epoch at a peer is no outage: both nodes agree soon.
-        const bool soon = passes && !outcome.lasting;
-        partitions_.failed(group, turn.now.steady, soon ? std::min(interval(), seconds(1)) : interval(), passes,
+        const bool is_transient =
+            std::ranges::any_of(outcome.silent, [this](NodeId node) { return !down_.contains(node); });
+        // A peer with another epoch is not an outage, because the two nodes will soon agree.
+        const bool soon = is_transient && !outcome.lasting;
+        partitions_.failed(group, turn.now.steady, soon ? std::min(interval(), seconds(1)) : interval(), is_transient,
                            outcome.lasting ? retry_pause : catch_up_pause);
         partitions_.led(running.group, turn.now.steady);
     }
     count_led();
     find_unproven_joint();
-    tell_owners(turn, group, end);
+    send_to_owners(turn, group, end);
     check_at_ = std::min(check_at_, turn.now.steady);
 }
 
-/// This node has what any owner held of all partitions that were proven equal.
+/// Clears the missing ranges of the verified partitions, because this node now has everything that any owner held.
 void AntiEntropy::fill_group(const port::Turn& turn, const RunningGroup& running, const GroupCells& left_out) {
     if (!tools_.missing.any()) return;
     const GroupState& group = partitions_.groups()[running.group];
@@ -121,8 +122,8 @@ void AntiEntropy::fill_group(const port::Turn& turn, const RunningGroup& running
         for (std::uint32_t number = run.first; number <= run.last; ++number) {
             const TokenRange& tokens = partitions[number];
             if (tools_.missing.complete(run.table, tokens)) continue;
-            if (PartitionState* age = partitions_.find({run.table, tokens.first}))
-                PartitionSchedule::prioritise(*age, turn.now.steady);
+            if (PartitionState* state = partitions_.find({run.table, tokens.first}))
+                PartitionSchedule::prioritise(*state, turn.now.steady);
         }
     }
 }
@@ -136,16 +137,16 @@ void AntiEntropy::note_job_proof(const port::Turn& turn, const Running& running,
     }
     const std::vector<TableId>& tables = partitions_.map().replications[group.of.replication].tables;
     if (++group.job_proven != tables.size() * group.of.partitions.size()) return;
-    // What is apart has its own proof.
+    // Partitions that are compared individually have their own proofs.
     GroupCells apart;
-    for (const auto& [place, age] : partitions_.apart())
-        if (age.group == index) apart.add(place.first, age.number);
+    for (const auto& [place, state] : partitions_.apart())
+        if (state.group == index) apart.add(place.first, state.number);
     partitions_.proven(index, group.job_began, epoch_, apart, turn.now.steady);
     find_unproven_joint();
     wire::GroupResult end = result_of(group);
     end.age = turn.now.steady - group.job_began;
     end.left_out = apart.runs();
-    tell_owners(turn, group, end);
+    send_to_owners(turn, group, end);
 }
 
 void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask) {
@@ -161,8 +162,8 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::GroupRes
     GroupState& group = partitions_.groups()[index];
     GroupCells left_out;
     if (std::ranges::find(group.owners, from) == group.owners.end()) return;
-    if (!left_out.take(end.left_out, group.of.partitions.size())) return;
-    // While an owner is down, no other node could have proven more.
+    if (!left_out.assign(end.left_out, group.of.partitions.size())) return;
+    // While an owner is down, no other leader could have done better, so a failed comparison also delays a takeover.
     const bool lacks_owner = std::ranges::any_of(group.owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) partitions_.led(index, turn.now.steady);
     if (!end.proven) return;

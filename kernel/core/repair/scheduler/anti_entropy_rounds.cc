@@ -8,7 +8,7 @@
 namespace ashlar::repair {
 
 RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, std::vector<TokenRange> partitions,
-                                        const PartitionState& age, const Job* job) const {
+                                        const PartitionState& state, const Job* job) const {
     RoundRequest request;
     request.table = table;
     request.partitions = std::move(partitions);
@@ -16,7 +16,7 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
     request.keep = Keep{turn.now.wall, permits_.known(table, request.partitions.front())};
     request.dry_run = job != nullptr && job->dry_run;
     const Ring& ring = this->ring();
-    for (const NodeId owner : age.owners) {
+    for (const NodeId owner : state.owners) {
         const Member* member = ring.member(owner);
         const bool wanted =
             job == nullptr || job->datacentre.empty() || (member != nullptr && member->datacentre == job->datacentre);
@@ -31,18 +31,18 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
     request.needs_survey = !request.asks_all && survey_.is_in_use();
     if (request.needs_survey) return request;
     for (const Member& member : ring.members)
-        if (std::find(age.owners.begin(), age.owners.end(), member.node) == age.owners.end())
+        if (std::find(state.owners.begin(), state.owners.end(), member.node) == state.owners.end())
             request.non_owners.push_back(member.node);
     return request;
 }
 
-/// This partition, and small ones that are due as well: all are compared in one round.
+/// Returns this partition together with the small ones that are also due and can share its round.
 std::vector<TokenRange> AntiEntropy::partitions_with(Instant now, const PartitionSchedule::Place& place) const {
     std::vector<TokenRange> out{partitions_.apart().at(place).tokens};
     const Epoch term = tools_.catalogue.term(out.front());
     const BucketTree& tree = tools_.forest.tree(place.first);
-    const auto keys = [&tree](const PartitionState& age) {
-        return std::max<std::uint64_t>(age.keys, tree.keys_about(age.tokens));
+    const auto keys = [&tree](const PartitionState& state) {
+        return std::max<std::uint64_t>(state.keys, tree.keys_about(state.tokens));
     };
     for (const PartitionSchedule::Place& other : partitions_.alike(place, now, interval(), keys)) {
         const TokenRange& tokens = partitions_.apart().at(other).tokens;
@@ -55,9 +55,9 @@ std::vector<TokenRange> AntiEntropy::partitions_with(Instant now, const Partitio
 }
 
 void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& place, const Job* job) {
-    // A repair job also compares what belongs to its group.
-    const std::optional<PartitionState> age = partitions_.state_of(place);
-    if (!age) {
+    // A repair job also compares partitions that are normally compared with their group.
+    const std::optional<PartitionState> state = partitions_.state_of(place);
+    if (!state) {
         RepairReport tally;
         const bool dropped = std::ranges::count(tables_, place.first, &ComparedTable::id) == 0;
         tally.problem = dropped ? "the table has been dropped" : "this node no longer owns the partition";
@@ -65,13 +65,13 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
         return;
     }
     const RoundRequest request = round_request(
-        turn, place.first, job == nullptr ? partitions_with(turn.now.steady, place) : job->tokens, *age, job);
+        turn, place.first, job == nullptr ? partitions_with(turn.now.steady, place) : job->tokens, *state, job);
     const std::uint64_t name = ++names_;
     Running& running = running_[name];
     running.table = place.first;
     running.partitions = request.partitions;
     running.term = request.epoch;
-    running.owners = age->owners;
+    running.owners = state->owners;
     running.began = turn.now.steady;
     running.times_marked = tools_.missing.times_marked();
     running.asks_all = request.asks_all;
@@ -79,8 +79,8 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.surveyed_clock = awaited_.clock(turn.now.steady);
     running.survey_generation = awaited_.generation();
     if (job != nullptr) running.job = *job;
-    running.whole = (job == nullptr || job->tokens.size() > 1 || job->tokens.front() == age->tokens) &&
-                    request.others.size() + 1 == age->owners.size() && !request.dry_run;
+    running.whole = (job == nullptr || job->tokens.size() > 1 || job->tokens.front() == state->tokens) &&
+                    request.others.size() + 1 == state->owners.size() && !request.dry_run;
     if (job == nullptr)
         for (const TokenRange& tokens : running.partitions)
             kit::existing(partitions_.find(place.first, tokens), "the partition is scheduled").running = true;
@@ -101,8 +101,8 @@ void AntiEntropy::ended(const port::Turn& turn, std::uint64_t name, const RoundR
         ended(turn, running, partition, outcome);
     if (!running.job) return;
     if (outcome.newer_permit.us != 0 && running.job->tokens.size() > 1) return jobs_.split(*running.job);
-    const bool passes = !outcome.answered && !outcome.lasting && outcome.tally.entries_too_large == 0;
-    if (passes && jobs_.again(*running.job, turn.now.steady)) return;
+    const bool is_transient = !outcome.answered && !outcome.lasting && outcome.tally.entries_too_large == 0;
+    if (is_transient && jobs_.again(*running.job, turn.now.steady)) return;
     jobs_.done(turn, *running.job, outcome.answered, outcome.equal, outcome.tally);
 }
 
@@ -110,61 +110,61 @@ void AntiEntropy::ended(const port::Turn& turn, const Running& running, std::siz
                         const RoundResult& outcome) {
     const TokenRange& tokens = running.partitions[partition];
     const bool is_alone = running.partitions.size() == 1;
-    PartitionState* age = partitions_.find(running.table, tokens);
+    PartitionState* state = partitions_.find(running.table, tokens);
     if (outcome.newer_permit.us != 0) {
-        // Whose it is shows in a round of its own.
+        // With several partitions, it is unknown which one the permit is for, so each gets a round of its own first.
         if (is_alone) permits_.adopt(turn, running.table, tokens, outcome.newer_permit);
-        if (age != nullptr) age->has_permit = true;
+        if (state != nullptr) state->has_permit = true;
     }
-    // If the ring has just changed, the schedule does not know it yet, and would wait for ever for a round that has
-    // ended.
+    // If the ring has just changed, the schedule has not been updated yet. The partition must still be marked as idle,
+    // or the schedule would wait for ever for this round.
     const bool is_known = epoch_ == ring().epoch;
     const bool still = is_known && holds_still(running, tokens);
-    if (age != nullptr && !running.job && (still || !is_known)) age->running = false;
+    if (state != nullptr && !running.job && (still || !is_known)) state->running = false;
     if (!still || !running.whole) return;
     std::optional<PartitionState> of_group;
-    if (age == nullptr && (of_group = partitions_.state_of({running.table, tokens.first}))) age = &*of_group;
-    if (age == nullptr) return;
-    age->waiting_tombstones = is_alone ? outcome.tombstones : 0;
-    if (partition < outcome.tombstones_in.size()) age->waiting_tombstones = outcome.tombstones_in[partition];
-    conclude(turn, running, *age, outcome);
+    if (state == nullptr && (of_group = partitions_.state_of({running.table, tokens.first}))) state = &*of_group;
+    if (state == nullptr) return;
+    state->waiting_tombstones = is_alone ? outcome.tombstones : 0;
+    if (partition < outcome.tombstones_in.size()) state->waiting_tombstones = outcome.tombstones_in[partition];
+    conclude(turn, running, *state, outcome);
     if (running.job && outcome.answered) note_job_proof(turn, running, tokens);
 }
 
-void AntiEntropy::conclude(const port::Turn& turn, const Running& running, PartitionState& age,
+void AntiEntropy::conclude(const port::Turn& turn, const Running& running, PartitionState& state,
                            const RoundResult& outcome) {
-    age.waiting_for.assign(outcome.withheld_by.begin(), outcome.withheld_by.end());
-    age.led_at = turn.now.steady;
+    state.waiting_for.assign(outcome.withheld_by.begin(), outcome.withheld_by.end());
+    state.led_at = turn.now.steady;
     wire::SyncResult end;
     end.epoch = running.term;
     end.table = running.table;
-    end.tokens = age.tokens;
+    end.tokens = state.tokens;
     end.proven = outcome.answered;
     if (!outcome.answered) {
-        tell_owners(turn, age, end);
-        return put_off(turn.now.steady, age, outcome);
+        send_to_owners(turn, state, end);
+        return put_off(turn.now.steady, state, outcome);
     }
-    const TokenRange& tokens = age.tokens;
+    const TokenRange& tokens = state.tokens;
     const TableId table = running.table;
-    partitions_.equal(age, running.began);
-    note_proof({table, tokens.first}, age, running.term);
+    partitions_.equal(state, running.began);
+    note_proof({table, tokens.first}, state, running.term);
     // The priority stays if it was requested after the round began: the round may have missed the reason.
-    age.prioritised = age.prioritised && running.began <= age.prioritised_at;
-    // A peer that answers again can be retried for its other partitions.
-    if (age.failures != 0) partitions_.returned({age.owners.begin(), age.owners.end()}, turn.now.steady);
-    age.failures = 0;
-    age.differs = false;
-    age.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
+    state.prioritised = state.prioritised && running.began <= state.prioritised_at;
+    // The owners are responding again, so their other priority repairs can be retried at once.
+    if (state.failures != 0) partitions_.returned({state.owners.begin(), state.owners.end()}, turn.now.steady);
+    state.failures = 0;
+    state.differs = false;
+    state.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
     if (running.needs_survey)
-        await_survey(turn, running, age, outcome);
+        await_survey(turn, running, state, outcome);
     else
         for (const auto& [piece, clock] : outcome.proven) prove(turn, {table, piece, clock});
     const WallTime permit = proofs_of(table).permit(tokens, turn.now.steady);
-    if (age.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
+    if (state.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
     if (permit.us > 0) permits_.adopt(turn, table, tokens, permit);
     end.age = turn.now.steady - running.began;
     end.forget_before = permits_.known(table, tokens);
-    tell_owners(turn, age, end);
+    send_to_owners(turn, state, end);
     tools_.missed.forget_missed(table, tokens, running.began);
     tools_.missing.filled(turn, {{table, {tokens}}}, running.times_marked);
     // All owners have what any owner had, and no other member has anything.
@@ -172,14 +172,14 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
         tools_.past.note_proof({table, tokens.first}, running.began);
 }
 
-void AntiEntropy::await_survey(const port::Turn& turn, const Running& running, PartitionState& age,
+void AntiEntropy::await_survey(const port::Turn& turn, const Running& running, PartitionState& state,
                                const RoundResult& outcome) {
-    if (age.waiting_tombstones == 0) return;
-    for (NodeId node : awaited_.withheld_by(turn.now.steady)) age.waiting_for.push_back(node);
+    if (state.waiting_tombstones == 0) return;
+    for (NodeId node : awaited_.withheld_by(turn.now.steady)) state.waiting_for.push_back(node);
     std::vector<AwaitedProofs::Proof> proofs;
     if (running.surveyed_clock && running.survey_generation == awaited_.generation())
         for (const auto& [piece, clock] : outcome.proven)
-            if (age.tokens.holds(piece.first))
+            if (state.tokens.holds(piece.first))
                 proofs.push_back({running.table, piece, std::min(clock, *running.surveyed_clock)});
     awaited_.await(turn, proofs);
 }
@@ -196,32 +196,32 @@ void AntiEntropy::prove(const port::Turn& turn, const AwaitedProofs::Proof& proo
     tools_.catalogue.note_purge_proof(floor);
 }
 
-void AntiEntropy::put_off(Instant now, PartitionState& age, const RoundResult& outcome) {
+void AntiEntropy::put_off(Instant now, PartitionState& state, const RoundResult& outcome) {
     const std::set<NodeId>& silent = outcome.tally.silent;
-    const bool passes = std::ranges::any_of(silent, [this](NodeId node) { return !down_.contains(node); });
-    partitions_.failed(age, now, interval(), passes, outcome.lasting ? retry_pause : catch_up_pause);
-    if (outcome.newer_permit.us != 0) age.not_before = now + std::min(PartitionSchedule::priority_pause, interval());
+    const bool is_transient = std::ranges::any_of(silent, [this](NodeId node) { return !down_.contains(node); });
+    partitions_.failed(state, now, interval(), is_transient, outcome.lasting ? retry_pause : catch_up_pause);
+    if (outcome.newer_permit.us != 0) state.not_before = now + std::min(PartitionSchedule::priority_pause, interval());
 }
 
 void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::SyncResult& end) {
     if (stopped_) return;
     if (!tools_.fence.admit(turn, from, end.epoch, end.table, end.tokens)) return;
     const PartitionSchedule::Place place{end.table, end.tokens.first};
-    PartitionState* age = partitions_.find(place);
+    PartitionState* state = partitions_.find(place);
     std::optional<PartitionState> of_group;
-    if (age == nullptr && (of_group = partitions_.state_of(place))) age = &*of_group;
-    if (age == nullptr || age->tokens != end.tokens || end.age.us < 0) return;
-    // Only owners start rounds. A node that proves nothing may permit nothing.
-    if (std::find(age->owners.begin(), age->owners.end(), from) == age->owners.end()) return;
-    // While an owner is down, no other node could have proven more.
-    const bool lacks_owner = std::ranges::any_of(age->owners, [this](NodeId owner) { return down_.contains(owner); });
-    if (end.proven || lacks_owner) age->led_at = turn.now.steady;
-    const Asked asked = std::exchange(age->asked[from], {});
+    if (state == nullptr && (of_group = partitions_.state_of(place))) state = &*of_group;
+    if (state == nullptr || state->tokens != end.tokens || end.age.us < 0) return;
+    // Only an owner can have led a round, so results and purge permits from other nodes are ignored.
+    if (std::find(state->owners.begin(), state->owners.end(), from) == state->owners.end()) return;
+    // While an owner is down, no other leader could have done better, so a failed round also delays a takeover.
+    const bool lacks_owner = std::ranges::any_of(state->owners, [this](NodeId owner) { return down_.contains(owner); });
+    if (end.proven || lacks_owner) state->led_at = turn.now.steady;
+    const Asked asked = std::exchange(state->asked[from], {});
     if (!end.proven) return;
-    partitions_.equal(*age, Instant{turn.now.steady.us - end.age.us});
-    note_proof(place, *age, end.epoch);
-    // The round ended after its request had arrived here, however late this message is. So it began no earlier than
-    // this.
+    partitions_.equal(*state, Instant{turn.now.steady.us - end.age.us});
+    note_proof(place, *state, end.epoch);
+    // However late this message is, the round ended after its request arrived here. It therefore began no earlier than
+    // that arrival minus its duration.
     if (asked.at.us != 0) tools_.missed.forget_missed(end.table, end.tokens, Instant{asked.at.us - end.age.us});
     if (end.forget_before.us > 0) permits_.adopt(turn, end.table, end.tokens, end.forget_before);
 }

@@ -13,7 +13,7 @@ constexpr std::size_t under_way_most = 64;
 constexpr Duration address_pause = milliseconds(100);
 constexpr unsigned address_tries_most = 50;
 
-/// A list by token is short enough for a message: RangeHashes::tokens_max bounds it.
+/// The list of tokens always fits into a message, because RangeHashes::tokens_max bounds it.
 wire::HashResponse answer_of(const HashReport& report) {
     wire::HashResponse answer;
     for (const Content& piece : report.pieces)
@@ -24,8 +24,10 @@ wire::HashResponse answer_of(const HashReport& report) {
     return answer;
 }
 
-/// What the asker needs to know of these hashes.
-void tell(wire::GroupResponse& answer, const wire::GroupRequest& ask, const std::vector<TableHashes>& mine) {
+/// Fills in the hash of each partition if those were requested. Otherwise it reports whether the group is equal, and
+/// adds the hash of each table if it is not.
+void fill_group_response(wire::GroupResponse& answer, const wire::GroupRequest& ask,
+                         const std::vector<TableHashes>& mine) {
     if (ask.by_partition) {
         if (mine.empty()) return;
         for (const PartitionHash& one : mine.front().partitions)
@@ -40,10 +42,11 @@ void tell(wire::GroupResponse& answer, const wire::GroupRequest& ask, const std:
 
 }  // namespace
 
-void ExchangeResponder::say(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message,
-                            unsigned tries) {
+void ExchangeResponder::respond(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message,
+                                unsigned tries) {
     const port::Peer peer = tools_.members.peer(to, channel);
-    // A node that has just joined may ask before gossip has told its address here, and would wait long for its answer.
+    // A node that has just joined may send a request before gossip has brought its address, and would otherwise time
+    // out.
     if (peer.address.empty() && tries < address_tries_most && !closed_ && under_way_ < under_way_most) {
         ++under_way_;
         // The message points into memory that its caller is about to free, so only an encoded copy can wait.
@@ -53,7 +56,7 @@ void ExchangeResponder::say(const port::Turn& turn, NodeId to, port::Channel cha
                                      [this, to, channel, bytes = std::move(bytes), tries](const port::Turn& later) {
                                          --under_way_;
                                          if (wire::Message kept; wire::decode(bytes, kept))
-                                             say(later, to, channel, kept, tries + 1);
+                                             respond(later, to, channel, kept, tries + 1);
                                      });
     }
     // A response that cannot be sent counts as lost: the request will be repeated.
@@ -66,7 +69,7 @@ void ExchangeResponder::refuse(const port::Turn& turn, NodeId to, wire::Ref ref,
     failure.ref = ref;
     failure.fault = wire::Fault::of(why);
     failure.load_milli = tools_.transfers.own_pressure();
-    say(turn, to, port::Channel::background, failure);
+    respond(turn, to, port::Channel::background, failure);
 }
 
 Result<void> ExchangeResponder::admit_more() const {
@@ -89,12 +92,12 @@ Result<GroupToHash> ExchangeResponder::admit(const port::Turn& turn, NodeId from
         ask.by_partition ? std::vector{ask.table} : partitions_.map().replications[group.of.replication].tables;
     out.partitions = partitions_.tokens_of(group.of);
     out.as_of = ask.as_of;
-    if (!out.left_out.take(ask.left_out, out.partitions.size()))
+    if (!out.left_out.assign(ask.left_out, out.partitions.size()))
         return fail(Code::invalid_request, "the excluded partitions must be sorted and belong to the partition group");
     return out;
 }
 
-/// A round may compare several partitions, and the owners of each may have changed since.
+/// Checks the term of every piece, because a round may cover several partitions whose owners change independently.
 Result<void> ExchangeResponder::admit(const port::Turn& turn, NodeId from, TableId table, Epoch epoch,
                                       const std::vector<TokenRange>& pieces) const {
     if (auto room = admit_more(); !room) return room;
@@ -122,7 +125,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Ha
     if (ask.proof) note_round(turn.now.steady, from, ask);
     for (const TokenRange& piece : ask.pieces)
         answer.forget_before = std::max(answer.forget_before, permits_.known(ask.table, piece));
-    if (answer.forget_before > ask.forget_before) return say(turn, from, port::Channel::background, answer);
+    if (answer.forget_before > ask.forget_before) return respond(turn, from, port::Channel::background, answer);
     ++under_way_;
     if (ask.slice_bits != 0) return sum_slices(turn, from, ask);
     HashRequest request{ask.table, Keep{ask.as_of, ask.forget_before}, ask.by_token, ask.pieces};
@@ -150,7 +153,7 @@ void ExchangeResponder::sum_slices(const port::Turn& turn, NodeId from, const wi
         answer.forget_before = keep.forget_before;
         answer.load_milli = tools_.transfers.own_pressure();
         answer.slice_bits = bits;
-        say(later, from, port::Channel::background, answer);
+        respond(later, from, port::Channel::background, answer);
     };
     tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(summed));
 }
@@ -165,9 +168,9 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
     answer.load_milli = tools_.transfers.own_pressure();
     if (!ask.proof) {
         --under_way_;
-        return say(turn, from, port::Channel::background, answer);
+        return respond(turn, from, port::Channel::background, answer);
     }
-    tools_.told = std::max(tools_.told, answer.wall);
+    tools_.reported_wall = std::max(tools_.reported_wall, answer.wall);
     tools_.catalogue.note_purge_proof(WallTime{std::min(answer.wall, ask.as_of).us - permits_.grace().us});
     const std::vector<NodeId> owners = tools_.catalogue.owners(ask.table, ask.pieces.front().first);
     const bool owner = std::find(owners.begin(), owners.end(), tools_.members.self().node) != owners.end();
@@ -177,7 +180,7 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
     if (!owner && !owners.empty() && answer.clear && keys != 0) drop_unowned(ask.table, ask.pieces);
     tools_.commits.after_all([this, from, answer = std::move(answer)](const port::Turn& later) {
         --under_way_;
-        say(later, from, port::Channel::background, answer);
+        respond(later, from, port::Channel::background, answer);
     });
 }
 
@@ -193,39 +196,39 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Gr
         [this, from, ask, answer](const port::Turn& later, const Result<std::vector<TableHashes>>& mine) {
             wire::GroupResponse full = answer;
             if (!mine) full.fault = wire::Fault::of(mine.error());
-            if (mine) tell(full, ask, *mine);
+            if (mine) fill_group_response(full, ask, *mine);
             tools_.commits.after_all([this, from, full = std::move(full),
                                       error = mine ? Error{} : mine.error()](const port::Turn& synced) mutable {
                 --under_way_;
                 if (!full.fault.none()) full.fault = wire::Fault::of(error);
-                say(synced, from, port::Channel::background, full);
+                respond(synced, from, port::Channel::background, full);
             });
         })
         ->go_on(turn);
 }
 
-/// A repeated request may arrive after the end of its round: the first one counts.
+/// Records when the first request of a round arrived. A retry may arrive after the round has ended, and does not count.
 void ExchangeResponder::note_round(Instant now, NodeId from, const wire::HashRequest& ask) {
     for (const TokenRange& piece : ask.pieces) {
-        PartitionState* age = partitions_.find(ask.table, piece);
-        if (age == nullptr) continue;
-        Asked& asked = age->asked[from];
+        PartitionState* state = partitions_.find(ask.table, piece);
+        if (state == nullptr) continue;
+        Asked& asked = state->asked[from];
         if (asked.round < ask.as_of) asked = Asked{ask.as_of, now};
     }
 }
 
-/// Each owner counts the waiting tombstones itself, since the leader of the rounds does not report them. Only the
-/// leader knows which members delay the purge: what this node found when it was the leader is outdated.
+/// Each owner counts the waiting tombstones itself, because the leader of a round does not report them. Only the leader
+/// knows which members delay the purge, so the list from this node's own last round is cleared.
 void ExchangeResponder::note_waiting(TableId table, const std::vector<TokenRange>& pieces, const HashReport& report) {
     const PartitionState* last = nullptr;
     for (std::size_t i = 0; i < pieces.size(); ++i) {
-        PartitionState* age = partitions_.find(table, pieces[i]);
-        if (age == nullptr) continue;
-        if (std::exchange(last, age) != age) {
-            age->waiting_tombstones = 0;
-            age->waiting_for.clear();
+        PartitionState* state = partitions_.find(table, pieces[i]);
+        if (state == nullptr) continue;
+        if (std::exchange(last, state) != state) {
+            state->waiting_tombstones = 0;
+            state->waiting_for.clear();
         }
-        age->waiting_tombstones += report.pieces[i].tombstones;
+        state->waiting_tombstones += report.pieces[i].tombstones;
     }
 }
 
@@ -267,7 +270,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
                            const std::size_t bytes = bytes_of(scan->lines);
                            tools_.transfers.served(scan->lines.size(), bytes);
                            const bool large = bytes > background_most;
-                           say(later, from, large ? port::Channel::link : port::Channel::background, answer);
+                           respond(later, from, large ? port::Channel::link : port::Channel::background, answer);
                        });
 }
 
@@ -290,7 +293,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Pu
     ++under_way_;
     tools_.commits.after_all([this, from, ref = give.ref](const port::Turn& later) {
         --under_way_;
-        say(later, from, port::Channel::background, wire::EntriesAck{ref, {}, tools_.transfers.own_pressure()});
+        respond(later, from, port::Channel::background, wire::EntriesAck{ref, {}, tools_.transfers.own_pressure()});
     });
 }
 

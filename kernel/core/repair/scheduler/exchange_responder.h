@@ -1,9 +1,9 @@
 // Answers the rounds that other nodes start: returns hashes and entries, and merges the entries they send.
 //
-// Requests of another epoch or for an unknown table are refused. Their sender tries again once both nodes have the same
-// ring. Received entries are checked, merged, and acknowledged once they are synced. A node may hold entries of a
-// partition that it does not own. It drops them when a proof covers them and it has no hints left to deliver, since the
-// owners hold them all. Bounded: a limited number of requests at a time. Loop only.
+// A request for another epoch or an unknown table is rejected, and its sender retries once both nodes have the same
+// ring. Received entries are validated, merged, and acknowledged once they are synced. If a round asks about entries in
+// a partition that this node does not own, and the node has no hints left to deliver, it drops those entries, because
+// the owners have received them. Only a limited number of requests run at a time. Event loop only.
 #pragma once
 
 #include "base/token_ranges.h"
@@ -17,11 +17,11 @@ namespace ashlar::repair {
 
 class ExchangeResponder {
 public:
-    ExchangeResponder(RoundTools& tools, PurgePermits& permits, PartitionSchedule& ages)
-        : tools_(tools), permits_(permits), partitions_(ages) {}
+    ExchangeResponder(RoundTools& tools, PurgePermits& permits, PartitionSchedule& partitions)
+        : tools_(tools), permits_(permits), partitions_(partitions) {}
 
     void hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask);
-    /// The schedule must know the present epoch.
+    /// The schedule must have been updated for the current epoch.
     void hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::PushEntries& give);
@@ -39,9 +39,9 @@ private:
     void note_round(Instant now, NodeId from, const wire::HashRequest& ask);
     void note_waiting(TableId table, const std::vector<TokenRange>& pieces, const HashReport& report);
     void drop_unowned(TableId table, const std::vector<TokenRange>& pieces);
-    /// Sends the response to a request.
-    void say(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message,
-             unsigned tries = 0);
+    /// Sends a response, and retries for a few seconds if the recipient's address is not known yet.
+    void respond(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message,
+                 unsigned tries = 0);
     template <class Response>
     void refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& why);
 

@@ -22,7 +22,7 @@ void GroupWatch::find_stale(WallTime now) {
 void GroupWatch::pump(const port::Turn& turn, Duration interval, const port::DayWindow& window) {
     if (tools_.catalogue.ring()->members.size() != 1) {
         stale_.clear();
-        // Alone, a node purges tombstones without a permit that the trees would know of (purge_rule.h).
+        // A single node purges tombstones without informing its trees (purge_rule.h), so they must be rebuilt.
         if (std::exchange(has_hashed_, false)) tools_.forest.mark_range(TableId{}, whole_circle);
         return;
     }
@@ -34,7 +34,7 @@ void GroupWatch::pump(const port::Turn& turn, Duration interval, const port::Day
         hash_at_ = turn.now.steady;
     }
     if (turn.now.steady < hash_at_) return;
-    // One scan may have made several known.
+    // One scan may have covered several of these partitions.
     while (!stale_.empty() && !is_stale(stale_.front().first, stale_.front().second, turn.now.wall)) stale_.pop_front();
     if (stale_.empty()) return;
     const auto [table, tokens] = stale_.front();

@@ -1,8 +1,8 @@
-// Finds the groups of keys that grow too large on a ring of one, where no comparison hashes them (large_tokens.h).
+// Finds oversized key groups on a single-node cluster, where no comparison hashes them (large_tokens.h).
 //
-// As often as replicas would be compared, it hashes those partitions of tables with groups that the trees do not know:
-// those with a stale bucket. So a node that is idle, or has no such table, reads nothing. One partition at
-// a time, spread over half an interval. Loop only. What cannot be read is tried again in the next interval.
+// Once per comparison interval, it hashes the partitions of grouped tables that have a stale bucket, so an idle node
+// reads nothing. The partitions are hashed one at a time, spread over half an interval. A partition that cannot be read
+// is tried again in the next interval. Event loop only.
 #pragma once
 
 #include <deque>
@@ -28,9 +28,9 @@ private:
     std::deque<std::pair<TableId, TokenRange>> stale_;
     Instant look_at_{0};
     Instant hash_at_{0};
-    Duration pause_{0};  ///< between two partitions
+    Duration pause_{0};  ///< The pause between two partitions.
     bool is_hashing_ = false;
-    bool has_hashed_ = false;  ///< since the ring last had several members
+    bool has_hashed_ = false;  ///< A partition has been hashed since the ring last had several members.
 };
 
 }  // namespace ashlar::repair

@@ -1,8 +1,8 @@
-// The partitions that this node holds, grouped by who holds them with it.
+// Groups the partitions that this node holds by their list of owners.
 //
-// All tables with the same replication have the same owners, so a group says of each of its partitions in all of these
-// tables who compares them. With P partitions and N nodes a node leads about P / N groups at most, however many tables
-// there are. Nodes at the same epoch have the same groups. Made anew for each epoch; pure.
+// Tables with the same replication have the same owners, so a group spans all of those tables. With P partitions and N
+// nodes, a node leads at most about P / N groups, however many tables there are. The groups are computed again for each
+// epoch, and nodes at the same epoch compute the same groups.
 #pragma once
 
 #include <limits>
@@ -15,22 +15,23 @@
 namespace ashlar::repair {
 
 struct PartitionGroup {
-    /// So that one message can have a hash of each partition.
+    /// This limit lets one message hold a hash of each partition.
     static constexpr std::size_t partitions_most = 8192;
 
-    std::size_t replication = 0;            ///< index in PartitionGroups::replications
-    std::vector<NodeId> owners;             ///< who holds them or will (ring::Placement::holders)
-    std::vector<std::uint32_t> partitions;  ///< of the ring, ascending
-    bool is_joint = false;                  ///< they are about to change owners (port::MoveStage::joint)
-    Epoch term;                             ///< if so: the latest in which one of them began to
+    std::size_t replication = 0;            ///< Index in PartitionGroups::replications.
+    std::vector<NodeId> owners;             ///< The current and the next owners (ring::Placement::holders).
+    std::vector<std::uint32_t> partitions;  ///< Indices into the ring's claims, ascending.
+    bool is_joint = false;                  ///< The partitions are in the stage port::MoveStage::joint.
+    Epoch term;  ///< For a joint group, the latest epoch in which one of its partitions became joint.
 };
 
 struct PartitionGroups {
     static constexpr std::uint32_t none = std::numeric_limits<std::uint32_t>::max();
 
     struct TablesAlike {
-        std::vector<TableId> tables;    ///< ascending
-        std::vector<std::uint32_t> at;  ///< for each partition of the ring: its group; none: not held here
+        std::vector<TableId> tables;  ///< Ascending.
+        /// The group of each partition of the ring, or `none` if this node does not hold it.
+        std::vector<std::uint32_t> at;
     };
     std::shared_ptr<const Ring> ring;
     std::vector<TablesAlike> replications;
@@ -38,7 +39,7 @@ struct PartitionGroups {
     std::vector<PartitionGroup> groups;
 };
 
-/// The groups of these tables, in the catalogue's ring. A ring of one has none: there is nobody to compare with.
+/// Computes the groups of these tables in the catalogue's ring. A single-node ring has no groups.
 PartitionGroups partition_groups(tables::Catalogue& catalogue, const std::vector<TableId>& tables);
 
 }  // namespace ashlar::repair

@@ -7,18 +7,19 @@ namespace ashlar::repair {
 
 namespace {
 
-/// A search collects at least 64 comparisons, and at least 1/64 of all: it visits every one, so it must not run for
-/// each.
+/// A search visits every comparison, so it collects up to 64 due ones, or 1/64 of the partitions set apart if that is
+/// more.
 constexpr std::size_t agenda_least = 64, agenda_part = 64;
-/// The pause before a failed priority repair is tried again doubles each time: a long outage may last longer still.
+/// The pause before a failed priority repair is retried doubles each time, up to this limit.
 constexpr Duration retry_most = seconds(300);
 constexpr std::uint32_t doublings_most = 12;
-/// What one round compares at most, if it compares several partitions.
+/// The limits on the partitions and keys of a round that compares several partitions.
 constexpr std::size_t together_most = 1024;
 constexpr std::uint64_t together_keys = 2000;
 
-/// Of two priority repairs, the one that has waited longest for a round of this node goes first. By equal_at, a
-/// partition that other owners' rounds keep fresh would wait for ever behind those that only this node compares.
+/// Of two priority repairs, the one that has waited longer for a round of this node goes first. If they were ordered by
+/// equal_at, a partition that other owners keep verifying would wait for ever behind those that only this node
+/// compares.
 bool goes_before(const Comparison& one, const Comparison& other) {
     if (one.prioritised != other.prioritised) return one.prioritised;
     if (one.prioritised && one.not_before != other.not_before) return one.not_before < other.not_before;
@@ -29,7 +30,7 @@ bool has_any(const std::vector<NodeId>& owners, const std::set<NodeId>& nodes) {
     return std::ranges::any_of(owners, [&nodes](NodeId owner) { return nodes.contains(owner); });
 }
 
-/// Together they are as far as the one that is less far.
+/// Combines the states of two comparisons, keeping the lesser progress and the higher priority.
 void unite(Comparison& all, const Comparison& one) {
     all.equal_at = std::min(all.equal_at, one.equal_at);
     all.led_at = std::min(all.led_at, one.led_at);
@@ -41,13 +42,13 @@ void unite(Comparison& all, const Comparison& one) {
     all.prioritised_at = std::max(all.prioritised_at, one.prioritised_at);
 }
 
-/// Nothing is proven about a new owner, and it may answer where the old one did not.
-void change_owners(Comparison& age, const std::vector<NodeId>& owners, Instant now) {
-    if (age.owners == owners) return;
-    age.owners = owners;
-    age.proven = false;
-    age.not_before = std::min(age.not_before, now);
-    age.failures = 0;
+/// A new owner has not been verified, and it may respond where the old one did not, so the backoff is reset too.
+void change_owners(Comparison& state, const std::vector<NodeId>& owners, Instant now) {
+    if (state.owners == owners) return;
+    state.owners = owners;
+    state.proven = false;
+    state.not_before = std::min(state.not_before, now);
+    state.failures = 0;
 }
 
 }  // namespace
@@ -62,19 +63,19 @@ void PartitionSchedule::follow(PartitionGroups groups, Instant now) {
         state.owners = group.owners;
         inherit(state, before, now);
     }
-    for (auto& [place, age] : before.apart_) {
+    for (auto& [place, state] : before.apart_) {
         const std::uint32_t group = group_of(place.first, place.second);
         if (group == PartitionGroups::none) continue;
         const std::size_t partition = map_.ring->partition_of(place.second);
-        if (map_.ring->range_of(partition) != age.tokens) continue;
-        age.group = group;
-        age.number = number_of(group, static_cast<std::uint32_t>(partition));
-        change_owners(age, groups_[group].owners, now);
-        apart_.emplace_hint(apart_.end(), place, std::move(age));
+        if (map_.ring->range_of(partition) != state.tokens) continue;
+        state.group = group;
+        state.number = number_of(group, static_cast<std::uint32_t>(partition));
+        change_owners(state, groups_[group].owners, now);
+        apart_.emplace_hint(apart_.end(), place, std::move(state));
     }
 }
 
-/// What was known of the same partitions in any of these tables; of a partition or a table that is new, nothing.
+/// Derives a group's state from the previous groups of its partitions. A new partition makes the group unverified.
 void PartitionSchedule::inherit(GroupState& group, const PartitionSchedule& before, Instant now) const {
     std::set<std::size_t> replications;
     for (const TableId table : map_.replications[group.of.replication].tables)
@@ -159,8 +160,8 @@ void PartitionSchedule::set_apart(std::uint32_t group, const GroupCells& cells, 
     const PartitionGroup& of = groups_[group].of;
     for (const wire::GroupCells& run : cells.runs()) {
         for (std::uint32_t i = run.first; i <= run.last; ++i) {
-            PartitionState* age = set_apart(Place{run.table, map_.ring->claims[of.partitions[i]].first});
-            if (age != nullptr) age->differs = age->differs || differ;
+            PartitionState* state = set_apart(Place{run.table, map_.ring->claims[of.partitions[i]].first});
+            if (state != nullptr) state->differs = state->differs || differ;
         }
     }
     if (differ) agenda_.clear();
@@ -174,22 +175,22 @@ void PartitionSchedule::proven(std::uint32_t index, Instant began, Epoch epoch, 
     group.proven_in = std::max(group.proven_in, epoch);
     led(index, now);
     for (auto at = apart_.begin(); at != apart_.end();) {
-        PartitionState& age = at->second;
-        const bool is_in = age.group == index && !left_out.contains(at->first.first, age.number);
+        PartitionState& state = at->second;
+        const bool is_in = state.group == index && !left_out.contains(at->first.first, state.number);
         if (is_in) {
-            equal(age, began);
-            age.proven_in = group.proven_in;
-            age.differs = false;
+            equal(state, began);
+            state.proven_in = group.proven_in;
+            state.differs = false;
         }
-        at = is_in && !age.prioritised && !age.running ? apart_.erase(at) : std::next(at);
+        at = is_in && !state.prioritised && !state.running ? apart_.erase(at) : std::next(at);
     }
     agenda_.clear();
 }
 
 void PartitionSchedule::led(std::uint32_t group, Instant now) {
     groups_[group].led_at = now;
-    for (auto& [place, age] : apart_)
-        if (age.group == group) age.led_at = now;
+    for (auto& [place, state] : apart_)
+        if (state.group == group) state.led_at = now;
 }
 
 PartitionState* PartitionSchedule::find(const Place& place) {
@@ -205,13 +206,13 @@ PartitionState* PartitionSchedule::find(TableId table, const TokenRange& tokens)
     return at->first.first == table && held.first <= tokens.first && tokens.last <= held.last ? &at->second : nullptr;
 }
 
-void PartitionSchedule::prioritise(Comparison& age, Instant now) {
-    if (!age.prioritised) {
-        age.not_before = std::min(age.not_before, now + priority_pause);
-        age.failures = 0;
+void PartitionSchedule::prioritise(Comparison& state, Instant now) {
+    if (!state.prioritised) {
+        state.not_before = std::min(state.not_before, now + priority_pause);
+        state.failures = 0;
     }
-    age.prioritised = true;
-    age.prioritised_at = now;
+    state.prioritised = true;
+    state.prioritised_at = now;
 }
 
 void PartitionSchedule::prioritise(TableId table, const TokenRange& tokens, Instant now) {
@@ -219,8 +220,8 @@ void PartitionSchedule::prioritise(TableId table, const TokenRange& tokens, Inst
     const std::size_t first = map_.ring->partition_of(tokens.first), last = map_.ring->partition_of(tokens.last);
     if (table.value != 0) {
         for (std::size_t partition = first; partition <= last; ++partition)
-            if (PartitionState* age = set_apart(Place{table, map_.ring->claims[partition].first}))
-                prioritise(*age, now);
+            if (PartitionState* state = set_apart(Place{table, map_.ring->claims[partition].first}))
+                prioritise(*state, now);
     } else {
         std::set<std::uint32_t> groups;
         for (const PartitionGroups::TablesAlike& alike : map_.replications)
@@ -228,42 +229,43 @@ void PartitionSchedule::prioritise(TableId table, const TokenRange& tokens, Inst
                           alike.at.begin() + static_cast<std::ptrdiff_t>(last) + 1);
         groups.erase(PartitionGroups::none);
         for (const std::uint32_t group : groups) prioritise(groups_[group], now);
-        for (auto& [place, age] : apart_)
-            if (age.tokens.first <= tokens.last && tokens.first <= age.tokens.last) prioritise(age, now);
+        for (auto& [place, state] : apart_)
+            if (state.tokens.first <= tokens.last && tokens.first <= state.tokens.last) prioritise(state, now);
     }
     agenda_.clear();
 }
 
-void PartitionSchedule::equal(Comparison& age, Instant at) {
-    if (age.proven && at < age.equal_at) return;
-    age.proven = true;
-    age.equal_at = std::max(age.equal_at, at);
+void PartitionSchedule::equal(Comparison& state, Instant at) {
+    if (state.proven && at < state.equal_at) return;
+    state.proven = true;
+    state.equal_at = std::max(state.equal_at, at);
 }
 
-void PartitionSchedule::failed(Comparison& age, Instant now, Duration interval, bool passes, Duration first_pause) {
+void PartitionSchedule::failed(Comparison& state, Instant now, Duration interval, bool is_transient,
+                               Duration first_pause) {
     Duration pause = interval;
-    if (age.prioritised && passes) {
-        const Duration retry{first_pause.us << std::min(age.failures, doublings_most)};
+    if (state.prioritised && is_transient) {
+        const Duration retry{first_pause.us << std::min(state.failures, doublings_most)};
         pause = std::min({retry, retry_most, interval});
     }
-    if (passes) ++age.failures;
-    age.not_before = now + pause;
+    if (is_transient) ++state.failures;
+    state.not_before = now + pause;
 }
 
 void PartitionSchedule::returned(const std::set<NodeId>& nodes, Instant now) {
-    const auto go_on = [&](Comparison& age) {
-        if (!age.prioritised || !has_any(age.owners, nodes)) return;
-        age.not_before = std::min(age.not_before, now);
-        age.failures = 0;
+    const auto go_on = [&](Comparison& state) {
+        if (!state.prioritised || !has_any(state.owners, nodes)) return;
+        state.not_before = std::min(state.not_before, now);
+        state.failures = 0;
     };
     std::ranges::for_each(groups_, go_on);
-    for (auto& [place, age] : apart_) go_on(age);
+    for (auto& [place, state] : apart_) go_on(state);
     agenda_.clear();
 }
 
 bool PartitionSchedule::has_priority_work(Instant now) const {
-    const auto could_run = [now](const Comparison& age) {
-        return age.prioritised && !age.running && age.not_before <= now;
+    const auto could_run = [now](const Comparison& state) {
+        return state.prioritised && !state.running && state.not_before <= now;
     };
     return std::ranges::any_of(groups_, could_run) ||
            std::ranges::any_of(apart_, [&](const auto& at) { return could_run(at.second); });
@@ -271,10 +273,10 @@ bool PartitionSchedule::has_priority_work(Instant now) const {
 
 std::optional<PartitionSchedule::Next> PartitionSchedule::next(Instant now, Duration interval, bool prioritised_only,
                                                                const Begins& begins) {
-    const Wanted wanted = [&](const Comparison& age, bool differs) {
-        if (age.running || now < age.not_before) return false;
-        const bool is_due = !prioritised_only && (differs || age.equal_at + interval <= now);
-        return (age.prioritised || is_due) && begins(age);
+    const Wanted wanted = [&](const Comparison& state, bool differs) {
+        if (state.running || now < state.not_before) return false;
+        const bool is_due = !prioritised_only && (differs || state.equal_at + interval <= now);
+        return (state.prioritised || is_due) && begins(state);
     };
     for (int search = 0; search < 2; ++search) {
         while (!agenda_.empty()) {
@@ -282,8 +284,8 @@ std::optional<PartitionSchedule::Next> PartitionSchedule::next(Instant now, Dura
             agenda_.pop_back();
             if (next.is_group() && wanted(groups_[next.group], false)) return next;
             if (next.is_group()) continue;
-            const PartitionState* age = find(next.place);
-            if (age != nullptr && wanted(*age, age->differs)) return next;
+            const PartitionState* state = find(next.place);
+            if (state != nullptr && wanted(*state, state->differs)) return next;
         }
         if (search == 0) look(wanted);
     }
@@ -295,17 +297,17 @@ std::vector<PartitionSchedule::Place> PartitionSchedule::alike(
     const std::function<std::uint64_t(const PartitionState&)>& keys) const {
     std::vector<Place> out;
     const PartitionState& with = apart_.at(first);
-    const auto fits = [&](const PartitionState& age) { return !age.has_permit && age.waiting_tombstones == 0; };
+    const auto fits = [&](const PartitionState& state) { return !state.has_permit && state.waiting_tombstones == 0; };
     if (!fits(with)) return out;
     std::uint64_t sum = keys(with);
     for (auto at = apart_.lower_bound(Place{first.first, 0}); at != apart_.end() && at->first.first == first.first;
          ++at) {
-        const PartitionState& age = at->second;
-        if (at->first == first || age.group != with.group || age.running || now < age.not_before || !fits(age))
+        const PartitionState& state = at->second;
+        if (at->first == first || state.group != with.group || state.running || now < state.not_before || !fits(state))
             continue;
-        if (!age.prioritised && !age.differs && now < age.equal_at + interval) continue;
-        if (age.prioritised != with.prioritised) continue;
-        if (out.size() + 1 == together_most || (sum += keys(age)) > together_keys) break;
+        if (!state.prioritised && !state.differs && now < state.equal_at + interval) continue;
+        if (state.prioritised != with.prioritised) continue;
+        if (out.size() + 1 == together_most || (sum += keys(state)) > together_keys) break;
         out.push_back(at->first);
     }
     return out;
@@ -315,8 +317,8 @@ void PartitionSchedule::look(const Wanted& wanted) {
     std::vector<std::pair<const Comparison*, Next>> found;
     for (std::uint32_t group = 0; group < groups_.size(); ++group)
         if (wanted(groups_[group], false)) found.emplace_back(&groups_[group], Next{group, {}});
-    for (const auto& [place, age] : apart_)
-        if (wanted(age, age.differs)) found.emplace_back(&age, Next{PartitionGroups::none, place});
+    for (const auto& [place, state] : apart_)
+        if (wanted(state, state.differs)) found.emplace_back(&state, Next{PartitionGroups::none, place});
     const std::size_t most = std::min(found.size(), std::max(agenda_least, apart_.size() / agenda_part));
     const auto end = found.begin() + static_cast<std::ptrdiff_t>(most);
     std::partial_sort(found.begin(), end, found.end(), [](const auto& one, const auto& other) {
@@ -327,7 +329,7 @@ void PartitionSchedule::look(const Wanted& wanted) {
     for (auto at = end; at != found.begin();) agenda_.push_back((--at)->second);
 }
 
-void PartitionSchedule::tell(Convergence& out, Instant now) const {
+void PartitionSchedule::report_convergence(Convergence& out, Instant now) const {
     std::vector<Convergence::Table> by_replication(map_.replications.size());
     for (const GroupState& group : groups_) {
         Convergence::Table& all = by_replication[group.of.replication];
@@ -342,15 +344,15 @@ void PartitionSchedule::tell(Convergence& out, Instant now) const {
         tables[table].table = table;
     }
     std::set<NodeId> waiting_for;
-    for (const auto& [place, age] : apart_) {
+    for (const auto& [place, state] : apart_) {
         Convergence::Table& table = tables[place.first];
-        const bool is_counted = !groups_[age.group].proven;
-        if (!age.proven && !is_counted) ++table.never_proven;
-        if (age.proven && is_counted) --table.never_proven;
-        table.oldest = std::max(table.oldest, now - age.equal_at);
-        table.waiting_tombstones += age.waiting_tombstones;
-        out.waiting_tombstones += age.waiting_tombstones;
-        if (age.waiting_tombstones != 0) waiting_for.insert(age.waiting_for.begin(), age.waiting_for.end());
+        const bool is_counted = !groups_[state.group].proven;
+        if (!state.proven && !is_counted) ++table.never_proven;
+        if (state.proven && is_counted) --table.never_proven;
+        table.oldest = std::max(table.oldest, now - state.equal_at);
+        table.waiting_tombstones += state.waiting_tombstones;
+        out.waiting_tombstones += state.waiting_tombstones;
+        if (state.waiting_tombstones != 0) waiting_for.insert(state.waiting_for.begin(), state.waiting_for.end());
     }
     for (const auto& [id, table] : tables) {
         out.oldest = std::max(out.oldest, table.oldest);
@@ -361,19 +363,19 @@ void PartitionSchedule::tell(Convergence& out, Instant now) const {
 
 std::optional<Instant> PartitionSchedule::in_sync_at(Instant now) const {
     std::optional<Instant> earliest = now;
-    const auto consider = [&earliest](const Comparison& age) {
-        if (!earliest || age.owners.size() < 2) return;
-        earliest = age.proven ? std::optional(std::min(*earliest, age.equal_at)) : std::nullopt;
+    const auto consider = [&earliest](const Comparison& state) {
+        if (!earliest || state.owners.size() < 2) return;
+        earliest = state.proven ? std::optional(std::min(*earliest, state.equal_at)) : std::nullopt;
     };
     for (const GroupState& group : groups_) consider(group);
-    for (const auto& [place, age] : apart_) consider(age);
+    for (const auto& [place, state] : apart_) consider(state);
     return earliest;
 }
 
 Duration PartitionSchedule::oldest(Instant now) const {
     Instant oldest = now;
     for (const GroupState& group : groups_) oldest = std::min(oldest, group.equal_at);
-    for (const auto& [place, age] : apart_) oldest = std::min(oldest, age.equal_at);
+    for (const auto& [place, state] : apart_) oldest = std::min(oldest, state.equal_at);
     return now - oldest;
 }
 

@@ -1,14 +1,16 @@
-// The schedule of anti-entropy: what this node compares with other owners, when it was last proven equal, and what is
-// next. Pure.
+// The schedule of anti-entropy: what this node compares with other owners, when each part was last verified in sync,
+// and what is due next.
 //
-// Partitions are compared in groups (partition_groups.h), in all tables at once. One that differs, has tombstones to
-// purge or a priority repair is set apart: it has an entry, and rounds, of its own until its group was proven equal
-// with it. So the entries follow what changes, not the number of tables.
+// Partitions are compared in groups (partition_groups.h), in all tables at once. A partition that differs, has
+// tombstones to purge or needs a priority repair is *set apart*: it has its own state and its own rounds until a
+// comparison of its group covers it again. The size of the schedule therefore follows the changes, not the number of
+// tables.
 //
-// Priority repairs go first, in turn, then what has the oldest proof. Everything is due again after an interval. What
-// could not be proven also waits for an interval, so that an owner that is down costs no more than a healthy one. A
-// priority repair waits only for an owner that is down, until it is back. After any other failure it is tried again in
-// seconds, then in minutes. A search for what is due visits all, so it collects many at once. Loop only.
+// Priority repairs go first, in rotation, followed by whatever was verified longest ago. Everything is due again after
+// an interval, even after a failure, so that an owner that is down costs no more than a healthy one. A priority repair
+// that failed because an owner was down is retried when that owner returns. After any other failure it is retried with
+// a backoff from seconds to minutes. A search visits every comparison, so it collects many due ones at once. Event loop
+// only.
 #pragma once
 
 #include <functional>
@@ -31,38 +33,42 @@ struct Asked {
     Instant at{0};
 };
 
-/// What is known of anything that is compared as a whole.
+/// The state that groups and individual partitions have in common.
 struct Comparison {
-    std::vector<NodeId> owners;  ///< in preference order
-    /// All owners hold all that any of them held then. Before the first proof: when this node started.
+    std::vector<NodeId> owners;  ///< In preference order.
+    /// Every owner has everything that any owner held at this time. Until the first proof, it is when this node
+    /// started.
     Instant equal_at{0};
     bool proven = false;
-    Epoch proven_in;  ///< the latest term (tables/epoch_fence.h) in which it was proven
+    Epoch proven_in;  ///< The latest term (tables/epoch_fence.h) in which the replicas were verified in sync.
     bool prioritised = false;
     bool running = false;
     Instant not_before{0};
-    std::uint32_t failures = 0;  ///< in a row, without those caused by an owner that was down
-    /// When a comparison last ended that this node led, or that another owner led well; at first, when it became owned.
+    /// The number of consecutive failures, not counting those caused by an owner that was down.
+    std::uint32_t failures = 0;
+    /// When this node last finished a comparison, or another owner last reported one that could not have gone better.
+    /// It is initially the time at which this node became an owner.
     Instant led_at{0};
-    Instant prioritised_at{0};  ///< the last request for priority
+    Instant prioritised_at{0};  ///< When priority was last requested.
 };
 
 /// A partition of a table that is compared by itself.
 struct PartitionState : Comparison {
     TokenRange tokens;
     std::uint32_t group = PartitionGroups::none;
-    std::uint32_t number = 0;              ///< in PartitionGroup::partitions
-    bool differs = false;                  ///< as its group found: due at once
-    std::uint32_t keys = 0;                ///< about as many it had then, at the owner with most
-    bool has_permit = false;               ///< to purge tombstones: its hashes are made with that
-    std::map<NodeId, Asked> asked;         ///< rounds of other owners whose end was not reported yet
-    std::uint64_t waiting_tombstones = 0;  ///< as of the last round, led by any owner
-    std::vector<NodeId> waiting_for;       ///< nodes whose absence, hints or leftover entries delay the purge
+    std::uint32_t number = 0;       ///< The partition's index in PartitionGroup::partitions.
+    bool differs = false;           ///< The group's comparison found a difference here, so a round is due at once.
+    std::uint32_t keys = 0;         ///< The highest key count that an owner reported in that comparison.
+    bool has_permit = false;        ///< The partition has a purge permit, on which its hashes depend.
+    std::map<NodeId, Asked> asked;  ///< Rounds of other owners whose end was not reported yet.
+    std::uint64_t waiting_tombstones = 0;  ///< As of the last round, led by any owner.
+    std::vector<NodeId> waiting_for;       ///< Nodes whose absence, hints or leftover entries delay the purge.
 };
 
 struct GroupState : Comparison {
     PartitionGroup of;
-    /// A repair job compares partition by partition. When it has proven all of them, the group is as young.
+    /// The repair job that is verifying this group's partitions one by one. Once it has verified all of them, the group
+    /// counts as in sync as of `job_began`.
     std::uint64_t job = 0;
     Instant job_began{0};
     std::size_t job_proven = 0;
@@ -80,57 +86,60 @@ public:
         bool is_group() const { return group != PartitionGroups::none; }
         bool operator==(const Next&) const = default;
     };
-    /// Whether this node begins a comparison at present.
+    /// Decides whether this node may begin a comparison now.
     using Begins = std::function<bool(const Comparison&)>;
 
-    /// Follows a new epoch. What is known of the same tokens is kept.
+    /// Adopts the groups of a new epoch, and keeps the state of the tokens that it already knew.
     void follow(PartitionGroups groups, Instant now);
 
     const PartitionGroups& map() const { return map_; }
     std::vector<GroupState>& groups() { return groups_; }
     const std::vector<GroupState>& groups() const { return groups_; }
     std::vector<TokenRange> tokens_of(const PartitionGroup& group) const;
-    /// The group of the partition that holds a token; none: this node does not hold it.
+    /// Returns the group of the partition that holds a token, or PartitionGroups::none if this node does not hold it.
     std::uint32_t group_of(TableId table, Token token) const;
     bool is_held(TableId table, Token token) const { return group_of(table, token) != PartitionGroups::none; }
-    /// An exchange that began then has proven a group equal in this epoch, without some partitions: these stay apart.
+    /// Records that a comparison which started at `began` has verified a group in this epoch. The partitions in
+    /// `left_out` were not verified, and are set apart.
     void proven(std::uint32_t group, Instant began, Epoch epoch, const GroupCells& left_out, Instant now);
-    /// An owner looks after a group, and after what is apart of it.
+    /// Records that some owner has led a comparison of the group, which also counts for its partitions that are set
+    /// apart.
     void led(std::uint32_t group, Instant now);
-    /// These have rounds of their own from now on.
+    /// Gives these partitions their own rounds from now on.
     void set_apart(std::uint32_t group, const GroupCells& cells, bool differ);
 
-    /// A partition that was set apart; nullptr: it is compared with its group.
+    /// Returns a partition that is set apart, or nullptr if it is compared with its group.
     PartitionState* find(TableId table, const TokenRange& tokens);
     PartitionState* find(const Place& place);
-    /// Gives it an entry if it has none; nullptr: this node does not hold it, or it begins elsewhere.
+    /// Sets a partition apart unless it already is. Returns nullptr if this node holds no partition that begins at
+    /// `place`.
     PartitionState* set_apart(const Place& place);
-    /// What is known of any partition that this node holds.
+    /// Returns the state of any partition that this node holds, whether or not it is set apart.
     std::optional<PartitionState> state_of(const Place& place) const;
 
-    /// Sets apart what holds any of these tokens. Table {0}: the groups that do, and what is apart.
+    /// Sets apart and prioritises the table's partitions that overlap these tokens. For table {0}, it prioritises the
+    /// overlapping groups and the partitions that are already set apart.
     void prioritise(TableId table, const TokenRange& tokens, Instant now);
-    static void prioritise(Comparison& age, Instant now);
-    static void equal(Comparison& age, Instant at);
-    /// A comparison that began here proved nothing. `passes`: the obstacle may be gone soon, and nobody will report
-    /// that. Then a priority repair is tried again after `first_pause`, and after twice as long each time it fails
-    /// again.
-    static void failed(Comparison& age, Instant now, Duration interval, bool passes, Duration first_pause);
-    /// These nodes are up, or answer, again: no priority repair waits for them any more.
+    static void prioritise(Comparison& state, Instant now);
+    static void equal(Comparison& state, Instant at);
+    /// Records that a comparison led by this node has failed. `is_transient` means that the cause may disappear without
+    /// any notice. A priority repair is then retried after `first_pause`, which doubles with each further failure.
+    static void failed(Comparison& state, Instant now, Duration interval, bool is_transient, Duration first_pause);
+    /// Lets the priority repairs that were waiting for these nodes run again, because the nodes are responding.
     void returned(const std::set<NodeId>& nodes, Instant now);
     /// Whether a priority repair could run now.
     bool has_priority_work(Instant now) const;
 
-    /// What to compare now.
+    /// Returns the group or partition to compare now, if any is due.
     std::optional<Next> next(Instant now, Duration interval, bool prioritised_only, const Begins& begins);
-    /// Something may be due earlier than the last search found.
+    /// Discards the result of the last search, because other comparisons may now be due earlier.
     void changed() { agenda_.clear(); }
-    /// Other partitions of the same table and group that are due now, and small enough for one round with `first`: with
-    /// a hundred tables there are many such. `keys`: of a partition.
+    /// Returns other partitions of the same table and group that are due now and small enough to share a round with
+    /// `first`. `keys` estimates the number of keys in a partition.
     std::vector<Place> alike(const Place& first, Instant now, Duration interval,
                              const std::function<std::uint64_t(const PartitionState&)>& keys) const;
-    /// Fills in the numbers of the tables.
-    void tell(Convergence& out, Instant now) const;
+    /// Fills in the convergence statistics of each table.
+    void report_convergence(Convergence& out, Instant now) const;
     Duration oldest(Instant now) const;
     /// Returns a time at which all replicas held everything that this node held, unless some have never been compared.
     std::optional<Instant> in_sync_at(Instant now) const;
@@ -144,9 +153,9 @@ private:
     std::uint32_t number_of(std::uint32_t group, std::uint32_t partition) const;
 
     PartitionGroups map_;
-    std::vector<GroupState> groups_;  ///< as map_.groups
+    std::vector<GroupState> groups_;  ///< Parallel to map_.groups.
     std::map<Place, PartitionState> apart_;
-    std::vector<Next> agenda_;  ///< found by the last search; the last one is next
+    std::vector<Next> agenda_;  ///< The due comparisons that the last search found. The last element is next.
 };
 
 }  // namespace ashlar::repair

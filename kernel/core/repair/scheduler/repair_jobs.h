@@ -1,7 +1,7 @@
 // Operators' repair jobs: the partitions that each still has to compare, and the results so far.
 //
-// Bounded: a limited number of jobs at a time. Each job runs one round at a time, over one partition, or over several
-// of the same table and owners if there are many. Loop only.
+// Only a limited number of jobs can be open. Each runs one round at a time, which covers one partition or, in a large
+// job, several with the same table and owners. Event loop only.
 #pragma once
 
 #include <deque>
@@ -23,8 +23,9 @@ using JobDone = std::function<void(const port::Turn&, const Result<RepairReport>
 struct Job {
     std::uint64_t request = 0;
     PartitionSchedule::Place place;
-    std::vector<TokenRange> tokens;  ///< the requested part of the partition; or whole ones, the first is `place`
-    std::string datacentre;          ///< as in RepairRequest
+    /// The requested part of one partition, or several whole partitions of which the first is `place`.
+    std::vector<TokenRange> tokens;
+    std::string datacentre;  ///< A copy of RepairRequest::datacentre.
     bool dry_run = false;
     unsigned tries = 0;
     Instant not_before{0};
@@ -36,20 +37,20 @@ public:
 
     /// `then` is called within the call if there is nothing to do.
     Result<std::uint64_t> open(const port::Turn& turn, std::vector<Job> jobs, JobDone then);
-    /// The next partition to compare; nothing while each job has one in progress.
+    /// Returns the next partition to compare, or nothing if every job is running a round or waiting for a retry.
     std::optional<Job> next(Instant now);
-    /// Adds the result of what next() returned: so many partitions were `equal`; `tally` says why it failed. May end
-    /// the job: look it up again afterwards.
+    /// Adds the result of a round that next() returned. `equal` is the number of partitions without differences, and
+    /// `tally` has the counts and any error. This may end the job and call its callback.
     void done(const port::Turn& turn, const Job& job, bool answered, std::size_t equal, const RepairReport& tally);
-    /// Compares its partitions one by one instead.
+    /// Replaces a round over several partitions with one round for each.
     void split(const Job& job);
-    /// Repeats a comparison whose obstacle will pass (the rings agree soon, a permit is known by now). False: it was
-    /// tried too often, or the job has ended.
+    /// Schedules a retry after a transient failure, such as a differing epoch or purge permit. Returns false if the
+    /// round has been tried too often or the job has ended.
     bool again(Job job, Instant now);
     std::optional<RepairReport> progress(std::uint64_t request) const;
-    /// May end the job: look it up again afterwards.
+    /// Drops the job's remaining partitions. This may end the job and call its callback.
     void cancel(const port::Turn& turn, std::uint64_t request);
-    /// Tells every caller that this node stops.
+    /// Fails all open jobs, because this node is stopping.
     void close(const port::Turn& turn);
 
 private:
@@ -60,7 +61,7 @@ private:
         bool cancelled = false;
         JobDone then;
     };
-    /// May end the job: look it up again afterwards.
+    /// Removes the job and calls its callback if it has no rounds left.
     void end_if_done(const port::Turn& turn, std::uint64_t request);
 
     std::map<std::uint64_t, Open> open_;

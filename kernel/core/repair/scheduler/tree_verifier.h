@@ -4,7 +4,7 @@
 // has dropped. The verifier scans one known bucket after another. A scan replaces the bucket's hash, and the next
 // comparison then repairs any difference. A pass is spread over repair.verify_interval, and takes longer if it would
 // exceed repair.verify_bytes_per_second. It begins at a random token, so that a node which is restarted more often than
-// a pass takes still covers all of its data in time. Loop only.
+// a pass takes still covers all of its data in time. Event loop only.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ public:
     Instant due() const { return is_scanning_ ? port::never : scan_at_; }
 
 private:
-    /// Moves on to the next bucket that is worth a scan. Gives up after a bounded search.
+    /// Advances to the next bucket that is worth scanning. It returns nothing if a bounded search finds none.
     std::optional<TokenRange> next_bucket(const port::Turn& turn);
     void scanned(const port::Turn& turn, TableId table, const TokenRange& bucket, const Result<HashReport>& report);
     Duration pause_after(Instant now, std::uint64_t keys, std::uint64_t bytes);
@@ -34,7 +34,7 @@ private:
     /// The trees are visited in turn, each from this token once around the ring.
     const Token origin_;
     TableId table_;
-    std::optional<Token> token_;  ///< the next one in that table; no value: the table is complete
+    std::optional<Token> token_;  ///< The next token to verify in table_, or no value once that table is complete.
     std::uint64_t all_keys_ = 0;
     Instant counted_at_{0};
     Instant scan_at_{0};

@@ -1,9 +1,9 @@
-// Ranges whose owners a round has found equal, and that wait for a survey of the other members (clear_survey.h).
+// Holds the ranges that a round has found in sync until a survey has checked the other members (clear_survey.h).
 //
-// Two surveys together replace the question that a round otherwise puts to every member. One that ended *before* the
-// round began supplies the members' clocks, so no tombstone that the round missed can be older than the proof's floor.
-// One that began *after* the round shows that no member holds what the round's tombstones cover. Loop only; bounded by
-// the rounds that end while one request is open.
+// Two surveys together replace the request that a round would otherwise send to every member. One that ended *before*
+// the round began supplies the members' clocks, so any tombstone that the round missed is too recent for its permit.
+// One that began *after* the round shows that no member holds data that the round's tombstones cover. Only the rounds
+// that end during one survey can queue up. Event loop only.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@ public:
     struct Proof {
         TableId table;
         TokenRange tokens;
-        WallTime clock;  ///< the lowest of the owners and of the earlier survey
+        WallTime clock;  ///< The lowest clock reading of the owners and of the earlier survey.
     };
     using Proven = std::function<void(const port::Turn&, const Proof&)>;
 
@@ -27,7 +27,7 @@ public:
     AwaitedProofs(ClearSurvey& survey, Duration lifetime, Proven proven)
         : survey_(survey), lifetime_(lifetime), proven_(std::move(proven)) {}
 
-    /// The lowest clock in the last survey, for a round that begins now; nothing if that survey failed or is old.
+    /// Returns the lowest clock reading of the last survey, or nothing if that survey failed or is too old.
     std::optional<WallTime> clock(Instant now) const;
     /// The members that made the last survey fail.
     std::vector<NodeId> withheld_by(Instant now) const;
@@ -45,7 +45,7 @@ private:
     ClearSurvey& survey_;
     Duration lifetime_;
     Proven proven_;
-    std::vector<Proof> requested_, next_;  ///< for the open request, and for the one after it
+    std::vector<Proof> requested_, next_;  ///< The proofs that wait for the open request, and for the one after it.
     bool is_open_ = false;
     std::uint64_t generation_ = 0;
     std::optional<Clearance> last_;

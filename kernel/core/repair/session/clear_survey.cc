@@ -49,7 +49,7 @@ void ClearSurvey::hear(const port::Turn& turn, NodeId from, const wire::ClearReq
         (void)now.effects.send(tools_.members.peer(from, port::Channel::background), port::Channel::background,
                                response);
     };
-    // A node that gossip has not introduced yet has no address here, and asks again.
+    // If gossip has not brought the sender's address yet, the request is dropped and the sender retries.
     if (!takes_part(from)) return;
     Result<void> admitted = tools_.fence.admit_epoch(turn, from, ask.epoch);
     if (is_stopped_) admitted = fail(Code::closed, "this node is stopping");
@@ -65,11 +65,12 @@ void ClearSurvey::hear(const port::Turn& turn, NodeId from, const wire::ClearReq
         check_self(turn, ask.as_of, std::move(then));
 }
 
-/// The hints and the snapshot are of one moment. Entries that are found are dropped, so that the next survey succeeds.
+/// Checks whether this node is clear. The hints and the snapshot are examined in the same turn. Entries outside this
+/// node's partitions are dropped, so that the next survey succeeds.
 void ClearSurvey::check_self(const port::Turn& turn, WallTime as_of, Then then) {
     if (!tools_.missed.all_delivered()) return then(turn, Clearance{{}, {self()}});
     const WallTime wall = turn.now.wall;
-    tools_.told = std::max(tools_.told, wall);
+    tools_.reported_wall = std::max(tools_.reported_wall, wall);
     tools_.catalogue.note_purge_proof(WallTime{std::min(wall, as_of).us - tools_.limits.tombstone_grace.us});
     if (std::exchange(owned_in_, epoch()) != epoch()) owned_ = tools_.catalogue.owned();
     const auto held = std::make_shared<std::vector<ForeignRange>>(foreign_ranges(owned_, tools_.engine));
@@ -116,7 +117,7 @@ void ClearSurvey::pump(const port::Turn& turn) {
             found.withheld_by.push_back(one.withheld_by.front());
         if (--survey->open != 0) return;
         is_surveying_ = false;
-        // What the members hold outside their partitions of one ring says nothing about another.
+        // A survey of one ring says nothing about the data outside the members' partitions in another ring.
         for (const auto& [node, request] : survey->requests)
             request.then(later, request.epoch == survey->epoch ? found : Clearance{{}, {node}});
     };

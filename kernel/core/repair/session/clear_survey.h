@@ -1,12 +1,13 @@
 // Finds out for the whole cluster at once whether any member could bring deleted data back.
 //
 // A member is *clear* if it has no hints and holds no entry outside its own partitions. The first member of the ring is
-// the *surveyor*: on request it asks all members, and one survey answers all requests that arrived before it began. So
-// every member is checked after the request was made, which no clock has to attest. The surveyor needs no substitute,
-// because a member that is down holds all purges back anyway.
+// the *surveyor*. On request it asks all members, and one survey answers all requests that arrived before it began.
+// Every member is therefore checked after the request was made, without relying on any clock. The surveyor needs no
+// substitute, because a member that is down blocks all purges anyway.
 //
-// A member that responds also promises, as in a round, to create no version older than its clock minus the grace
-// period. It responds only at the epoch of the request. Loop only; bounded by one waiting request for each node.
+// By responding, a member also promises to create no version older than its clock minus the grace period, as it does in
+// a round. It responds only if it is at the epoch of the request. Each node has at most one waiting request. Event loop
+// only.
 #pragma once
 
 #include <functional>
@@ -19,8 +20,8 @@
 namespace ashlar::repair {
 
 struct Clearance {
-    WallTime wall{0};                 ///< the lowest clock of the members; valid only if none withholds
-    std::vector<NodeId> withheld_by;  ///< members that are not clear, or did not respond
+    WallTime wall{0};  ///< The lowest clock reading of all members. It is valid only if `withheld_by` is empty.
+    std::vector<NodeId> withheld_by;  ///< Members that are not clear, or did not respond.
 };
 
 class ClearSurvey {
@@ -50,11 +51,11 @@ private:
     void check_self(const port::Turn& turn, WallTime as_of, Then then);
 
     RoundTools& tools_;
-    std::map<NodeId, Waiting> waiting_;  ///< for the next survey, by requesting node
+    std::map<NodeId, Waiting> waiting_;  ///< The requests for the next survey, by requesting node.
     Instant survey_at_{0};
     bool is_surveying_ = false;
     bool is_stopped_ = false;
-    std::size_t checks_ = 0;  ///< of this node, in progress
+    std::size_t checks_ = 0;  ///< The number of checks of this node's own data that are in progress.
     tables::OwnedTokens owned_;
     Epoch owned_in_;
 };

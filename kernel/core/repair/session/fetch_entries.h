@@ -1,7 +1,7 @@
 // Fetches all entries of some ranges from a peer, page by page, and merges them into the engine.
 //
 // Every entry is checked, and must lie in a requested range. If the engine has no room at the moment, the page is tried
-// again. The entries are durable only after the next sync. Loop only.
+// again. The entries are durable only after the next sync. Event loop only.
 #pragma once
 
 #include "kit/bytes.h"
@@ -15,7 +15,7 @@ using Seen = std::map<std::pair<Token, Bytes>, std::uint64_t>;
 
 class FetchEntries : public PeerStep, public std::enable_shared_from_this<FetchEntries> {
 public:
-    /// `seen`: filled if given; it must live until `done` is called.
+    /// If `seen` is given, it receives the hashes of the fetched entries, and must stay valid until `done` is called.
     FetchEntries(const PeerStep& parent, std::vector<TokenRange> pieces, Seen* seen, Done done,
                  wire::KeySlices only = {})
         : PeerStep(parent, std::move(done)), pieces_(std::move(pieces)), seen_(seen), only_(std::move(only)) {}
@@ -30,11 +30,11 @@ private:
     void join_in(const port::Turn& turn, std::vector<Line> lines, Duration pause, unsigned tries);
     void note(const std::vector<Line>& lines);
 
-    std::vector<TokenRange> pieces_;  ///< all requested ranges
-    std::size_t first_ = 0;           ///< the first that is not complete
+    std::vector<TokenRange> pieces_;  ///< All requested ranges.
+    std::size_t first_ = 0;           ///< The index of the first range that is not complete.
     PageEnd after_;
     Seen* seen_;
-    wire::KeySlices only_;  ///< of the keys in the ranges
+    wire::KeySlices only_;  ///< Restricts the transfer to the keys in these slices.
 };
 
 }  // namespace ashlar::repair

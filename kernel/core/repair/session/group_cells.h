@@ -1,4 +1,4 @@
-// Some partitions of a group (partition_groups.h) in some of its tables, as runs of neighbours. Plain value.
+// A set of (table, partition) pairs within a partition group (partition_groups.h), stored as runs of partitions.
 #pragma once
 
 #include <algorithm>
@@ -12,8 +12,8 @@ namespace ashlar::repair {
 class GroupCells {
 public:
     GroupCells() = default;
-    /// False: these runs are not ascending, or reach beyond the `partitions` of the group.
-    bool take(const std::vector<wire::GroupCells>& runs, std::size_t partitions) {
+    /// Replaces the set with runs from a peer. Returns false if they are unsorted or exceed the group's `partitions`.
+    bool assign(const std::vector<wire::GroupCells>& runs, std::size_t partitions) {
         for (std::size_t i = 0; i < runs.size(); ++i) {
             const wire::GroupCells& run = runs[i];
             if (run.last < run.first || run.last >= partitions) return false;
@@ -24,7 +24,7 @@ public:
         runs_ = runs;
         return true;
     }
-    /// In any order; call settle() before anything is looked up.
+    /// Adds a partition. If partitions are added out of order, normalise() must be called before any lookup.
     void add(TableId table, std::uint32_t partition) {
         if (!runs_.empty() && runs_.back().table == table && runs_.back().last + 1 == partition)
             ++runs_.back().last;
@@ -32,7 +32,7 @@ public:
             runs_.push_back(wire::GroupCells{table, partition, partition});
     }
     void add(const GroupCells& other) { runs_.insert(runs_.end(), other.runs_.begin(), other.runs_.end()); }
-    void settle() {
+    void normalise() {
         std::ranges::sort(runs_, [](const wire::GroupCells& one, const wire::GroupCells& other) {
             return one.table != other.table ? one.table < other.table : one.first < other.first;
         });
@@ -58,7 +58,7 @@ public:
     const std::vector<wire::GroupCells>& runs() const { return runs_; }
 
 private:
-    std::vector<wire::GroupCells> runs_;  ///< after settle() sorted, none touching its neighbour
+    std::vector<wire::GroupCells> runs_;  ///< After normalise(), the runs are sorted and none is adjacent to another.
 };
 
 }  // namespace ashlar::repair

@@ -29,11 +29,11 @@ void GroupExchange::hashed(const port::Turn& turn, const Result<std::vector<Tabl
             if (forgets && partition.has_tombstones) outcome_.left_out.add(table.table, partition.number);
         }
     }
-    request_.group.left_out.settle();
+    request_.group.left_out.normalise();
     outcome_.left_out.add(request_.group.left_out);
     waiting_ += request_.others.size();
     for (const NodeId node : request_.others) ask(turn, node);
-    // What was hashed here counts once it is synced, as at the others.
+    // This node's hashes count only once their data is synced, as those of the other owners do.
     tools_.commits.after_all([self = shared_from_this()](const port::Turn& later) { self->done(later); });
 }
 
@@ -84,12 +84,12 @@ void GroupExchange::compare_tables(NodeId node, const wire::GroupResponse& respo
         theirs.insert(table);
         if (!sum.known || held(table).sum != SetHash{sum.low, sum.high}) tables_[node].push_back(table);
     }
-    // What is not named is empty there.
+    // A table that the response omits is empty on that owner.
     for (const TableHashes& table : mine_)
         if (!theirs.contains(table.table) && table.sum != SetHash{}) compare_partitions(table, {});
 }
 
-/// One at a time: a node that missed writes may differ in all of them.
+/// Compares the differing tables one at a time, because a node that missed writes may differ in all of them.
 void GroupExchange::next_table(const port::Turn& turn, NodeId node) {
     std::deque<TableId>& tables = tables_[node];
     if (tables.empty() || then_ == nullptr) return done(turn);
@@ -138,9 +138,9 @@ void GroupExchange::failed(NodeId node, const Error& error) {
 void GroupExchange::done(const port::Turn& turn) {
     if (--waiting_ != 0 || then_ == nullptr) return;
     outcome_.answered = outcome_.silent.empty();
-    outcome_.differing.settle();
+    outcome_.differing.normalise();
     outcome_.left_out.add(outcome_.differing);
-    outcome_.left_out.settle();
+    outcome_.left_out.normalise();
     std::exchange(then_, nullptr)(turn, outcome_);
 }
 

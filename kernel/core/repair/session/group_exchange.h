@@ -1,9 +1,9 @@
 // One comparison of a whole group of partitions, in all of its tables, with all other owners.
 //
-// This node hashes what it holds once, and asks each owner whether it holds the same. Where one does not, it asks for
-// the hash of each table, then of each partition of the tables that differ. What is equal at all owners is proven: they
-// hold all that any of them held when the exchange began, since all were compared with the same hashes of this node.
-// What differs gets rounds of its own (sync_round.h). Loop only.
+// This node hashes its data once, and asks each owner whether it has the same hash. If an owner differs, the node asks
+// for the hash of each table, and then of each partition in the tables that differ. A partition that is equal on all
+// owners is verified, because all of them were compared with the same hashes. A partition that differs gets its own
+// round (sync_round.h). Event loop only.
 #pragma once
 
 #include <deque>
@@ -15,19 +15,21 @@ namespace ashlar::repair {
 
 struct GroupExchangeRequest {
     Epoch epoch;
-    TableId table;  ///< any of the group: with the token it names the group to the others
+    TableId table;  ///< Any table of the group. Together with `token`, it identifies the group to the other owners.
     Token token = 0;
     std::vector<NodeId> others;
-    std::set<TableId> forgets;  ///< tables whose tombstones can be purged, which takes rounds of their own
+    /// The tables whose tombstones can be purged, for which their partitions need individual rounds.
+    std::set<TableId> forgets;
     GroupToHash group;
 };
 
 struct GroupOutcome {
-    bool answered = false;  ///< by all other owners, to the end
-    bool lasting = false;   ///< it failed for another reason than a newer epoch at a peer
+    bool answered = false;  ///< All other owners responded to every request.
+    bool lasting = false;   ///< The failure was not merely a peer that has another epoch or is stopping.
     GroupCells differing;
-    std::map<std::pair<TableId, std::uint32_t>, std::uint32_t> keys;  ///< of what differs, at the owner with most
-    GroupCells left_out;  ///< with the differing ones all that is not proven
+    /// The highest key count of any owner for each differing partition.
+    std::map<std::pair<TableId, std::uint32_t>, std::uint32_t> keys;
+    GroupCells left_out;  ///< All partitions that were not verified, including the differing ones.
     std::set<NodeId> silent;
     std::string problem;
 };
@@ -39,7 +41,7 @@ public:
     GroupExchange(RoundTools& tools, const PurgePermits& permits, GroupExchangeRequest request, Then then)
         : tools_(tools), permits_(permits), request_(std::move(request)), then_(std::move(then)) {}
     void begin(const port::Turn& turn);
-    /// Nobody is told the outcome any more.
+    /// Abandons the exchange without calling its callback.
     void stop() { then_ = nullptr; }
 
 private:
@@ -50,10 +52,10 @@ private:
     void compare_tables(NodeId node, const wire::GroupResponse& response);
     void next_table(const port::Turn& turn, NodeId node);
     void compare_partitions(const TableHashes& mine, const wire::GroupResponse& response);
-    /// The response, or nothing: the owner proves nothing.
+    /// Returns the owner's response, or records a failure and returns nullptr.
     const wire::GroupResponse* usable(NodeId node, const wire::Message* message);
     void failed(NodeId node, const Error& error);
-    /// An owner was compared, or this node's own part is done.
+    /// Counts one owner, or this node's own sync, as finished, and ends the exchange after the last.
     void done(const port::Turn& turn);
     const TableHashes& held(TableId table) const;
 
@@ -63,7 +65,8 @@ private:
     Then then_;
     std::vector<TableHashes> mine_;
     SetHash sum_;
-    std::map<NodeId, std::deque<TableId>> tables_;  ///< that differ and were not looked into yet
+    /// For each owner, the differing tables that have yet to be compared by partition.
+    std::map<NodeId, std::deque<TableId>> tables_;
     std::size_t waiting_ = 0;
     GroupOutcome outcome_;
 };

@@ -9,9 +9,11 @@
 namespace ashlar::repair {
 namespace {
 
-/// Scans for one exchange, and of them for one table: a second or two after a start, when all is stale.
+/// The limits on the scans for one comparison and for one table. They amount to a second or two if all buckets are
+/// stale.
 constexpr std::size_t scans_most = 1024, table_scans_most = 64;
-/// Partitions of tables that are looked up in one turn, of about a tenth of a microsecond each: clients wait meanwhile.
+/// One turn looks up at most this many partitions, at about a tenth of a microsecond each, because clients wait
+/// meanwhile.
 constexpr std::size_t look_ups_most = 8192;
 
 }  // namespace
@@ -32,12 +34,12 @@ SetHash hash_of(const std::vector<TableHashes>& tables) {
 bool GroupHashes::is_empty(TableId table) const {
     if (!tools_.forest.is_current(table)) return false;
     const BucketTree::Step all = tools_.forest.tree(table).first_of(whole_circle, Keep{group_.as_of, WallTime{0}});
-    // A table with a stale part is told of its first part alone.
+    // If any bucket is stale, first_of() covers only a prefix of the table.
     return all.known && all.tokens == whole_circle && all.content.keys == 0;
 }
 
 void GroupHashes::go_on(const port::Turn& turn) {
-    // What is known is answered within the question.
+    // Known hashes are delivered from within ask(), whose callback re-enters this function.
     if (std::exchange(is_looking_, true)) return;
     for (std::size_t asked = next_; next_ < group_.tables.size(); asked = next_) {
         const TableId table = group_.tables[next_];
@@ -81,13 +83,13 @@ void GroupHashes::ask(const port::Turn& turn, TableId table) {
                             if (self->then_) std::exchange(self->then_, nullptr)(later, report.error());
                             return;
                         }
-                        self->take(table, numbers, *report);
+                        self->add_table(table, numbers, *report);
                         ++self->next_;
                         self->go_on(later);
                     });
 }
 
-void GroupHashes::take(TableId table, const std::vector<std::uint32_t>& numbers, const HashReport& report) {
+void GroupHashes::add_table(TableId table, const std::vector<std::uint32_t>& numbers, const HashReport& report) {
     scans_ += report.scans;
     TableHashes out;
     out.table = table;

@@ -1,7 +1,7 @@
-// What this node holds of a group of partitions, in all of its tables, as hashes: one side of an exchange.
+// Hashes this node's data in a group of partitions, in all of its tables, for one side of a group comparison.
 //
-// One table after the other. What the trees know costs no read. Stale buckets are scanned, a bounded number for one
-// exchange: a partition that then is still unknown is said to be, and gets a round of its own. Loop only.
+// The tables are hashed one at a time, and known buckets cost no read. Each comparison scans only a limited number of
+// stale buckets. A partition that would need more is reported as unknown, and gets its own round. Event loop only.
 #pragma once
 
 #include <functional>
@@ -16,32 +16,32 @@ namespace ashlar::repair {
 
 struct GroupToHash {
     std::vector<TableId> tables;
-    std::vector<TokenRange> partitions;  ///< all of the group
+    std::vector<TokenRange> partitions;  ///< All partitions of the group.
     WallTime as_of{0};
     GroupCells left_out;
 };
 
 struct PartitionHash {
-    std::uint32_t number = 0;  ///< in GroupToHash::partitions
+    std::uint32_t number = 0;  ///< The index in GroupToHash::partitions.
     bool known = true;
     bool has_tombstones = false;
     SetHash sum;
     std::uint32_t keys = 0;
 };
-/// Partitions that hold something, or are not known, in order.
+/// The hashes of one table's partitions, in order. Partitions that are known to be empty are omitted.
 struct TableHashes {
     TableId table;
     std::vector<PartitionHash> partitions;
-    bool known = true;  ///< all of them are
-    SetHash sum;        ///< of all
+    bool known = true;  ///< The hashes of all partitions are known.
+    SetHash sum;        ///< The sum over the known partitions.
 };
 
-/// One hash of several tables. That of an entry does not depend on its table, so each table's is mixed with its id.
+/// Combines the hashes of several tables. An entry's hash does not depend on its table, so each table's ID is mixed in.
 SetHash hash_of(const std::vector<TableHashes>& tables);
 
 class GroupHashes : public std::enable_shared_from_this<GroupHashes> {
 public:
-    /// Gets the tables that hold something, in order.
+    /// Receives the hashes of the non-empty tables, in order.
     using Then = std::function<void(const port::Turn&, const Result<std::vector<TableHashes>>&)>;
 
     GroupHashes(RoundTools& tools, const PurgePermits& permits, GroupToHash group, Then then)
@@ -49,18 +49,18 @@ public:
     void go_on(const port::Turn& turn);
 
 private:
-    /// Whether the tree knows that there is nothing.
+    /// Whether the table's Merkle tree shows, without a scan, that the table is empty.
     bool is_empty(TableId table) const;
     void ask(const port::Turn& turn, TableId table);
-    void take(TableId table, const std::vector<std::uint32_t>& numbers, const HashReport& report);
+    void add_table(TableId table, const std::vector<std::uint32_t>& numbers, const HashReport& report);
 
     RoundTools& tools_;
     const PurgePermits& permits_;
     GroupToHash group_;
     Then then_;
-    std::size_t next_ = 0;  ///< index of the table
+    std::size_t next_ = 0;  ///< The index of the next table to hash.
     std::size_t scans_ = 0;
-    std::size_t looked_at_ = 0;  ///< partitions, in this turn
+    std::size_t looked_at_ = 0;  ///< The number of partitions looked up in this turn.
     bool is_looking_ = false;
     std::vector<TableHashes> found_;
 };

@@ -10,12 +10,13 @@
 namespace ashlar::repair {
 namespace {
 
-/// A slice is cut into 256, or into fewer where many differ; into less than four is not worth another reading.
+/// A slice is split into 256, or into fewer if many slices differ. A split into fewer than four is not worth another
+/// read.
 constexpr int cut_bits_most = 8, cut_bits_least = 2;
-/// Slices with no more keys on average travel whole.
+/// Slices that have at most this many keys on average are transferred whole.
 constexpr std::size_t slice_keys_few = 2;
 
-/// Nothing if there is none.
+/// Merges lists of slice numbers, and returns nothing if all of the lists are empty.
 std::optional<wire::KeySlices> slices_of(std::uint8_t bits, std::initializer_list<std::span<const Token>> lists) {
     wire::KeySlices out{bits, {}};
     for (const std::span<const Token> list : lists)
@@ -25,7 +26,7 @@ std::optional<wire::KeySlices> slices_of(std::uint8_t bits, std::initializer_lis
     return out;
 }
 
-/// By how many bits the slices that differ are cut again; 0: they are exchanged.
+/// Returns by how many more bits to split the differing slices, or 0 if they should be exchanged as they are.
 int further_bits(const Difference& found, const std::vector<TokenContent>& mine, std::uint8_t bits) {
     std::size_t keys = 0;
     for (const TokenContent& slice : mine)
@@ -61,16 +62,16 @@ void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within,
         auto heard = [self, bits = ask.slice_bits, mine = std::move(scan->sums)](const port::Turn& then,
                                                                                  const wire::Message* message) {
             const auto theirs = hashes_in(then.now.steady, self->tools_, *self->task_, self->peer_, message);
-            theirs ? self->told(then, bits, mine, **theirs) : self->end(then, theirs.error());
+            theirs ? self->compare_slices(then, bits, mine, **theirs) : self->end(then, theirs.error());
         };
         self->tools_.requests.ask(later, self->peer_, port::Channel::background, ask, std::move(heard));
     };
     tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(summed));
 }
 
-void KeyExchange::told(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
-                       const wire::HashResponse& theirs) {
-    // It has gone back to an older release since it was heard of.
+void KeyExchange::compare_slices(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
+                                 const wire::HashResponse& theirs) {
+    // The peer has been downgraded to a release without slices since it last gossiped, so the whole token is exchanged.
     if (theirs.slice_bits != bits) {
         task_->differ(peer_, 1);
         return exchange(turn, wire::KeySlices{}, wire::KeySlices{});
@@ -88,7 +89,7 @@ void KeyExchange::told(const port::Turn& turn, std::uint8_t bits, const std::vec
     exchange(turn, slices_of(bits, {found.only_theirs, found.both}), slices_of(bits, {found.only_mine, found.both}));
 }
 
-/// As PeerExchange::exchange.
+/// First fetches and merges the peer's entries, and then sends the entries that the peer still lacks.
 void KeyExchange::exchange(const port::Turn& turn, Wanted fetched, Wanted given) {
     if (task_->dry_run) return end(turn, {});
     const std::vector<TokenRange> token{{token_, token_}};

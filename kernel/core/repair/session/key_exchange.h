@@ -1,7 +1,8 @@
-// Compares the keys of one token with one peer, and exchanges those that differ: a group of keys may hold thousands.
+// Compares the keys of one token with one peer, and exchanges those that differ. A key group can put thousands of keys
+// on one token.
 //
-// Both sum the keys in 256 slices by their hash. Slices that differ are cut again while that leaves out enough, and
-// then only their entries travel. Each step reads the whole token on both sides. Loop only.
+// Both nodes divide the keys into 256 slices by hash. Slices that differ are subdivided for as long as that saves
+// enough, and then only their entries are transferred. Each step reads the whole token on both nodes. Event loop only.
 #pragma once
 
 #include "repair/hash_tree/difference.h"
@@ -14,15 +15,16 @@ class KeyExchange : public PeerStep, public std::enable_shared_from_this<KeyExch
 public:
     KeyExchange(const PeerStep& parent, Token token, Done done) : PeerStep(parent, std::move(done)), token_(token) {}
 
-    /// Whether that is better than to fetch a token of which this node holds so many keys.
+    /// Whether comparing by slices is supported, and cheaper than fetching a token of which this node holds `keys`
+    /// keys.
     static bool pays(const RoundTools& tools, NodeId peer, std::uint32_t keys);
     void begin(const port::Turn& turn);
 
 private:
     void compare(const port::Turn& turn, const wire::KeySlices& within, std::uint8_t bits);
-    void told(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
-              const wire::HashResponse& theirs);
-    /// Nothing: no key of it is to travel that way.
+    void compare_slices(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
+                        const wire::HashResponse& theirs);
+    /// The slices to transfer in one direction, or no value if there are none.
     using Wanted = std::optional<wire::KeySlices>;
     void exchange(const port::Turn& turn, Wanted fetched, Wanted given);
 

@@ -8,9 +8,10 @@
 namespace ashlar::repair {
 namespace {
 
-/// So few keys are compared token by token: their 24 bytes each cost less than another round trip.
+/// A range with at most this many keys is compared token by token, because 24 bytes for each cost less than a round
+/// trip.
 constexpr std::uint64_t few_keys = 2000;
-/// The number of ranges into which one is split at a time.
+/// A range is split into at most this many ranges at a time.
 constexpr std::size_t cut_most = 64;
 
 }  // namespace
@@ -86,7 +87,7 @@ void PeerExchange::next(const port::Turn& turn) {
     end(turn, task_->stopped ? stopped() : Result<void>());
 }
 
-/// Takes this piece and all others of which the same side has nothing: one stream costs less than one for each.
+/// Collects this piece and all remaining ones that are empty on the same side, because one stream is cheaper than many.
 std::vector<TokenRange> PeerExchange::with_alike(const DifferingPiece& piece) {
     std::vector<TokenRange> out{piece.tokens};
     std::erase_if(left_, [&](const DifferingPiece& other) {
@@ -100,20 +101,20 @@ std::vector<TokenRange> PeerExchange::with_alike(const DifferingPiece& piece) {
     return out;
 }
 
-void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, Told told) {
+void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, OnHashes on_hashes) {
     wire::HashRequest ask = hash_request(*task_, request.pieces);
     ask.by_token = request.by_token;
     tools_.sums.ask(turn, std::move(request),
-                    [self = shared_from_this(), ask = std::move(ask), told = std::move(told)](
+                    [self = shared_from_this(), ask = std::move(ask), on_hashes = std::move(on_hashes)](
                         const port::Turn& later, const Result<HashReport>& mine) {
                         if (!mine) return self->end(later, mine.error());
                         if (self->task_->stopped) return self->end(later, stopped());
                         self->tools_.requests.ask(
                             later, self->peer_, port::Channel::background, ask,
-                            [self, told, report = *mine](const port::Turn& then, const wire::Message* message) {
+                            [self, on_hashes, report = *mine](const port::Turn& then, const wire::Message* message) {
                                 const auto theirs =
                                     hashes_in(then.now.steady, self->tools_, *self->task_, self->peer_, message);
-                                theirs ? told(then, report, **theirs) : self->end(then, theirs.error());
+                                theirs ? on_hashes(then, report, **theirs) : self->end(then, theirs.error());
                             });
                     });
 }
@@ -135,12 +136,12 @@ void PeerExchange::compare_tokens(const port::Turn& turn, const DifferingPiece& 
     HashRequest request{task_->table, task_->keep, true, {piece.tokens}};
     sum_up(turn, std::move(request),
            [this, piece](const port::Turn& later, const HashReport& mine, const wire::HashResponse& theirs) {
-               tokens_told(later, piece, mine, theirs);
+               compare_token_hashes(later, piece, mine, theirs);
            });
 }
 
-void PeerExchange::tokens_told(const port::Turn& turn, const DifferingPiece& piece, const HashReport& mine,
-                               const wire::HashResponse& theirs) {
+void PeerExchange::compare_token_hashes(const port::Turn& turn, const DifferingPiece& piece, const HashReport& mine,
+                                        const wire::HashResponse& theirs) {
     Token last = piece.tokens.first;
     for (const wire::TokenSum& sum : theirs.tokens) {
         const bool sorted = &sum == theirs.tokens.data() ? sum.token >= last : sum.token > last;

@@ -1,8 +1,8 @@
 // Compares ranges of a partition with one peer, and exchanges what differs in both directions.
 //
-// Ranges that differ are split along this node's hash tree until each holds few keys. Those are compared token by
-// token, and a token with many keys key by key (key_exchange.h). If one side holds nothing in a range, the other sends
-// all of it. Ends with the first failure; entries exchanged until then stay. Loop only.
+// Ranges that differ are split along this node's Merkle tree until each holds few keys. They are then compared token by
+// token, and a token with many keys by slices (key_exchange.h). If one side holds nothing in a range, the other sends
+// all of it. The exchange ends at the first failure, and keeps the entries transferred until then. Event loop only.
 #pragma once
 
 #include "repair/hash_tree/difference.h"
@@ -10,10 +10,10 @@
 
 namespace ashlar::repair {
 
-/// A range in which the two hold different entries.
+/// A range in which this node and the peer hold different entries.
 struct DifferingPiece {
     TokenRange tokens;
-    std::uint64_t mine = 0;  ///< keys
+    std::uint64_t mine = 0;  ///< The number of keys on this node.
     std::uint64_t theirs = 0;
 };
 
@@ -22,7 +22,8 @@ Result<std::vector<DifferingPiece>> differing(const std::vector<TokenRange>& pie
                                               const wire::HashResponse& theirs);
 
 wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces);
-/// A peer's answer to it (nullptr: none came). Fails if the comparison cannot go on.
+/// Extracts a peer's response to a hash request from `message`, which is nullptr after a timeout. Fails if the
+/// comparison cannot continue.
 Result<const wire::HashResponse*> hashes_in(Instant now, RoundTools& tools, Task& task, NodeId peer,
                                             const wire::Message* message);
 
@@ -31,28 +32,28 @@ public:
     PeerExchange(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, Done done)
         : PeerStep(tools, std::move(task), peer, std::move(done)) {}
 
-    /// `known`: ranges that differ; `unknown`: ranges that may differ.
+    /// Starts the exchange. The ranges in `known` are known to differ, and those in `unknown` must be compared first.
     void begin(const port::Turn& turn, std::vector<DifferingPiece> known, std::vector<TokenRange> unknown);
 
 private:
-    using Told = std::function<void(const port::Turn&, const HashReport&, const wire::HashResponse&)>;
+    using OnHashes = std::function<void(const port::Turn&, const HashReport&, const wire::HashResponse&)>;
     void next(const port::Turn& turn);
-    /// For a step after which the exchange goes on, unless that step fails.
+    /// Returns a callback that continues the exchange after a step, or ends it if the step has failed.
     Done then_next();
     std::vector<TokenRange> with_alike(const DifferingPiece& piece);
     void compare(const port::Turn& turn, std::vector<TokenRange> pieces);
     void compare_tokens(const port::Turn& turn, const DifferingPiece& piece);
-    void tokens_told(const port::Turn& turn, const DifferingPiece& piece, const HashReport& mine,
-                     const wire::HashResponse& theirs);
+    void compare_token_hashes(const port::Turn& turn, const DifferingPiece& piece, const HashReport& mine,
+                              const wire::HashResponse& theirs);
     /// Computes this node's hashes, then requests those of the peer.
-    void sum_up(const port::Turn& turn, HashRequest request, Told told);
+    void sum_up(const port::Turn& turn, HashRequest request, OnHashes on_hashes);
     void exchange(const port::Turn& turn, const Difference& found);
     void fetch(const port::Turn& turn, std::vector<TokenRange> pieces, Seen* seen, Done then);
     void give(const port::Turn& turn, std::vector<TokenRange> pieces, const Seen* seen);
 
-    std::vector<DifferingPiece> left_;  ///< the last is compared first
-    std::vector<Token> large_;          ///< tokens that differ, and are still to be compared key by key
-    Seen seen_;                         ///< received in the current exchange of tokens
+    std::vector<DifferingPiece> left_;  ///< The differing ranges that remain. The last is compared first.
+    std::vector<Token> large_;          ///< Tokens that differ, and are still to be compared key by key.
+    Seen seen_;                         ///< The entries that the peer has sent in the current exchange of tokens.
 };
 
 }  // namespace ashlar::repair

@@ -1,9 +1,9 @@
-// Requests of anti-entropy that wait for a response: repeated if none comes, and dropped after a few tries.
+// Tracks the anti-entropy requests that await a response. A request is retried after a timeout, and fails after a few
+// tries.
 //
-// Every such request may be answered twice without harm. If a peer reports that it has no room, the request is repeated
-// after a pause. A peer that is up but leaves a request without any response is treated as if it were down, except for
-// one request now and then. Otherwise it would delay all rounds with the other owners. Bounded by the rounds in
-// progress, each of which has few requests at a time. Loop only.
+// All of these requests are idempotent. If a peer reports that it is overloaded, the request is retried after a pause.
+// A peer that is up but does not respond at all is treated as down, except for an occasional request, because it would
+// otherwise delay all rounds with the other owners. Each running round has only a few requests open. Event loop only.
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ namespace ashlar::repair {
 
 class PendingRequests {
 public:
-    /// Gets the response, whose views are valid during the call; nullptr: there is none.
+    /// Receives the response, whose views are valid during the call, or nullptr if none arrived.
     using Then = std::function<void(const port::Turn&, const wire::Message*)>;
 
     /// `first_ref` is random at each start, so that a response meant for an earlier incarnation matches nothing.
@@ -55,7 +55,7 @@ private:
         Duration patience;
         Instant again;
         unsigned tries = 0;
-        bool said = false;  ///< sent at least once
+        bool said = false;  ///< The request has been sent at least once.
         Then then;
     };
     /// A peer that does not answer, though it is not down.
@@ -63,7 +63,7 @@ private:
         Instant ask_at{0};  ///< the next request that may wait for a response
         Duration pause{0};
     };
-    /// The peer may have to scan all it has.
+    /// Hash requests get a long timeout, because the peer may have to scan all of its data.
     static Duration timeout_of(const wire::HashRequest&) { return seconds(10); }
     static Duration timeout_of(const wire::GroupRequest&) { return seconds(10); }
     /// The surveyor may have to wait for its next survey, and then for a silent member.

@@ -27,11 +27,11 @@
 
 namespace ashlar::repair {
 
-/// What anti-entropy uses; all of it must outlive it.
+/// The components that anti-entropy uses, all of which must outlive it.
 struct Dependencies {
     HashTrees& forest;
     RangeHashes& sums;
-    StorageEngine& engine;  ///< reports every write to the forest
+    StorageEngine& engine;  ///< Reports every write to the forest.
     const Joiner& joiner;
     port::Works& works;
     member::Members& members;
@@ -39,9 +39,9 @@ struct Dependencies {
     const tables::EpochFence& fence;
     tables::EntryCheck& entries;
     tables::GroupCommit& commits;
-    tables::MissedWrites& missed;    ///< writes that other owners missed
-    tables::MissingRanges& missing;  ///< ranges that this node is missing
-    tables::PastActors& past;        ///< partitions in which actors are over
+    tables::MissedWrites& missed;    ///< Writes that other owners missed.
+    tables::MissingRanges& missing;  ///< Ranges that this node is missing.
+    tables::PastActors& past;        ///< Tracks the partitions that must be verified before past actors can be retired.
     base::BackgroundPace& pace;
     const port::Limits& limits;
     Log& log;
@@ -52,7 +52,7 @@ struct Dependencies {
 struct RoundTools : Dependencies {
     PendingRequests& requests;
     TransferPace transfers;
-    WallTime told{0};  ///< the latest clock that this node reported in a proof
+    WallTime reported_wall{0};  ///< The latest clock reading that this node has reported in a round or a survey.
 
     /// The node's name, for log lines and errors.
     std::string name(NodeId node) const {
@@ -66,10 +66,11 @@ struct Task {
     Epoch epoch;
     Keep keep{};
     bool dry_run = false;
-    std::vector<TokenRange> pieces;      ///< all tokens, as they were split for the first comparison
-    std::vector<std::uint32_t> learned;  ///< for each piece: the last visit that fetched something of it; 0: none
-    std::uint32_t visit = 0;             ///< number of the current visit to a peer, from 1
-    WallTime newer_permit{0};  ///< known to a peer; hashes made with this round's older permit are useless then
+    std::vector<TokenRange> pieces;  ///< The ranges into which the round's tokens were split for the first comparison.
+    /// For each piece, the number of the last visit that fetched entries of it, or 0.
+    std::vector<std::uint32_t> learned;
+    std::uint32_t visit = 0;   ///< Number of the current visit to a peer, from 1.
+    WallTime newer_permit{0};  ///< A peer's newer purge permit, if any. It makes the hashes of this round useless.
     bool stopped = false;
     RepairReport tally{};
 
@@ -83,10 +84,11 @@ struct Task {
     }
 };
 
-/// How a part of a round reports that it is done.
+/// The callback with which a part of a round reports its outcome.
 using Done = std::function<void(const port::Turn&, const Result<void>&)>;
 
-/// The response in what PendingRequests has delivered. Fails if there is none, or if it reports a fault.
+/// Extracts the response from a message that PendingRequests has delivered. Fails if there is none or it reports an
+/// error.
 template <class Response>
 Result<const Response*> response_in(const wire::Message* message, bool is_down = false) {
     const auto* response = std::get_if<Response>(message);
@@ -103,7 +105,7 @@ public:
 protected:
     PeerStep(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, Done done)
         : tools_(tools), task_(std::move(task)), peer_(peer), done_(std::move(done)) {}
-    /// Does a part of the work of `parent`.
+    /// Creates a sub-step of `parent`, with the same task and peer.
     PeerStep(const PeerStep& parent, Done done)
         : PeerStep(parent.tools_, parent.task_, parent.peer_, std::move(done)) {}
 

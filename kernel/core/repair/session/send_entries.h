@@ -1,4 +1,5 @@
-// Sends a peer all entries of some ranges, page by page. The peer acknowledges each page once it is synced. Loop only.
+// Sends a peer all entries of some ranges, page by page. The peer acknowledges each page once it is synced. Event loop
+// only.
 #pragma once
 
 #include "repair/session/fetch_entries.h"
@@ -22,7 +23,7 @@ private:
     PageEnd after_;
     bool last_page_ = false;
     const Seen* seen_;
-    wire::KeySlices only_;  ///< of the keys in the ranges
+    wire::KeySlices only_;  ///< Restricts the transfer to the keys in these slices.
 };
 
 }  // namespace ashlar::repair

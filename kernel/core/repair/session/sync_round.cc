@@ -7,7 +7,8 @@
 namespace ashlar::repair {
 namespace {
 
-/// The ranges of the first comparison: few bytes if nothing differs, and a first step of the descent if something does.
+/// The first comparison uses this many ranges. They cost few bytes if nothing differs, and save a step if something
+/// does.
 constexpr std::size_t first_pieces = 64;
 
 }  // namespace
@@ -42,18 +43,18 @@ void SyncRound::summed(const port::Turn& turn, const HashReport& mine) {
     mine_ = mine;
     clear_ = tools_.missed.all_delivered();
     wall_ = turn.now.wall;
-    tools_.told = std::max(tools_.told, wall_);
+    tools_.reported_wall = std::max(tools_.reported_wall, wall_);
     for (const Content& piece : mine.pieces) {
         outcome_.tombstones += piece.tombstones;
         if (request_.partitions.size() > 1) outcome_.tombstones_in.push_back(piece.tombstones);
     }
-    // The other members are asked only if a tombstone waits for its purge, or actors are over.
+    // The other members are asked only if a tombstone is waiting to be purged or past actors are being retired.
     if (outcome_.tombstones == 0 && !request_.asks_all) request_.non_owners.clear();
     waiting_ = request_.others.size() + request_.non_owners.size() + 1;
     for (const NodeId node : request_.others) ask(turn, node);
     for (const NodeId node : request_.non_owners) ask(turn, node);
     tools_.commits.after_all([self = shared_from_this()](const port::Turn& later) {
-        if (--self->waiting_ == 0) self->all_said(later);
+        if (--self->waiting_ == 0) self->all_responded(later);
     });
 }
 
@@ -63,7 +64,7 @@ void SyncRound::ask(const port::Turn& turn, NodeId node) {
     tools_.requests.ask(turn, node, port::Channel::background, ask,
                         [self = shared_from_this(), node](const port::Turn& later, const wire::Message* message) {
                             self->heard(later, node, message);
-                            if (--self->waiting_ == 0) self->all_said(later);
+                            if (--self->waiting_ == 0) self->all_responded(later);
                         });
 }
 
@@ -78,7 +79,7 @@ void SyncRound::heard(const port::Turn& turn, NodeId node, const wire::Message* 
     }
     if (answer->pieces.size() != task_->pieces.size())
         return failed(node, fail(Code::corrupt, "a replica sent hashes that do not match the request"));
-    said_[node] = Said{true, answer->clear, answer->wall, answer->pieces};
+    reported_[node] = Reported{true, answer->clear, answer->wall, answer->pieces};
 }
 
 /// If an owner fails, the round proves nothing. If another member fails, no tombstone may be purged.
@@ -90,15 +91,15 @@ void SyncRound::failed(NodeId node, const Error& error) {
     task_->tally.problem = kit::text(tools_.name(node), ": ", error.detail);
 }
 
-void SyncRound::all_said(const port::Turn& turn) {
+void SyncRound::all_responded(const port::Turn& turn) {
     if (task_->stopped || task_->newer_permit.us != 0) return end(turn);
     task_->tally.ranges_compared += task_->pieces.size() * request_.others.size();
     prove();
     std::vector<bool> differs(request_.partitions.size());
     for (const NodeId node : request_.others) {
-        const Said& said = said_[node];
+        const Reported& reported = reported_[node];
         for (std::size_t i = 0; i < task_->pieces.size(); ++i)
-            if (!said.answered || mine_.pieces[i].sum != SetHash{said.pieces[i].low, said.pieces[i].high})
+            if (!reported.answered || mine_.pieces[i].sum != SetHash{reported.pieces[i].low, reported.pieces[i].high})
                 differs[differs.size() == 1 ? 0 : i] = true;
     }
     outcome_.equal = static_cast<std::size_t>(std::ranges::count(differs, false));
@@ -106,16 +107,17 @@ void SyncRound::all_said(const port::Turn& turn) {
     next_visit(turn);
 }
 
-/// If this node held nothing of a range, and all others the same, then all hold what any of them held as soon as one of
-/// them has sent it here. To compare it with the others as well would read and hash again all that came.
+/// Finds the ranges that are empty on this node and identical on all other owners. Fetching such a range from one owner
+/// completes it, and comparing it with the rest would only read and hash the same entries again.
 void SyncRound::find_copies() {
     copy_.assign(task_->pieces.size(), false);
     const auto& others = request_.others;
-    if (others.empty() || !std::ranges::all_of(others, [this](NodeId node) { return said_[node].answered; })) return;
+    if (others.empty() || !std::ranges::all_of(others, [this](NodeId node) { return reported_[node].answered; }))
+        return;
     for (std::size_t i = 0; i < task_->pieces.size(); ++i) {
-        const wire::PieceSum& one = said_[others.front()].pieces[i];
+        const wire::PieceSum& one = reported_[others.front()].pieces[i];
         copy_[i] = mine_.pieces[i].keys == 0 && one.keys != 0 && std::ranges::all_of(others, [&](NodeId node) {
-                       const wire::PieceSum& sum = said_[node].pieces[i];
+                       const wire::PieceSum& sum = reported_[node].pieces[i];
                        return sum.low == one.low && sum.high == one.high;
                    });
     }
@@ -124,29 +126,29 @@ void SyncRound::find_copies() {
 void SyncRound::prove() {
     if (!clear_) outcome_.withheld_by.insert(tools_.members.self().node);
     WallTime least = wall_;
-    for (const auto& [node, said] : said_) {
-        if (!said.clear) outcome_.withheld_by.insert(node);
-        least = std::min(least, said.wall);
+    for (const auto& [node, reported] : reported_) {
+        if (!reported.clear) outcome_.withheld_by.insert(node);
+        least = std::min(least, reported.wall);
     }
     for (std::size_t i = 0; i < task_->pieces.size(); ++i) {
         bool same = true;
-        for (const auto& [node, said] : said_) {
-            const wire::PieceSum& sum = said.pieces[i];
-            // A member that is no owner must hold nothing at all.
+        for (const auto& [node, reported] : reported_) {
+            const wire::PieceSum& sum = reported.pieces[i];
+            // A member that is not an owner must hold nothing in the range.
             const bool fits = is_other(node) ? mine_.pieces[i].sum == SetHash{sum.low, sum.high} : sum.keys == 0;
             if (!fits && !is_other(node)) outcome_.withheld_by.insert(node);
             same = same && fits;
         }
         if (same) outcome_.proven.emplace_back(task_->pieces[i], least);
     }
-    // One member that is silent or has hints to deliver blocks them all.
-    if (outcome_.tombstones == 0 || said_.size() != request_.others.size() + request_.non_owners.size() || !clear_)
+    // A single member that is silent or has hints to deliver blocks the purge of every range.
+    if (outcome_.tombstones == 0 || reported_.size() != request_.others.size() + request_.non_owners.size() || !clear_)
         outcome_.proven.clear();
-    for (const auto& [node, said] : said_)
-        if (!said.clear) outcome_.proven.clear();
+    for (const auto& [node, reported] : reported_)
+        if (!reported.clear) outcome_.proven.clear();
 }
 
-/// Pieces of which something was fetched after the last visit to this owner.
+/// Returns the pieces in which entries were fetched after the last visit to this owner.
 std::vector<TokenRange> SyncRound::unshared(std::size_t other) const {
     std::vector<TokenRange> out;
     for (std::size_t i = 0; i < task_->pieces.size(); ++i)
@@ -155,19 +157,19 @@ std::vector<TokenRange> SyncRound::unshared(std::size_t other) const {
 }
 
 void SyncRound::next_visit(const port::Turn& turn) {
-    // After the first pass the earlier owners lack what the later ones brought. The second pass sends it and learns
-    // nothing new.
+    // After the first pass, the owners visited earlier lack the entries fetched from later ones. The second pass sends
+    // them.
     while (!task_->stopped && next_ < request_.others.size() * 2) {
         if (next_ == request_.others.size() && !passed_) return second_pass(turn);
         const std::size_t other = next_++ % request_.others.size();
-        if (!said_[request_.others[other]].answered) continue;
+        if (!reported_[request_.others[other]].answered) continue;
         std::vector<TokenRange> pieces = unshared(other);
         const bool first = visited_[other] == 0;
         std::vector<DifferingPiece> known;
         if (first) {
-            const Said& said = said_[request_.others[other]];
+            const Reported& reported = reported_[request_.others[other]];
             for (std::size_t i = 0; i < task_->pieces.size(); ++i) {
-                const wire::PieceSum& sum = said.pieces[i];
+                const wire::PieceSum& sum = reported.pieces[i];
                 if (task_->learned[i] == 0 && mine_.pieces[i].sum != SetHash{sum.low, sum.high})
                     known.push_back(DifferingPiece{task_->pieces[i], mine_.pieces[i].keys, sum.keys});
             }
@@ -179,19 +181,19 @@ void SyncRound::next_visit(const port::Turn& turn) {
     end(turn);
 }
 
-/// Hashes this node's entries again where an owner held something else. What a visit fetched is sent to the other
-/// owners in any case. But an entry may have arrived by other means, such as a hint, before its holder was visited.
-/// That visit found no difference, so the other owners would not get the entry.
+/// Hashes this node's entries again in the ranges where an owner differed. Fetched entries are sent to the other owners
+/// in any case, but an entry may also have arrived by other means, such as a hint, before its holder was visited. That
+/// visit found no difference, so the other owners would not receive the entry.
 void SyncRound::second_pass(const port::Turn& turn) {
     passed_ = true;
     std::vector<std::size_t> places;
     std::vector<TokenRange> pieces;
     for (std::size_t i = 0; i < task_->pieces.size() && request_.others.size() > 1 && !task_->dry_run; ++i) {
         auto holds_other = [&](NodeId node) {
-            const Said& said = said_[node];
-            return said.answered && mine_.pieces[i].sum != SetHash{said.pieces[i].low, said.pieces[i].high};
+            const Reported& reported = reported_[node];
+            return reported.answered && mine_.pieces[i].sum != SetHash{reported.pieces[i].low, reported.pieces[i].high};
         };
-        // The owner that was compared last has everything, and what it brought goes to all others anyway.
+        // If the last visit fetched entries of this piece, the piece is compared with all other owners again anyway.
         const bool shared = mine_.pieces[i].keys != 0 && task_->learned[i] == task_->visit;
         if (copy_[i] || shared || std::none_of(request_.others.begin(), request_.others.end(), holds_other)) continue;
         places.push_back(i);
@@ -219,8 +221,8 @@ void SyncRound::visit(const port::Turn& turn, std::size_t other, std::vector<Dif
     auto done = [self = shared_from_this(), peer](const port::Turn& later, const Result<void>& outcome) {
         if (!outcome) {
             self->failed(peer, outcome.error());
-            self->said_[peer].answered = false;
-            self->copy_.assign(self->copy_.size(), false);  // the next one has to bring what is left
+            self->reported_[peer].answered = false;
+            self->copy_.assign(self->copy_.size(), false);  // The next owner must supply the rest.
         }
         if (self->task_->newer_permit.us != 0) return self->end(later);
         self->next_visit(later);
@@ -239,7 +241,7 @@ void SyncRound::end(const port::Turn& turn) {
     outcome_.answered =
         !task_->stopped && tally.silent.empty() && tally.entries_too_large == 0 && outcome_.newer_permit.us == 0;
     const Then then = std::move(then_);
-    // What was fetched counts as held only once it is synced.
+    // Fetched entries count as held only once they are synced.
     if (tally.entries_fetched == 0) return then(turn, outcome_);
     tools_.commits.after_all(
         [self = shared_from_this(), then](const port::Turn& later) { then(later, self->outcome_); });

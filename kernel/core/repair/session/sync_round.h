@@ -1,14 +1,13 @@
-// One round over a partition of a table, or over several small ones with the same owners: all owners report what they
-// hold, and exchange what differs.
+// One round of anti-entropy over a partition of a table, or over several small partitions with the same owners.
 //
-// First all owners hash the partition at the same time and sync it. Ranges with equal hashes everywhere are proven
-// equal. If the partition holds tombstones, all other members also confirm that they can bring nothing older.
+// First, all owners hash the partition at the same time and sync their data. Ranges with the same hash everywhere are
+// in sync. If the partition holds tombstones, all other members also confirm that they hold no data in it and no hints.
 //
-// Then this node visits the owners that differ, one after the other. What a later one brings goes to the earlier ones,
-// too. So does an entry that reached this node by other means meanwhile, such as a hint: a later owner may hold it as
-// well, and its visit would seem to bring nothing. When every owner has answered and acknowledged every difference, all
-// owners hold all that any of them held when the round began, whatever was written meanwhile. An owner that does not
-// answer is left out, and then nothing is proven. Loop only.
+// This node then *visits* each owner that differs, which means exchanging entries with it. Entries that a later visit
+// fetches are also sent to the owners visited earlier. So are entries that arrived by other means meanwhile, such as
+// hints, because a later owner may hold them too, and its visit would show no difference. Once every owner has
+// acknowledged every difference, all owners have everything that any of them held when the round began. An owner that
+// does not respond is skipped, and the round then verifies nothing. Event loop only.
 #pragma once
 
 #include <set>
@@ -19,28 +18,29 @@ namespace ashlar::repair {
 
 struct RoundRequest {
     TableId table;
-    std::vector<TokenRange> partitions;  ///< or a part of one; ascending
+    std::vector<TokenRange> partitions;  ///< Whole partitions in ascending order, or a part of one.
     Epoch epoch;
     Keep keep{};
-    std::vector<NodeId> others;      ///< the other owners
-    std::vector<NodeId> non_owners;  ///< all other members, if tombstones can be purged
-    bool asks_all = false;           ///< these are asked even if there is no tombstone
-    bool needs_survey = false;       ///< they are not asked: the caller must complete the proof (awaited_proofs.h)
+    std::vector<NodeId> others;      ///< The other owners.
+    std::vector<NodeId> non_owners;  ///< All other members, if tombstones can be purged.
+    bool asks_all = false;           ///< The non-owners are asked even if there is no tombstone.
+    /// The non-owners are not asked, so the caller must complete the proof (awaited_proofs.h).
+    bool needs_survey = false;
     bool dry_run = false;
 };
 
 struct RoundResult {
-    bool answered = false;  ///< by all other owners, until the end
-    std::size_t equal = 0;  ///< partitions in which nothing differed when the round began
-    bool lasting = false;   ///< it failed for another reason than a newer epoch or permit at a peer
+    bool answered = false;  ///< All other owners responded to every request.
+    std::size_t equal = 0;  ///< Partitions in which nothing differed when the round began.
+    bool lasting = false;   ///< The failure was not merely a peer that is stopping or has another epoch or permit.
     WallTime newer_permit{0};
-    /// Ranges in which all owners have the same hash and no member holds anything older, with the lowest clock
-    /// reported.
+    /// The ranges in which all owners have the same hash and no other member holds data, each with the lowest clock
+    /// reading that was reported.
     std::vector<std::pair<TokenRange, WallTime>> proven;
     std::uint64_t tombstones = 0;
-    std::vector<std::uint64_t> tombstones_in;  ///< of several partitions: in each
-    std::set<NodeId> withheld_by;              ///< members that may still bring something older
-    RepairReport tally;                        ///< of this round, with `silent` and `problem`
+    std::vector<std::uint64_t> tombstones_in;  ///< The tombstones of each partition, if the round has several.
+    std::set<NodeId> withheld_by;              ///< The members that could still bring deleted data back.
+    RepairReport tally;                        ///< The counts and errors of this round.
 };
 
 class SyncRound : public std::enable_shared_from_this<SyncRound> {
@@ -49,11 +49,11 @@ public:
 
     SyncRound(RoundTools& tools, const RoundRequest& request, Then then);
     void begin(const port::Turn& turn);
-    /// The round ends soon, and proves nothing.
+    /// Makes the round end soon without verifying anything.
     void stop() { task_->stopped = true; }
 
 private:
-    struct Said {
+    struct Reported {
         bool answered = false;
         bool clear = false;
         WallTime wall{0};
@@ -62,7 +62,7 @@ private:
     void summed(const port::Turn& turn, const HashReport& mine);
     void ask(const port::Turn& turn, NodeId node);
     void heard(const port::Turn& turn, NodeId node, const wire::Message* message);
-    void all_said(const port::Turn& turn);
+    void all_responded(const port::Turn& turn);
     void prove();
     void find_copies();
     void next_visit(const port::Turn& turn);
@@ -82,12 +82,12 @@ private:
     HashReport mine_;
     bool clear_ = false;
     WallTime wall_{0};
-    std::map<NodeId, Said> said_;
+    std::map<NodeId, Reported> reported_;
     std::size_t waiting_ = 0;
-    std::vector<std::uint32_t> visited_;  ///< by index in `others`: the number of the visit; 0: none yet
-    std::size_t next_ = 0;                ///< index of the next owner to visit; after all of them comes the second pass
-    std::vector<bool> copy_;              ///< by piece: fetched from one owner it is complete
-    bool passed_ = false;                 ///< the first pass is over
+    std::vector<std::uint32_t> visited_;  ///< For each element of `others`, the number of its last visit, or 0.
+    std::size_t next_ = 0;    ///< Index of the next owner to visit; after all of them comes the second pass.
+    std::vector<bool> copy_;  ///< For each piece, whether fetching it from one owner is enough (find_copies()).
+    bool passed_ = false;     ///< The first pass is over.
     RoundResult outcome_;
 };
 

@@ -2,7 +2,8 @@
 //
 // Both ends of a transfer may have clients. The node that drives it therefore obeys its own pressure
 // (base/background_pace.h) for all its transfers together, and the pressure that a peer reports for the transfers with
-// that peer. While data is being moved, neither pressure takes the transfers below the guaranteed rate. Loop only.
+// that peer. While data is being moved, neither pressure takes the transfers below the guaranteed rate. Event loop
+// only.
 #pragma once
 
 #include <map>
@@ -18,12 +19,12 @@ public:
 
     /// The pressure that this node reports in its responses.
     std::uint32_t own_pressure() const { return pace_.pressure_milli(); }
-    /// This node has sent or received entries in a round of another node.
+    /// Accounts for entries that this node has sent or received in another node's round.
     void served(std::size_t entries, std::size_t bytes);
 
     /// How many entries may be in flight at once between this node and the peer.
     std::size_t window(NodeId peer);
-    /// A peer has responded to a request for so many entries, and has reported its pressure.
+    /// Records a peer's response to a request for this many entries, and the pressure that the peer has reported.
     void answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli);
     /// A page was transferred. Returns how long to wait before the next one.
     Duration pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes);

@@ -1,9 +1,10 @@
-// Decides which tombstones of a table may be purged, from what rounds have proven range by range. Pure.
+// Decides which tombstones of a table may be purged, from the proofs that rounds have provided for each range.
 //
-// A proof says of a range: all owners reported the same hash in one round, and no member can bring anything older than
-// the floor. A proof counts after the `grace` period. By then every message that was in flight has been applied beside
-// the tombstone, or is dead. The permit of a range is the lowest floor in it. Proofs of another epoch do not count.
-// Loop only; bounded by the ranges of the partitions whose rounds this node starts.
+// A proof states that all owners reported the same hash for a range in one round, and that no member can supply a
+// version older than a certain time, the *floor*. A proof takes effect only after the grace period, by which time every
+// message that was in flight has been merged with the tombstone or has expired. The permit of a range is the lowest
+// floor within it. The caller discards all proofs when owners change. There is at most one piece for each range whose
+// rounds this node leads. Event loop only.
 //
 // See docs/internals/protocols.md, "Safe deletes".
 #pragma once
@@ -18,17 +19,17 @@ class PurgeProofs {
 public:
     explicit PurgeProofs(Duration grace) : grace_(grace) {}
 
-    /// A round has proven these tokens: no member can bring anything older than `floor`.
+    /// Records a proof that no member can supply a version of these tokens that is older than `floor`.
     void prove(const TokenRange& tokens, WallTime floor, Instant now);
-    /// Tombstones of these tokens written before the returned time may be purged; 0: none may.
+    /// Returns the time before which tombstones of these tokens may be purged, or 0 if none may be.
     WallTime permit(const TokenRange& tokens, Instant now) const;
     std::size_t pieces() const { return pieces_.size(); }
 
 private:
     struct Piece {
         Token last = 0;
-        WallTime ripe{0};     ///< the floor that counts now
-        WallTime waiting{0};  ///< the floor that counts from `ripens` on
+        WallTime ripe{0};     ///< The floor that is already in effect.
+        WallTime waiting{0};  ///< The floor that takes effect at `ripens`.
         Instant ripens{0};
         WallTime floor(Instant now) const { return waiting.us != 0 && ripens <= now ? waiting : ripe; }
     };
