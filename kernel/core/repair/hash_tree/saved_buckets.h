@@ -54,13 +54,11 @@ public:
     /// Adds a bucket in place of those that overlap it.
     void add(const SavedBucket& bucket);
     /// Removes the buckets that the mark invalidates, and returns whether there were any.
-    void apply(const DirtyMark& mark) { erase(mark); }
+    bool erase(const DirtyMark& mark);
 
     const Buckets& buckets() const { return buckets_; }
 
 private:
-    /// Removes the buckets that the mark invalidates, and returns whether there were any.
-    bool erase(const DirtyMark& mark);
     Buckets::iterator first_overlapping(TableId table, const TokenRange& tokens);
     bool overlaps(Buckets::const_iterator at, TableId table, const TokenRange& tokens) const;
 

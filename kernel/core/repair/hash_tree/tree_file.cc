@@ -35,7 +35,7 @@ Result<SavedTrees> TreeFile::read(const ledger::State& state, StorageEngine& eng
         return fail(Code::conflict, kit::text("the saved file covers ", trees->as_of,
                                               " writes, but the storage engine has only ", engine.applied()));
     const auto marks_read = read_dirty_marks(*engine.snapshot(), [&](const DirtyMark& mark) {
-        trees->buckets.apply(mark);
+        trees->buckets.erase(mark);
         // The ID of a dropped table is never used again.
         if (mark.table != TableId{} && std::ranges::count(state.agreed.tables, mark.table, &port::Table::id) == 0)
             trees->buckets.discard(mark);
