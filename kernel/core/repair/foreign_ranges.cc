@@ -1,5 +1,7 @@
 #include "repair/foreign_ranges.h"
 
+#include <algorithm>
+
 namespace ashlar::repair {
 
 std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, StorageEngine& engine) {
@@ -18,6 +20,16 @@ bool holds_entry(const Snapshot& snapshot, const ForeignRange& range) {
     if (!cursor) return true;
     auto next = (*cursor)->next();
     return !next || *next;
+}
+
+bool owns_any(tables::Catalogue& catalogue, const ForeignRange& range) {
+    const Ring& ring = *catalogue.ring();
+    if (ring.claims.empty()) return false;
+    const std::size_t last = ring.partition_of(range.second.last);
+    for (std::size_t at = ring.partition_of(range.second.first); at <= last; ++at)
+        if (std::ranges::count(catalogue.owners(range.first, ring.claims[at].first), catalogue.self()) != 0)
+            return true;
+    return false;
 }
 
 Result<void> drop_range(StorageEngine& engine, HashTrees& forest, const ForeignRange& range) {

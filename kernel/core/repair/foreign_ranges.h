@@ -16,7 +16,9 @@ using ForeignRange = std::pair<TableId, TokenRange>;
 std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, StorageEngine& engine);
 /// Whether the snapshot has an entry in the range. An unreadable range counts as having one. This call may block.
 bool holds_entry(const Snapshot& snapshot, const ForeignRange& range);
-/// Drops all entries of the range. Loop only.
+/// Whether this node is a current or next owner of any partition that overlaps the range. Event loop only.
+bool owns_any(tables::Catalogue& catalogue, const ForeignRange& range);
+/// Drops all entries of the range. Event loop only.
 Result<void> drop_range(StorageEngine& engine, HashTrees& forest, const ForeignRange& range);
 
 }  // namespace ashlar::repair

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "repair/foreign_ranges.h"
 #include "repair/hash_tree/key_slices.h"
 
 namespace ashlar::repair {
@@ -176,7 +177,7 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
     const bool owner = std::find(owners.begin(), owners.end(), tools_.members.self().node) != owners.end();
     std::uint64_t keys = 0;
     for (const Content& piece : report.pieces) keys += piece.keys;
-    if (owner) note_waiting(ask.table, ask.pieces, report);
+    if (owner && !ask.by_token) note_waiting(ask.table, ask.pieces, report);
     if (!owner && !owners.empty() && answer.clear && keys != 0) drop_unowned(ask.table, ask.pieces);
     tools_.commits.after_all([this, from, answer = std::move(answer)](const port::Turn& later) {
         --under_way_;
@@ -232,16 +233,13 @@ void ExchangeResponder::note_waiting(TableId table, const std::vector<TokenRange
     }
 }
 
+/// The pieces come from a peer and may span several partitions, so the ownership of each must be checked.
 void ExchangeResponder::drop_unowned(TableId table, const std::vector<TokenRange>& pieces) {
     base::TokenRanges all;
     for (const TokenRange& piece : pieces) base::add(all, piece);
-    for (const TokenRange& tokens : all) {
-        Retirement retirement;
-        retirement.table = table;
-        retirement.tokens = tokens;
-        retirement.whole = true;
-        if (tools_.engine.retire(retirement)) tools_.forest.mark_range(table, tokens);
-    }
+    for (const TokenRange& tokens : all)
+        if (const ForeignRange range{table, tokens}; !owns_any(tools_.catalogue, range))
+            (void)drop_range(tools_.engine, tools_.forest, range);
 }
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask) {
