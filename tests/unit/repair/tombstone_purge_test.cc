@@ -169,6 +169,21 @@ TEST(SafeDeletes, ANonOwnerThatIsDownBlocksThePurge) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
+TEST(SafeDeletes, ARepairJobPermitsNoPurgeWhileANonOwnerIsDown) {
+    TestCluster cluster(prompt(4));
+    cluster.put(1, "key", "value", all);
+    cluster.lose({4});
+    ASSERT_TRUE(remove(cluster, 1, "key").ok());
+    const WallTime written = cluster.at(1).now.wall;
+    // A proof would cover the tombstone after one grace period, and take effect after another.
+    for (int job = 0; job < 3; ++job) {
+        cluster.run(seconds(3));
+        (void)cluster.at(1).ask(port::AdminRequest{port::Repair{"default"}, cluster.at(1).now.steady + seconds(10)});
+    }
+    cluster.run(seconds(3));
+    for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_FALSE(may_forget(cluster, node, "key", written)) << node;
+}
+
 TEST(SafeDeletes, AnyUndeliveredHintBlocksThePurge) {
     TestCluster cluster(prompt(5));
     cluster.lose({3});

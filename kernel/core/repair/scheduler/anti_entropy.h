@@ -103,6 +103,7 @@ private:
         Instant began;
         Epoch term;                      ///< The term of the partitions when the round began.
         std::vector<NodeId> owners;      ///< The owners of the partitions when the round began.
+        std::size_t members = 0;         ///< The number of members when the round began.
         std::optional<Job> job;          ///< Set if the round belongs to a repair job.
         std::uint32_t times_marked = 0;  ///< MissingRanges::times_marked() when the round began.
         bool whole = false;              ///< The round covers whole partitions and all their owners, and is no dry run.
@@ -167,6 +168,8 @@ private:
     void ended(const port::Turn& turn, std::uint64_t name, const RoundResult& outcome);
     void ended(const port::Turn& turn, const Running& running, std::size_t partition, const RoundResult& outcome);
     void conclude(const port::Turn& turn, const Running& running, PartitionState& state, const RoundResult& outcome);
+    /// Records the ranges in which a round has found that tombstones can be purged after the grace period.
+    void record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome);
     void await_survey(const port::Turn& turn, const Running& running, PartitionState& state,
                       const RoundResult& outcome);
     PurgeProofs& proofs_of(TableId table);

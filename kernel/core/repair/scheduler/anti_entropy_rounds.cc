@@ -72,6 +72,7 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.partitions = request.partitions;
     running.term = request.epoch;
     running.owners = state->owners;
+    running.members = ring().members.size();
     running.began = turn.now.steady;
     running.times_marked = tools_.missing.times_marked();
     running.asks_all = request.asks_all;
@@ -158,7 +159,7 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     if (running.needs_survey)
         await_survey(turn, running, state, outcome);
     else
-        for (const auto& [piece, clock] : outcome.proven) prove(turn, {table, piece, clock});
+        record_proofs(turn, running, outcome);
     const WallTime permit = proofs_of(table).permit(tokens, turn.now.steady);
     if (state.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
     if (permit.us > 0) permits_.adopt(turn, table, tokens, permit);
@@ -170,6 +171,12 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     // All owners have what any owner had, and no other member has anything.
     if (running.asks_all && outcome.withheld_by.empty() && !tools_.catalogue.topology().moves())
         tools_.past.note_proof({table, tokens.first}, running.began);
+}
+
+void AntiEntropy::record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome) {
+    // A repair job asks only the owners, and any other member could still hold a deleted value.
+    if (running.job && running.owners.size() < running.members) return;
+    for (const auto& [piece, clock] : outcome.proven) prove(turn, {running.table, piece, clock});
 }
 
 void AntiEntropy::await_survey(const port::Turn& turn, const Running& running, PartitionState& state,
