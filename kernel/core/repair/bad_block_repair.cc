@@ -1,5 +1,6 @@
 #include "repair/bad_block_repair.h"
 
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "tables/hint_record.h"
 
@@ -67,13 +68,17 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<BadBlock> blocks) 
     heal_at_ = turn.now.steady + heal_pause;
     base::TokenRanges tokens;
     for (const BadBlock& block : blocks) base::add(tokens, block.tokens);
-    missing_.forget(turn, tokens, [this, blocks = std::move(blocks)](const port::Turn&, const Result<void>& outcome) {
+    auto discard = [this, blocks = std::move(blocks), marked_before = missing_.times_marked()](
+                       const port::Turn&, const Result<void>& outcome) {
         opening_ = false;
         if (!outcome) return log_.write(LogLevel::error, "cannot repair damaged blocks yet: " + outcome.error().detail);
+        kit::invariant(missing_.times_marked() != marked_before,
+                       "a damaged block is discarded only after its tokens are durably marked as missing");
         // A hint may have been stored meanwhile.
         for (const BadBlock& block : blocks)
             if (why_left(block).empty()) give_up(block);
-    });
+    };
+    missing_.forget(turn, tokens, std::move(discard));
 }
 
 void BadBlockRepair::give_up(const BadBlock& block) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kit/invariant.h"
+
 namespace ashlar::repair {
 
 std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, StorageEngine& engine) {
@@ -32,7 +34,10 @@ bool owns_any(tables::Catalogue& catalogue, const ForeignRange& range) {
     return false;
 }
 
-Result<void> drop_range(StorageEngine& engine, HashTrees& forest, const ForeignRange& range) {
+Result<void> drop_range(StorageEngine& engine, HashTrees& forest, tables::Catalogue& catalogue,
+                        const tables::MissedWrites& hints, const ForeignRange& range) {
+    kit::invariant(!owns_any(catalogue, range), "a node drops no partition that it owns");
+    kit::invariant(hints.all_delivered(), "a node drops no range while it has hints to deliver");
     Retirement all;
     all.table = range.first;
     all.tokens = range.second;

@@ -7,6 +7,7 @@
 #include "ashlar/storage_engine.h"
 #include "repair/hash_tree/forest.h"
 #include "tables/catalogue.h"
+#include "tables/missed_writes.h"
 
 namespace ashlar::repair {
 
@@ -18,7 +19,9 @@ std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, Stora
 bool holds_entry(const Snapshot& snapshot, const ForeignRange& range);
 /// Whether this node is a current or next owner of any partition that overlaps the range. Event loop only.
 bool owns_any(tables::Catalogue& catalogue, const ForeignRange& range);
-/// Drops all entries of the range. Event loop only.
-Result<void> drop_range(StorageEngine& engine, HashTrees& forest, const ForeignRange& range);
+/// Drops all entries of the range. This node must own none of it, and must have no hints, because their entries may
+/// lie in the range. Event loop only.
+Result<void> drop_range(StorageEngine& engine, HashTrees& forest, tables::Catalogue& catalogue,
+                        const tables::MissedWrites& hints, const ForeignRange& range);
 
 }  // namespace ashlar::repair

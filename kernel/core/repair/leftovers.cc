@@ -52,7 +52,7 @@ void Leftovers::pump(const port::Turn& turn) {
 }
 
 void Leftovers::drop(const Run& run) {
-    if (auto retired = drop_range(engine_, forest_, run); !retired)
+    if (auto retired = drop_range(engine_, forest_, catalogue_, missed_, run); !retired)
         return log_.write(LogLevel::warn,
                           "cannot yet clean up data that has moved to other nodes: " + retired.error().detail);
     ++dropped_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/invariant.h"
 #include "kit/serial_entry.h"
 #include "tables/table_usage.h"
 
@@ -43,12 +44,28 @@ Content content_of(View key, View settled, WallTime now) {
     return content;
 }
 
+/// Whether a stored entry has a value that no resolver may drop at time 0. Negative times can come only from a faulty
+/// peer, and are left to the resolver.
+bool has_value_at_time_zero(View entry) {
+    if (kit::tag_of(entry) == kit::serial_head.tag) return false;
+    kit::EntryWalk walk(kit::without_records(entry));
+    for (kit::StoredVersion version; walk.next(version);)
+        if (version.kind == VersionKind::value && version.wall.us >= 0 && version.expires.us >= 0) return true;
+    return false;
+}
+
 }  // namespace
 
 Result<EntryTimeline> timeline_of(const Joiner& joiner, TableId table, View key, View entry) {
     Keep keep{WallTime{0}, WallTime{0}};
     auto settled = joiner.settle(table, entry, keep);
     if (!settled) return settled.error();
+    // Replicas with equal hashes count as in sync, so a hash that omits data would permit purges and moves.
+    if (settled->empty())
+        kit::invariant(!has_value_at_time_zero(entry), "every stored value counts in the hash of its range");
+    else
+        kit::invariant(kit::tag_of(*settled) == kit::tag_of(entry),
+                       "an entry is hashed as a whole entry of its resolver");
     Content content = content_of(key, *settled, keep.now);
     EntryTimeline timeline{content.totals(), {}};
     while (content.expires != no_moment || (content.forgotten != no_moment && keep.forget_before.us == 0)) {

@@ -28,7 +28,10 @@ Result<void> write_marks(std::vector<DirtyMark>& marks, bool are_obsolete, Stora
         std::vector<Write> writes;
         for (const auto& [key, record] : records)
             writes.push_back({EntryKey{tables::dirty_mark_token, tables::hint_table, key}, record});
-        if (auto applied = engine.apply(writes); !applied) return applied.error();
+        const Sequence before = engine.applied();
+        const auto applied = engine.apply(writes);
+        if (!applied) return applied.error();
+        kit::invariant(before < *applied, "a dirty mark is stored after every write that a saved bucket includes");
         marks.resize(marks.size() - count);
     }
     return {};

@@ -107,6 +107,7 @@ private:
         std::optional<Job> job;          ///< Set if the round belongs to a repair job.
         std::uint32_t times_marked = 0;  ///< MissingRanges::times_marked() when the round began.
         bool whole = false;              ///< The round covers whole partitions and all their owners, and is no dry run.
+        bool allows_purge = false;       ///< ComparedTable::forgets when the round began.
         bool asks_all = false;           ///< RoundRequest::asks_all
         bool needs_survey = false;       ///< RoundRequest::needs_survey
         std::optional<WallTime> surveyed_clock;  ///< AwaitedProofs::clock() when the round began.
@@ -162,6 +163,7 @@ private:
 
     // anti_entropy_rounds.cc
     void begin(const port::Turn& turn, const PartitionSchedule::Place& place, const Job* job);
+    bool allows_purge(TableId table) const;
     RoundRequest round_request(const port::Turn& turn, TableId table, std::vector<TokenRange> partitions,
                                const PartitionState& state, const Job* job) const;
     std::vector<TokenRange> partitions_with(Instant now, const PartitionSchedule::Place& place) const;

@@ -7,6 +7,10 @@
 
 namespace ashlar::repair {
 
+bool AntiEntropy::allows_purge(TableId table) const {
+    return std::ranges::any_of(tables_, [table](const ComparedTable& one) { return one.id == table && one.forgets; });
+}
+
 RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, std::vector<TokenRange> partitions,
                                         const PartitionState& state, const Job* job) const {
     RoundRequest request;
@@ -22,9 +26,7 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
             job == nullptr || job->datacentre.empty() || (member != nullptr && member->datacentre == job->datacentre);
         if (owner != tools_.members.self().node && wanted) request.others.push_back(owner);
     }
-    const bool forgets = std::any_of(tables_.begin(), tables_.end(),
-                                     [table](const ComparedTable& one) { return one.id == table && one.forgets; });
-    if (job != nullptr || !forgets) return request;
+    if (job != nullptr || !allows_purge(table)) return request;
     request.asks_all = std::ranges::any_of(request.partitions, [this, table](const TokenRange& tokens) {
         return tools_.past.wants_proof({table, tokens.first});
     });
@@ -75,6 +77,7 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.members = ring().members.size();
     running.began = turn.now.steady;
     running.times_marked = tools_.missing.times_marked();
+    running.allows_purge = allows_purge(place.first);
     running.asks_all = request.asks_all;
     running.needs_survey = request.needs_survey;
     running.surveyed_clock = awaited_.clock(turn.now.steady);
@@ -160,7 +163,10 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
         await_survey(turn, running, state, outcome);
     else
         record_proofs(turn, running, outcome);
-    const WallTime permit = proofs_of(table).permit(tokens, turn.now.steady);
+    const PurgeProofs& proofs = proofs_of(table);
+    const WallTime permit = proofs.permit(tokens, turn.now.steady);
+    kit::invariant(permit <= proofs.permit_limit(turn.now.steady),
+                   "a purge permit never exceeds what was verified a grace period ago");
     if (state.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
     if (permit.us > 0) permits_.adopt(turn, table, tokens, permit);
     end.age = turn.now.steady - running.began;
@@ -176,6 +182,9 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
 void AntiEntropy::record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome) {
     // A repair job asks only the owners, and any other member could still hold a deleted value.
     if (running.job && running.owners.size() < running.members) return;
+    if (running.allows_purge && !outcome.proven.empty())
+        kit::invariant(outcome.members_without_hints >= running.members,
+                       "a purge is proven only with the confirmation of every member");
     for (const auto& [piece, clock] : outcome.proven) prove(turn, {running.table, piece, clock});
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "repair/foreign_ranges.h"
 #include "repair/hash_tree/key_slices.h"
@@ -239,7 +240,7 @@ void ExchangeResponder::drop_unowned(TableId table, const std::vector<TokenRange
     for (const TokenRange& piece : pieces) base::add(all, piece);
     for (const TokenRange& tokens : all)
         if (const ForeignRange range{table, tokens}; !owns_any(tools_.catalogue, range))
-            (void)drop_range(tools_.engine, tools_.forest, range);
+            (void)drop_range(tools_.engine, tools_.forest, tools_.catalogue, tools_.missed, range);
 }
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask) {
@@ -284,12 +285,18 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Pu
         if (joined) joined = tools_.entries.check(turn, give.table, line.entry);
         writes.push_back(Write{EntryKey{line.token, give.table, line.key}, line.entry});
     }
+    Sequence stored = 0;
     if (joined && !writes.empty()) {
-        if (auto applied = tools_.engine.apply(writes); !applied) joined = applied.error();
+        if (const auto applied = tools_.engine.apply(writes))
+            stored = *applied;
+        else
+            joined = applied.error();
     }
     if (!joined) return refuse<wire::EntriesAck>(turn, from, give.ref, joined.error());
     ++under_way_;
-    tools_.commits.after_all([this, from, ref = give.ref](const port::Turn& later) {
+    tools_.commits.after_all([this, from, stored, ref = give.ref](const port::Turn& later) {
+        kit::invariant(stored <= tools_.engine.synced(),
+                       "repaired entries are acknowledged only after they are synced");
         --under_way_;
         respond(later, from, port::Channel::background, wire::EntriesAck{ref, {}, tools_.transfers.own_pressure()});
     });

@@ -90,7 +90,8 @@ void ClearSurvey::check_self(const port::Turn& turn, WallTime as_of, Then then) 
         }
         // Another ring may have given the range to this node, and the entry of a new hint may be in it.
         if (outcome && !is_stopped_ && began_in == epoch() && tools_.missed.all_delivered())
-            for (const ForeignRange& range : *held) (void)drop_range(tools_.engine, tools_.forest, range);
+            for (const ForeignRange& range : *held)
+                (void)drop_range(tools_.engine, tools_.forest, tools_.catalogue, tools_.missed, range);
         then(later, Clearance{{}, {self()}});
     };
     tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(checked));

@@ -92,7 +92,8 @@ void FetchEntries::join_in(const port::Turn& turn, std::vector<Line> lines, Dura
         std::vector<Write> writes;
         for (const Line& line : lines)
             writes.push_back(Write{EntryKey{line.token, task_->table, line.key}, line.entry});
-        if (auto applied = tools_.engine.apply(writes); !applied) {
+        const auto applied = tools_.engine.apply(writes);
+        if (!applied) {
             if (applied.error().code != Code::overloaded || tries == full_tries_most) return end(turn, applied.error());
             return tools_.requests.later(
                 turn, full_pause,
@@ -100,6 +101,7 @@ void FetchEntries::join_in(const port::Turn& turn, std::vector<Line> lines, Dura
                     self->join_in(later, std::move(kept), pause, tries + 1);
                 });
         }
+        task_->last_fetched = *applied;
         note(lines);
     }
     if (pause.us == 0) return go_on(turn);

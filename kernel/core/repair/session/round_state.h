@@ -69,8 +69,9 @@ struct Task {
     std::vector<TokenRange> pieces;  ///< The ranges into which the round's tokens were split for the first comparison.
     /// For each piece, the number of the last visit that fetched entries of it, or 0.
     std::vector<std::uint32_t> learned;
-    std::uint32_t visit = 0;   ///< Number of the current visit to a peer, from 1.
-    WallTime newer_permit{0};  ///< A peer's newer purge permit, if any. It makes the hashes of this round useless.
+    std::uint32_t visit = 0;    ///< Number of the current visit to a peer, from 1.
+    WallTime newer_permit{0};   ///< A peer's newer purge permit, if any. It makes the hashes of this round useless.
+    Sequence last_fetched = 0;  ///< The engine's sequence number for the last page that the round has fetched.
     bool stopped = false;
     RepairReport tally{};
 

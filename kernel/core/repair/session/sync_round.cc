@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "kit/invariant.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -42,6 +43,7 @@ void SyncRound::begin(const port::Turn& turn) {
 void SyncRound::summed(const port::Turn& turn, const HashReport& mine) {
     mine_ = mine;
     clear_ = tools_.missed.all_delivered();
+    if (clear_) ++outcome_.members_without_hints;
     wall_ = turn.now.wall;
     tools_.reported_wall = std::max(tools_.reported_wall, wall_);
     for (const Content& piece : mine.pieces) {
@@ -79,6 +81,7 @@ void SyncRound::heard(const port::Turn& turn, NodeId node, const wire::Message* 
     }
     if (answer->pieces.size() != task_->pieces.size())
         return failed(node, fail(Code::corrupt, "a replica sent hashes that do not match the request"));
+    if (answer->clear) ++outcome_.members_without_hints;
     reported_[node] = Reported{true, answer->clear, answer->wall, answer->pieces};
 }
 
@@ -240,11 +243,14 @@ void SyncRound::end(const port::Turn& turn) {
     outcome_.newer_permit = task_->newer_permit;
     outcome_.answered =
         !task_->stopped && tally.silent.empty() && tally.entries_too_large == 0 && outcome_.newer_permit.us == 0;
-    const Then then = std::move(then_);
+    const auto report = [self = shared_from_this(), then = std::move(then_)](const port::Turn& later) {
+        kit::invariant(self->task_->last_fetched <= self->tools_.engine.synced(),
+                       "a round ends only after the entries that it has fetched are synced");
+        then(later, self->outcome_);
+    };
     // Fetched entries count as held only once they are synced.
-    if (tally.entries_fetched == 0) return then(turn, outcome_);
-    tools_.commits.after_all(
-        [self = shared_from_this(), then](const port::Turn& later) { then(later, self->outcome_); });
+    if (tally.entries_fetched == 0) return report(turn);
+    tools_.commits.after_all(report);
 }
 
 }  // namespace ashlar::repair

@@ -37,6 +37,7 @@ struct RoundResult {
     /// The ranges in which all owners have the same hash and no other member holds data, each with the lowest clock
     /// reading that was reported.
     std::vector<std::pair<TokenRange, WallTime>> proven;
+    std::size_t members_without_hints = 0;  ///< The members, including this node, that reported having no hints.
     std::uint64_t tombstones = 0;
     std::vector<std::uint64_t> tombstones_in;  ///< The tombstones of each partition, if the round has several.
     std::set<NodeId> withheld_by;              ///< The members that could still bring deleted data back.

@@ -15,7 +15,22 @@ void PurgeProofs::split(Token first) {
     at->second.last = first - 1;
 }
 
+void PurgeProofs::log_proof(WallTime floor, Instant now) {
+    if (!periods_.empty()) floor = std::max(floor, periods_.back().highest_floor);
+    if (periods_.empty() || periods_.back().began + Duration{grace_.us / 4} < now) periods_.push_back({now, floor});
+    periods_.back().highest_floor = floor;
+    while (periods_.size() > 1 && periods_[1].began + grace_ <= now) periods_.pop_front();
+}
+
+WallTime PurgeProofs::permit_limit(Instant now) const {
+    WallTime limit{0};
+    for (const Period& period : periods_)
+        if (period.began + grace_ <= now) limit = std::max(limit, period.highest_floor);
+    return limit;
+}
+
 void PurgeProofs::prove(const TokenRange& tokens, WallTime floor, Instant now) {
+    log_proof(floor, now);
     split(tokens.first);
     if (tokens.last != ~Token{0}) split(tokens.last + 1);
     // Older proofs of parts still count: together they permit the lowest of their floors, if they cover everything.

@@ -9,6 +9,7 @@
 // See docs/internals/protocols.md, "Safe deletes".
 #pragma once
 
+#include <deque>
 #include <map>
 
 #include "ashlar/types.h"
@@ -23,6 +24,9 @@ public:
     void prove(const TokenRange& tokens, WallTime floor, Instant now);
     /// Returns the time before which tombstones of these tokens may be purged, or 0 if none may be.
     WallTime permit(const TokenRange& tokens, Instant now) const;
+    /// Returns an upper bound on every permit at this time. It is derived from a separate log of the proofs, so that
+    /// permits can be checked against it.
+    WallTime permit_limit(Instant now) const;
     std::size_t pieces() const { return pieces_.size(); }
 
 private:
@@ -33,10 +37,17 @@ private:
         Instant ripens{0};
         WallTime floor(Instant now) const { return waiting.us != 0 && ripens <= now ? waiting : ripe; }
     };
+    /// A period of at most a quarter of the grace period, with the highest floor that was proven up to its end.
+    struct Period {
+        Instant began;
+        WallTime highest_floor;
+    };
     void split(Token first);
+    void log_proof(WallTime floor, Instant now);
 
     Duration grace_;
-    std::map<Token, Piece> pieces_;  ///< by first token; they do not overlap
+    std::map<Token, Piece> pieces_;  ///< Indexed by first token. The pieces do not overlap.
+    std::deque<Period> periods_;     ///< Oldest first.
 };
 
 }  // namespace ashlar::repair
