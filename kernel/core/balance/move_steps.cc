@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "balance/unserved_table.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "tables/catalogue.h"
 
@@ -51,6 +53,7 @@ public:
                 if (span.stage != port::MoveStage::settled) ++result_.joint;
                 step(span);
                 if (span.layout == before.layout && span.stage == before.stage) continue;
+                check_step(before, span);
                 span.term = next_;
                 result_.changed = true;
             }
@@ -59,6 +62,7 @@ public:
         move.spans = std::move(spans);
         port::join_spans(move);
         if (all_there && can_end()) {
+            check_end();
             move = {};
             result_.changed = true;
         }
@@ -167,13 +171,63 @@ private:
         Epoch last;
         for (const port::RingSpan& span : state_.move.spans) last = std::max(last, span.term);
         for (const Member& member : state_.members())
-            if (state_.ring.member(member.node) == nullptr &&
-                !std::ranges::binary_search(state_.move.dead, member.node))
-                leaving.insert(member.node);
+            if (state_.ring.member(member.node) == nullptr && !is_dead(member.node)) leaving.insert(member.node);
         // A leaving member can receive new hints until it has seen the last step.
         return (leaving.empty() || last < next_) && all_know(leaving, last) &&
                all(leaving, " still has hints to deliver",
                    [](const MemberReport& report) { return report.hints == 0; });
+    }
+
+    /// The owners of a token in one of the rings.
+    std::span<const NodeId> owners_in(const ring::Placement& placement, std::size_t layout, Token token) const {
+        return placement.lists(layout)->owners(ring::partition_in(*catalogue_.topology().layouts()[layout], token));
+    }
+
+    bool is_dead(NodeId node) const { return std::ranges::binary_search(state_.move.dead, node); }
+
+    /// Whether every surviving former and next owner of the token has reported at least the term of its span.
+    bool owners_have_reached(const port::RingSpan& span, Token token, Epoch MemberReport::*progress) const {
+        for (const ring::Placement* placement : placements_)
+            for (const std::size_t layout : {std::size_t{span.layout}, state_.move.next_of(span)})
+                for (const NodeId owner : owners_in(*placement, layout, token)) {
+                    const auto report = reports_.find(owner);
+                    if (!is_dead(owner) && (report == reports_.end() || report->second.*progress < span.term))
+                        return false;
+                }
+        return true;
+    }
+
+    /// Checks a partition's step against the preference lists of the rings, without relying on how step() chose it.
+    void check_step(const port::RingSpan& before, const port::RingSpan& after) const {
+        using Stage = port::MoveStage;
+        constexpr const char* in_order = "a partition passes through the stages of a move in order";
+        const Token token = after.first;
+        if (before.stage == Stage::switched) {
+            kit::invariant(after.stage == Stage::settled && after.layout == state_.move.next_of(before), in_order);
+            kit::invariant(owners_have_reached(before, token, &MemberReport::epoch),
+                           "former owners are released only after all owners know of the switch");
+        } else if (after.layout != before.layout) {
+            // Only a partition that keeps its owners in every table may skip the stages.
+            kit::invariant(before.stage == Stage::settled && after.stage == Stage::settled, in_order);
+            for (const ring::Placement* placement : placements_)
+                kit::invariant(std::ranges::is_permutation(owners_in(*placement, before.layout, token),
+                                                           owners_in(*placement, after.layout, token)),
+                               in_order);
+        } else if (after.stage == Stage::switched) {
+            kit::invariant(before.stage == Stage::joint, in_order);
+            kit::invariant(owners_have_reached(before, token, &MemberReport::joint_proven),
+                           "a partition is switched only after all of its owners were verified in sync");
+        }
+    }
+
+    /// The end of a move removes every member that is not in the wanted ring, together with its hints.
+    void check_end() const {
+        for (const Member& member : state_.members()) {
+            if (state_.ring.member(member.node) != nullptr || is_dead(member.node)) continue;
+            const auto report = reports_.find(member.node);
+            kit::invariant(report != reports_.end() && report->second.hints == 0,
+                           "a member leaves only after it has delivered its hints");
+        }
     }
 
     ledger::Agreed& state_;

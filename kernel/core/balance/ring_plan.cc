@@ -6,6 +6,7 @@
 #include "balance/unserved_table.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
+#include "kit/invariant.h"
 #include "kit/machine_word.h"
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
@@ -260,6 +261,19 @@ void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     if (gives_up) span.stage = port::MoveStage::joint;
 }
 
+/// Identifies the ring whose owners serve the reads of each span by its epoch, which renumbering the rings does not
+/// change. With `undoes_switches`, a switched span counts with its former ring.
+std::vector<Epoch> rings_being_read(const ledger::Agreed& state, bool undoes_switches) {
+    const port::RingMove& move = state.move;
+    std::vector<Epoch> out;
+    for (const port::RingSpan& span : move.spans) {
+        const bool is_switched = span.stage == port::MoveStage::switched && !undoes_switches;
+        const std::size_t layout = is_switched ? move.next_of(span) : span.layout;
+        out.push_back(layout < move.former.size() ? move.former[layout].ring.epoch : state.ring.epoch);
+    }
+    return out;
+}
+
 }  // namespace
 
 Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake) {
@@ -275,6 +289,8 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
                     "another change at the same time: try again in a few seconds, or upgrade those nodes");
     if (!wanted.replicator.empty()) name_replicators(state, wanted.usual_replicator);
     if (!move.any()) move.spans = {port::RingSpan{}};
+    // A force-removal makes switched partitions joint again, so that they are compared among the survivors.
+    const std::vector<Epoch> read_before = rings_being_read(state, !wanted.dead.empty());
     const Epoch next{state.epoch().value + 1};
     const auto overtaken = static_cast<std::uint32_t>(move.former.size());
     move.former.push_back(port::FormerRing{state.ring, {}, state.replicator});
@@ -305,6 +321,8 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
     move.plan = wanted.plan;
     state.ring = wanted.ring;
     state.ring.epoch = next;
+    kit::invariant(rings_being_read(state, false) == read_before,
+                   "a plan hands no partition to other owners before its data has moved");
     state.replicator = wanted.replicator;
     ledger::name_machines(state, wanted.machines);
     port::join_spans(move);

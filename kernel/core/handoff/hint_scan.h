@@ -20,6 +20,8 @@ struct OpenHint {
     Bytes key;
     Bytes entry;  ///< empty: this node holds no entry any more (a dropped table)
     std::uint64_t pending = 0;
+    NodeId acknowledged_by;      ///< The node that has reported the entry as synced, if any.
+    bool is_redirected = false;  ///< New hints for the key's current owners have been stored.
     EntryKey entry_key() const { return EntryKey{token, table, key}; }
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kit/hash.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "wire/frame.h"
 
@@ -369,6 +370,7 @@ void Hints::hear(const port::Turn& turn, NodeId from, const wire::HintAck& ackno
     auto in_flight = queue.in_flight.find(acknowledged.ref.value);
     if (in_flight == queue.in_flight.end()) return;
     if (acknowledged.fault.none()) {
+        in_flight->second.acknowledged_by = from;
         // Even if the record cannot be closed, the hint is not sent again. That would cost the owner another write, and
         // two full nodes may hold hints for each other.
         if (!close_record(in_flight->second)) queue.acknowledged.push_back(in_flight->second);
@@ -387,7 +389,7 @@ void Hints::hear(const port::Turn& turn, NodeId from, const wire::HintAck& ackno
 /// The owner was replaced: store the hints for the current owners instead.
 void Hints::reroute(const port::Turn& turn, Queue& queue) {
     while (!queue.ready.empty()) {
-        const OpenHint hint = std::move(queue.ready.back());
+        OpenHint hint = std::move(queue.ready.back());
         queue.ready.pop_back();
         if (hold_for_next_owner(queue, hint)) continue;
         const bool owed_instead = hint.entry.empty() || store_for_current_owners(hint);
@@ -407,7 +409,7 @@ void Hints::postpone(const port::Turn& turn, Queue& queue) {
     queue.not_before = turn.now.steady + pause;
 }
 
-bool Hints::store_for_current_owners(const OpenHint& hint) {
+bool Hints::store_for_current_owners(OpenHint& hint) {
     std::vector<NodeId> owners = catalogue_.owners(hint.table, hint.token);
     std::erase(owners, members_.self().node);
     if (owners.empty()) return true;
@@ -421,10 +423,19 @@ bool Hints::store_for_current_owners(const OpenHint& hint) {
     // The hint replaces one that was admitted before, so limits.hint_bytes does not apply.
     for (std::size_t i = 0; i < owners.size(); ++i) kept(owners[i], records[i]);
     rerouted_.add();
+    hint.is_redirected = true;
     return true;
 }
 
+bool Hints::is_still_needed(const OpenHint& hint) {
+    if (hint.acknowledged_by == hint.owner || hint.is_redirected) return false;
+    if (hint.entry.empty() || catalogue_.find(hint.table) == nullptr) return false;
+    // If this node has become the only owner, the entry is already where it belongs.
+    return catalogue_.owners(hint.table, hint.token) != std::vector<NodeId>{members_.self().node};
+}
+
 bool Hints::close_record(const OpenHint& hint) {
+    kit::invariant(!is_still_needed(hint), "a hint is closed only after it was acknowledged or redirected");
     const auto record = tables::HintWrite::delivered(hint.where, hint.pending);
     const Write write = record.write();
     // If this write is refused or lost, the record stays open and the hint is delivered again.

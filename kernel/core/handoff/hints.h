@@ -113,7 +113,9 @@ private:
     void split_marks();
     tables::HintWrite mark_of(NodeId owner, const std::pair<TableId, Token>& where) const;
     void store_marks(const std::vector<tables::HintWrite>& marks);
-    bool store_for_current_owners(const OpenHint& hint);
+    bool store_for_current_owners(OpenHint& hint);
+    /// Whether closing the hint would leave its write without a way to reach an owner.
+    bool is_still_needed(const OpenHint& hint);
     void note_unreadable(const port::Turn& turn, const Error& why);
     void note_all_unreadable(const port::Turn& turn, const std::string& why);
     void report_unreadable(std::string text);

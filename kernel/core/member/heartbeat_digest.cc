@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/invariant.h"
 #include "member/entry_digest.h"
 
 namespace ashlar::member {
@@ -9,6 +10,7 @@ namespace {
 
 wire::HeartbeatMark make_mark(NodeId node, std::uint32_t incarnation, std::uint64_t heartbeat, std::uint64_t news,
                               std::uint64_t held) {
+    kit::invariant(held <= news && news <= heartbeat, versions_are_ordered);
     const auto distance = [](std::uint64_t later, std::uint64_t earlier) {
         return static_cast<std::uint16_t>(std::min<std::uint64_t>(later - earlier, UINT16_MAX));
     };

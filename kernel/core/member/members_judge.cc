@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/clock_skew.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "member/down_verdict.h"
 #include "member/members_impl.h"
@@ -78,7 +79,13 @@ void Members::Impl::update_state(Peer& peer, Instant now) {
     log_peer_event("state", peer.entry(),
                    kit::text("is ", name_of(state), " (was ", name_of(peer.state), ")", why.empty() ? "" : ": ", why),
                    now, state == PeerState::down ? LogLevel::warn : LogLevel::info);
-    if (state == PeerState::down) counters.marked_down.add();
+    if (state == PeerState::down) {
+        const PeerRecord& known = *peer.record;
+        const bool has_second_source = !known.accusers.empty() || known.entry.stopping || known.own.against.size() > 1;
+        kit::invariant(known.own.state == PeerState::down && has_second_source,
+                       "a peer is marked down only if the failure detector and a second source agree");
+        counters.marked_down.add();
+    }
     peer.state = state;
     ++changes;
 }

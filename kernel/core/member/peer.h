@@ -31,6 +31,9 @@ struct PeerRecord {
     void speaks(std::uint64_t heartbeat, Instant now);
 };
 
+/// Names the invariant of Peer.
+inline constexpr const char* versions_are_ordered = "the versions of a roster entry satisfy held <= news <= heartbeat";
+
 /// The fields satisfy held <= news <= heartbeat. The stored entry's heartbeat lies between `held` and `heartbeat`.
 struct Peer {
     NodeId node;

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "kit/invariant.h"
+
 namespace ashlar::member {
 namespace {
 
@@ -146,7 +148,10 @@ Roster::UpdateResult Roster::merge(const wire::RosterEntry& entry, Source by, In
     }
     if (by == Source::own) known->record->speaks(entry.heartbeat, now);
     if (result.moved || result.what == UpdateKind::joined) ++address_changes_;
+    kit::invariant(by == Source::own || result.what == UpdateKind::joined || newer(entry, known->entry()),
+                   "a relayed roster entry replaces only an older one");
     store_entry(*known, entry, result.what == UpdateKind::newer, now);
+    kit::invariant(known->held <= known->news && known->news <= known->heartbeat, versions_are_ordered);
     return result;
 }
 
@@ -171,6 +176,8 @@ bool Roster::make_room(Source by, NodeId& gone) {
         if (worst == nullptr || worth(peer) < worth(*worst)) worst = &peer;
     }
     if (worst == nullptr) return false;
+    kit::invariant(worst->state == PeerState::down || !worst->record->spoken,
+                   "the roster evicts no live node that has sent its own entry");
     gone = worst->node;
     remove(*worst);
     return true;

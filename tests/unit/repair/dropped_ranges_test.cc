@@ -1,0 +1,58 @@
+// A node never drops data that it owns or still has to deliver, and a purge permit stays within its proofs.
+#include <gtest/gtest.h>
+
+#include "repair/foreign_ranges.h"
+#include "repair/tombstones/purge_proofs.h"
+#include "test_cluster.h"
+
+namespace ashlar::test {
+namespace {
+
+class FixedHints final : public tables::MissedWrites {
+public:
+    explicit FixedHints(bool are_delivered) : are_delivered_(are_delivered) {}
+    bool all_delivered() const override { return are_delivered_; }
+    bool readable_are_delivered() const override { return are_delivered_; }
+    void lost(const std::vector<std::pair<TableId, Token>>&) override {}
+    std::vector<std::pair<TableId, Token>> missed() const override { return {}; }
+    void forget_missed(TableId, const TokenRange&, Instant) override {}
+
+private:
+    bool are_delivered_;
+};
+
+TEST(DropRangeDeathTest, StopsAtAnOwnedPartitionAndAtUndeliveredHints) {
+    TestNode node;
+    node.settle();
+    tables::Catalogue catalogue(*node.replicator, {}, ring::Seat{NodeId{1}, "dc1"});
+    const std::vector<Member> members{{NodeId{1}, "dc1", "rack1", 1}};
+    PlanRequest request;
+    request.members = members;
+    port::Table owned;
+    owned.id = TableId{1};
+    catalogue.replace({owned}, std::make_shared<const Ring>(*EightClaims().plan(request)));
+    repair::HashTrees forest;
+    const auto drop = [&](TableId id, bool are_hints_delivered) {
+        const FixedHints hints(are_hints_delivered);
+        return repair::drop_range(*node.engine, forest, catalogue, hints, {id, TokenRange{}}).has_value();
+    };
+    const TableId unknown{77};
+    EXPECT_TRUE(drop(unknown, true));
+    EXPECT_DEATH(drop(unknown, false), "drops no range while it has hints");
+    EXPECT_DEATH(drop(owned.id, true), "drops no partition that it owns");
+}
+
+TEST(PermitLimit, CoversAProofOnlyAfterTheGracePeriod) {
+    repair::PurgeProofs proofs(seconds(8));
+    const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
+    for (std::int64_t second = 1; second <= 40; ++second) {
+        proofs.prove(TokenRange{}, WallTime{second}, at(second));
+        const std::int64_t limit = proofs.permit_limit(at(second)).us;
+        EXPECT_LE(proofs.permit(TokenRange{}, at(second)).us, limit) << second;
+        // The log groups the proofs of a quarter of the grace period.
+        EXPECT_LE(limit, second <= 8 ? 0 : second - 8 + 2) << second;
+    }
+}
+
+}  // namespace
+}  // namespace ashlar::test
