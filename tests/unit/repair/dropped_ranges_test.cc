@@ -42,6 +42,33 @@ TEST(DropRangeDeathTest, StopsAtAnOwnedPartitionAndAtUndeliveredHints) {
     EXPECT_DEATH(drop(owned.id, true), "drops no partition that it owns");
 }
 
+/// One of the four nodes does not own the first partition, but owns others.
+TEST(DropRange, ARequestThatSpansForeignAndOwnedPartitionsDropsNothing) {
+    ClusterOptions options;
+    options.nodes = 4;
+    options.by_claims = true;
+    TestCluster cluster(options);
+    for (int i = 0; i < 40; ++i) ASSERT_TRUE(cluster.put(1, "key " + std::to_string(i), "value", all).ok());
+    cluster.run(seconds(1));
+    for (std::uint32_t number = 1; number <= 4; ++number) {
+        TestNode& node = cluster.at(number);
+        const std::uint32_t asker = number % 4 + 1;
+        wire::HashRequest request;
+        request.epoch = node.node->ring().epoch;
+        request.table = TableId{1};
+        request.as_of = node.now.wall;
+        request.proof = true;
+        request.pieces = {TokenRange{}};
+        const wire::Message message = request;
+        node.step(port::Heard{wire::Sender{NodeId{asker}, cluster.at(asker).ledger->state().life()},
+                              port::Channel::background, &message});
+        node.settle();
+        for (const Retirement& retirement : node.engine->retirements)
+            EXPECT_FALSE(retirement.whole && retirement.table == request.table && retirement.tokens == TokenRange{})
+                << "node " << number;
+    }
+}
+
 TEST(PermitLimit, CoversAProofOnlyAfterTheGracePeriod) {
     repair::PurgeProofs proofs(seconds(8));
     const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
