@@ -2,7 +2,7 @@
 // trees, and every write to the change feeds and watches.
 //
 // All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
-// a copy of its key, and the first write to a saved bucket also a dirty mark. Loop only, like the engine.
+// a copy of its key, and the first write to a saved bucket also a dirty mark. Event loop only.
 #pragma once
 
 #include <map>
