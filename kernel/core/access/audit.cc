@@ -12,10 +12,10 @@ namespace {
 constexpr Duration audit_minute = seconds(60);
 constexpr Duration audit_day = seconds(86'400);
 
-/// Parts of it come from outside, and the ledger takes texts of 1,024 bytes.
+/// Truncates and sanitises text that may come from a client. The ledger accepts at most 1,024 bytes per text.
 std::string clipped(View text, std::size_t most = 1000) {
     if (text.size() > most)
-        while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;  // a whole character
+        while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;  // Cuts at a character.
     std::string out(text.substr(0, most));
     for (char& c : out)
         if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
@@ -24,7 +24,7 @@ std::string clipped(View text, std::size_t most = 1000) {
 
 constexpr View abridged_mark = " more lines in the audit log)";
 
-/// What the history keeps of a change. The audit log has all lines.
+/// Returns the summary of a change for the history. The audit log gets all of its lines.
 std::string history_text(const std::vector<std::string>& lines) {
     const std::string first = clipped(lines.front(), 950);
     return lines.size() == 1 ? first : kit::text(first, " (and ", lines.size() - 1, abridged_mark);
@@ -87,7 +87,7 @@ void Audit::learned(const ledger::Agreed& before, const ledger::Agreed& now) {
     if (before.epoch().value == 0) return;
     const ledger::State& here = changes_.state();
     const bool is_next = now.epoch().value == before.epoch().value + 1;
-    // Changes whose description the history does not have, or not all of it.
+    // Whether the history lacks the description of some changes, in whole or in part.
     bool is_incomplete = !before.history.empty() && (now.history.empty() ? undecided_.empty()
                                                                          : now.history.size() == ledger::history_max &&
                                                                                before.epoch() < now.history[0].epoch);

@@ -1,8 +1,9 @@
-// The audit log: who changed what, who was refused, who reads whole tables, and who connects from where. It never has
-// keys, values or single reads.
+// The audit log, which records changes, refusals, scans of whole tables and connections, each with its user. It never
+// contains keys, values or single reads.
 //
-// Its lines go to the node's log with the field `audit`, by which the host knows them. No client can flood it: equal
-// refusals and scans become one line a minute, and what is said daily is remembered within a bound. Loop only.
+// Its lines go to the node's log with the field `audit`, by which the host recognises them. No client can flood it,
+// because equal refusals and scans are merged into one line per minute, and the daily lines are limited in number.
+// Event loop only.
 #pragma once
 
 #include <functional>
@@ -16,9 +17,9 @@
 
 namespace ashlar::access {
 
-/// "'ann'", "node 'n1'", "an anonymous client"
+/// Returns "'ann'", "node 'n1'" or "an anonymous client".
 std::string name_words(const port::User& user);
-/// "'ann' from 10.0.0.4"
+/// Returns text such as "'ann' from 10.0.0.4".
 std::string user_words(const port::User& user);
 
 class Audit {
@@ -29,19 +30,19 @@ public:
 
     Audit(const ledger::Changes& changes, Log& log) : changes_(changes), log_(log) {}
 
-    /// An operator's change of the agreed state. The edit also adds the difference to the history, unless there is
-    /// none, so that all members know who made it. `then` logs the outcome.
+    /// Wraps the `edit` and `then` of an operator's change to the cluster metadata. The edit then also adds any
+    /// difference to the history, so that all members know who made it, and `then` also logs the outcome.
     void follow(const port::Turn& turn, const port::AdminRequest& request, Edit& edit, ledger::Changes::Then& then);
-    /// Logs the changes that other members were asked for, and those whose outcome this node did not know in time.
+    /// Logs the changes that were requested at other members, and those whose outcome this node did not learn in time.
     void learned(const ledger::Agreed& before, const ledger::Agreed& now);
-    /// An operator's call that is no such change.
+    /// Logs an admin call that does not change the cluster metadata.
     void asked(const port::User& user, View what);
     void refused(Instant now, const port::User& user, View why);
-    /// The first page of a scan, which has a user.
+    /// Logs the first page of a scan. The request must have a user.
     void scans(Instant now, const port::Request& scan);
-    /// A client has begun to read a change feed without a position.
+    /// Logs that a client has begun to read a change feed without a position.
     void follows(Instant now, const port::Request& changes);
-    /// A change of a node's own security, which no user of the cluster has made.
+    /// Logs a change of a node's security configuration, which has no user.
     void configured(View what);
     /// Logs "USER from ADDRESS what" unless it has done so in the last 24 hours.
     void daily(Instant now, View kind, const port::User& user, View what);
@@ -54,14 +55,14 @@ public:
 private:
     struct Repeats {
         std::string user;
-        std::uint64_t times = 0;  ///< since the last line
+        std::uint64_t times = 0;  ///< The number of repetitions since the line was last written.
     };
     /// The lines of one kind that were written in the last minute.
     struct Repeated {
         View kind;
         View left_out_words;
         std::map<std::string, Repeats> lines{};
-        std::uint64_t left_out = 0;  ///< lines for which there was no room
+        std::uint64_t left_out = 0;  ///< The number of lines that exceeded `kinds_max`.
     };
     void write(View kind, View user, View line);
     void write_or_count(Instant now, Repeated& among, const port::User& user, std::string line);
@@ -72,11 +73,11 @@ private:
     Log& log_;
     Repeated refusals_{"refusal", "refusals and connections"};
     Repeated scans_{"scan", "scans"};
-    /// Stated purposes have their own room, which ordinary scans cannot use up.
+    /// Exports and bulk removals have their own allowance, which ordinary scans cannot use up.
     Repeated bulk_{"scan", "exports and bulk removals"};
-    std::multiset<WallTime> undecided_;  ///< when this node began the changes whose outcome it has yet to log
+    std::multiset<WallTime> undecided_;  ///< The start times of this node's changes whose outcome is not logged yet.
     Instant minute_ends_ = port::never;
-    std::map<std::string, Instant> daily_;  ///< by line: when it may be said again
+    std::map<std::string, Instant> daily_;  ///< When each line may next be written.
     Instant daily_tidied_{0};
 };
 

@@ -13,7 +13,7 @@ namespace {
 /// Collects changes into lines, and repeats the action and the setting at the start of each new line.
 class DifferenceLines {
 public:
-    /// `action`: "alter table 'carts'". `setting` and `value` are empty for an action that says everything.
+    /// `action` is text such as "alter table 'carts'". `setting` and `value` are empty if the action needs no details.
     void add(const std::string& action, View setting = {}, View value = {}) {
         const std::string assignment = kit::text(setting, " ", value);
         const std::string whole = setting.empty() ? action : kit::text(action, ": ", assignment);

@@ -1,4 +1,4 @@
-// Describes the difference between two versions of the cluster metadata, for the history and the audit log. Pure.
+// Describes the difference between two versions of the cluster metadata, for the history and the audit log.
 #pragma once
 
 #include <string>

@@ -80,8 +80,8 @@ Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
     return fail(Code::not_authorized, revoked_.sentence(user.certificate));
 }
 
-void Guard::work_out(const port::User& user) {
-    // No user has a comma in its name.
+void Guard::cache_permissions(const port::User& user) {
+    // The key "," stands for nodes, because no user name contains a comma.
     const bool is_named = std::ranges::binary_search(named_, user.name());
     const auto [known, is_new] = lacks_.try_emplace(user.is_node ? "," : is_named ? user.name() : "");
     std::vector<kit::Rights>& lacks = known->second;
@@ -130,7 +130,7 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
         const port::User& user = *request.user;
         if (user.known_in != generation_) {
             if (auto good = check_certificate(now, user); !good) return failure_of(good.error());
-            work_out(user);
+            cache_permissions(user);
         }
         const kit::Rights lacks = user.by_table[position] & needs_of(request) & kit::right::all;
         const auto what = [&] {
@@ -146,8 +146,8 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
     return refusal;
 }
 
-/// Each request uses up its part of a second, and what was not used in the last second is left. A batch is let in as
-/// long as anything is left, so that none is too large for the limit; those that follow it wait longer.
+/// Works like a token bucket that holds one second's worth of requests. A batch is admitted if any budget is left, so
+/// that no batch is too large for the limit, and later requests pay off its debt.
 std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& table, const port::Request& request) {
     if (table.requests_a_second == 0) return std::nullopt;
     const bool is_batch_read = request.call == port::Call::multi_get;
@@ -170,8 +170,8 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
         Code::overloaded, kit::text("table '", table.name, "' is over its rate limit of ", table.requests_a_second,
                                     " req/s per node. Send fewer requests, or raise the limit: ashlar table alter ",
                                     table.name, " --rate-limit NUMBER")));
-    // Not sooner than in 10 ms, or a client that obeys would cost as much as if it were served. Not later than
-    // in 3 s, so that a client that obeys notices when the limit is raised.
+    // With less than 10 ms, rejecting a client's retries would cost as much as serving them. With more than 3 s, the
+    // client would be slow to notice a raised limit.
     out.retry_after = milliseconds(std::clamp<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10, 3000));
     return out;
 }
@@ -185,7 +185,7 @@ Result<void> Guard::admit(const Now& now, const port::User& user, const port::Ne
     if (auto good = check_certificate(now, user); !good) return good;
     const bool is_of_table = (need.rights & (kit::right::read | kit::right::write)) != 0;
     const port::Table* table = is_of_table ? table_named(agreed(), need.table) : nullptr;
-    if (is_of_table && table == nullptr) return {};  // the call says that there is none
+    if (is_of_table && table == nullptr) return {};  // The call itself reports the missing table.
     const kit::Rights lacks = need.rights & ~granted(agreed(), user, table);
     return lacking(now, user, lacks, table, [&] { return need.what; });
 }

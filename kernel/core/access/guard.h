@@ -1,8 +1,8 @@
-// Lets requests and operators' calls in, counts them or refuses them: by revocations, rights, and the limits of tables.
+// Admits or rejects requests and admin calls according to revocations, permissions and the rate limits of tables.
 //
-// Only the node that a client asks judges; what it forwards is not judged again. A user has one byte for each table,
-// worked out at the first request after a change, so a usual request takes one look, and a change costs nothing however
-// many are connected. Loop only.
+// Only the node that the client asked makes this check, and forwarded requests are not checked again. Each user has one
+// byte per table, computed at the first request after a change. A typical request therefore costs one array lookup, and
+// the cost of a change does not depend on the number of connections. Event loop only.
 #pragma once
 
 #include <map>
@@ -17,13 +17,13 @@
 
 namespace ashlar::access {
 
-/// What the host knows of this node's own security.
+/// This node's own security configuration, as the host reports it.
 struct OwnSecurity {
-    bool requires_tls = false;  ///< security.mode is required
+    bool requires_tls = false;  ///< security.mode is `required`.
     kit::CertificateId certificate{};
-    kit::Names revoked{};      ///< security.revoked: beside those of the agreed state
-    bool audit_fails = false;  ///< security.audit_file cannot be written
-    /// By name, what other nodes have shown this one. Members do not report their certificate chains.
+    kit::Names revoked{};      ///< security.revoked, which adds to the revocations in the cluster metadata.
+    bool audit_fails = false;  ///< security.audit_file cannot be written.
+    /// The certificates that other nodes have presented, by name. Members do not report their own chains.
     std::map<std::string, kit::CertificateId> nodes{};
 };
 
@@ -31,9 +31,9 @@ class Guard {
 public:
     Guard(const ledger::Changes& changes, Log& log, Meter& meter);
 
-    /// The agreed state has changed. Call it before the next request.
+    /// Applies changed cluster metadata. Call this before the next request.
     void follow();
-    /// The epoch of that state.
+    /// Returns the epoch whose permissions are being enforced.
     Epoch obeys() const { return obeys_; }
     void set_own(OwnSecurity own);
     const OwnSecurity& own() const { return own_; }
@@ -42,23 +42,24 @@ public:
     /// The weaknesses of other members.
     SecurityWarnings& warnings() { return warnings_; }
 
-    /// Whether there is nothing to refuse or count. `position`: of the table in the agreed state. Else ask judge().
+    /// The fast path, which returns true if there is nothing to reject, count or log. Otherwise the caller must call
+    /// judge(). `position` is the table's index in Agreed::tables.
     bool lets(const port::Request& request, std::size_t position) const {
         if (is_idle_) return request.call != port::Call::scan || !is_audited(request);
         const port::User* user = request.user;
         return user != nullptr && user->known_in == generation_ && (user->by_table[position] & needs_of(request)) == 0;
     }
-    /// Nothing: it may go on.
+    /// Makes the full check. Returns nothing if the request may proceed.
     std::optional<port::Failure> judge(const Now& now, const port::Request& request, std::size_t position);
     /// Counts the keys of a page against the rate limit of a table's followers.
     void charge(TableId table, std::size_t keys);
-    /// Of an operator's call. Fails with not_authorized.
+    /// Checks an admin call. Fails with not_authorized.
     Result<void> admit(const Now& now, const port::User& user, const port::Need& need);
-    /// Neither counts nor logs. `table`: nullptr for the cluster.
+    /// Checks a permission without counting or logging. `table` is nullptr for a cluster permission.
     bool allows(const port::User& user, kit::Rights rights, const port::Table* table) const;
-    /// As access::may_see(), and never with a revoked certificate.
+    /// Like access::may_see(), but false for a revoked certificate.
     bool may_see(const port::User& user, const port::Table& table) const;
-    /// Somebody has proven a name.
+    /// Records a client that has connected with a certificate.
     void connected(const Now& now, const port::User& user);
 
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
@@ -67,17 +68,17 @@ public:
     const Audit& audit() const { return audit_; }
 
 private:
-    /// Beside the rights that a user lacks: the table has a limit.
+    /// A bit beside the permissions that a user lacks, which is set if the table has a rate limit.
     static constexpr kit::Rights limited = 0x80;
-    /// Set for every user and table: a request that needs it always goes to judge(), which logs it.
+    /// A bit that is set for every user and table, so that a request that needs it always goes to judge() to be logged.
     static constexpr kit::Rights audited = 0x40;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
-    /// By port::Call. put_if and increment reveal what is stored.
+    /// Indexed by port::Call. put_if and increment also need `read`, because they reveal what is stored.
     static constexpr kit::Rights needs[] = {reads, writes,         writes, reads,          reads, writes,
                                             reads, reads | writes, writes, reads | writes, reads, reads};
     static_assert(std::size(needs) == port::call_names.size());
 
-    /// The first page of an export, of a removal by prefix, or of a scan that is open-ended.
+    /// Whether this is the first page of an export, of a removal by prefix, or of an unbounded scan.
     static bool is_audited(const port::Request& scan) {
         const bool is_bounded = !scan.prefix.empty() || (!scan.from_key.empty() && !scan.to_key.empty());
         return !scan.has_page && (scan.purpose != port::ScanPurpose::unstated || !is_bounded);
@@ -87,27 +88,27 @@ private:
         return request.item.touch.us != 0 ? reads | writes : needs[static_cast<std::size_t>(request.call)];
     }
     Result<void> check_certificate(const Now& now, const port::User& user);
-    void work_out(const port::User& user);
-    /// `what` is asked only if it must be said.
+    void cache_permissions(const port::User& user);
+    /// Counts or rejects a call for which the user `lacks` permissions. `what` is called only to word a rejection.
     template <class What>
     Result<void> lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
                          What what);
     std::optional<port::Failure> over_limit(Instant now, const port::Table& table, const port::Request& request);
 
     const ledger::Changes& changes_;
-    bool is_idle_ = true;  ///< no rules, revocations or limits
+    bool is_idle_ = true;  ///< There are no grants, restrictions, revocations or rate limits.
     bool has_rules_ = false;
     bool is_restricted_ = false;
     Epoch obeys_;
-    std::uint64_t generation_ = 0;  ///< of lacks_
+    std::uint64_t generation_ = 0;  ///< Increases whenever `lacks_` is cleared.
     OwnSecurity own_;
     kit::Revocations revoked_;
     kit::Names named_;
-    /// What users lack, by position of the table. All who are not named share one, and so do nodes.
+    /// The permissions that each user lacks, by table index. Users without a grant share an element, as do nodes.
     std::map<std::string, std::vector<kit::Rights>> lacks_;
     struct RateLimit {
         std::uint32_t per_second;
-        std::int64_t used_until_ns;  ///< earlier requests have used up the time until then
+        std::int64_t used_until_ns;  ///< Earlier requests have used up the budget until this time.
         /// The calls of watchers and followers have an equal budget of their own, so that they cannot make a write
         /// fail.
         std::int64_t followed_until_ns = used_until_ns;

@@ -5,10 +5,10 @@
 namespace ashlar::access {
 namespace {
 
-/// Nodes take each other's certificates for 14 days after they have ended, and clocks differ.
+/// Nodes accept each other's certificates for 14 days after expiry, and clocks differ, so revocations are kept longer.
 constexpr std::int64_t kept_after_end_s = std::int64_t{30} * 86'400;
 
-/// Calls visit(names) with each list of those who have a right.
+/// Calls `visit` with each list of users that hold a permission.
 template <class Visit>
 void each_list(const ledger::Agreed& state, Visit visit) {
     for (const kit::NamedRight& right : kit::named_rights) {

@@ -1,6 +1,6 @@
-// Who may do what by the agreed state (docs/access_control.md). Pure.
+// The permissions that the cluster metadata grants (docs/access_control.md).
 //
-// A right that a user was not granted is refused only where the table or the cluster is closed: `named-only`.
+// A user without a grant is rejected only if the table or the cluster is restricted (`named_only`).
 #pragma once
 
 #include "ledger/agreed.h"
@@ -8,28 +8,28 @@
 
 namespace ashlar::access {
 
-/// All names and revocations together: the agreed state travels in one message.
+/// The limit for all grants and revocations together, because the cluster metadata must fit into one message.
 inline constexpr std::size_t names_bytes_max = 256 * 1024;
 
-/// What was granted for the cluster and all tables, and for `table` unless that is nullptr.
+/// Returns the user's grants on the cluster and on all tables, plus those on `table` unless it is nullptr.
 kit::Rights granted(const ledger::Agreed& state, const port::User& user, const port::Table* table);
-/// `table`: nullptr for the rights to the cluster.
+/// Whether the table is restricted or, if `table` is nullptr, the cluster's admin calls are.
 bool is_closed(const ledger::Agreed& state, const port::Table* table);
 bool allows(const ledger::Agreed& state, const port::User& user, kit::Rights rights, const port::Table* table);
-/// Whether the user may learn that the table exists: by the right `status`, or by a right to the table.
+/// Whether the user may learn that the table exists, which takes `status` or any permission on the table.
 bool may_see(const ledger::Agreed& state, const port::User& user, const port::Table& table);
-/// Whether the cluster or any table refuses users without a grant.
+/// Whether the cluster or any table rejects users without a grant.
 bool is_restricted(const ledger::Agreed& state);
-/// Who was granted anything, sorted.
+/// Returns the sorted names of all users that have a grant.
 kit::Names named_users(const ledger::Agreed& state);
-/// Whether uses by others are counted or refused.
+/// Whether there is any grant or restriction, so that requests without a grant are counted or rejected.
 bool has_rules(const ledger::Agreed& state);
-/// nullptr: there is none.
+/// Returns nullptr if there is no such table.
 const port::Table* table_named(const ledger::Agreed& state, View name);
 /// Finds a table of another epoch in `state`, even if it was renamed in between. Returns nullptr if it does not exist.
 const port::Table* same_table(const ledger::Agreed& state, const port::Table& table);
-/// Leaves out revocations of certificates that have long ended. Fails with invalid_request on an entry that is none,
-/// and if all names together are too many.
+/// Removes the revocations of certificates that expired long ago. Fails with invalid_request if a revocation is
+/// malformed, or if the grants and revocations exceed names_bytes_max.
 Result<void> tidy_names(ledger::Agreed& state, WallTime now);
 
 }  // namespace ashlar::access

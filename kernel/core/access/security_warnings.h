@@ -1,5 +1,5 @@
 // Remembers which members have reported a weakness of their own security, so that the status of every node can warn of
-// it. A member repeats its report while the weakness lasts (request/admin/rights_survey.h). Loop only.
+// it. A member repeats its report while the weakness lasts (request/admin/rights_survey.h). Event loop only.
 #pragma once
 
 #include <map>
@@ -11,13 +11,13 @@
 namespace ashlar::access {
 
 struct Weakness {
-    bool admits_plain = false;  ///< security.mode is not `required`, although a table or the cluster is restricted
-    bool audit_fails = false;   ///< security.audit_file cannot be written
+    bool admits_plain = false;  ///< security.mode is not `required`, although access is restricted.
+    bool audit_fails = false;   ///< security.audit_file cannot be written.
     bool any() const { return admits_plain || audit_fails; }
     bool operator==(const Weakness&) const = default;
 };
 
-/// `node`: its name, or "this node".
+/// Returns the warning for Weakness::admits_plain. `node` is a name, or "this node".
 std::string admits_plain_words(View node);
 
 class SecurityWarnings {
@@ -38,7 +38,7 @@ private:
         Weakness weakness;
         Instant until;
     };
-    std::map<std::string, Report> reports_;  ///< by the name of the member
+    std::map<std::string, Report> reports_;  ///< By member name.
 };
 
 }  // namespace ashlar::access

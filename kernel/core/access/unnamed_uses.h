@@ -1,5 +1,5 @@
-// Counts what users do at this node without having been granted it, so that closing refuses nobody by surprise; and
-// remembers who has connected. Both within a bound, and until the node ends. Loop only.
+// Counts the requests that users make at this node without a grant, so that restricting access surprises nobody, and
+// remembers which users have connected. Both lists are bounded, and are lost when the node stops. Event loop only.
 #pragma once
 
 #include <map>
@@ -14,10 +14,11 @@ namespace ashlar::access {
 
 class UnnamedUses {
 public:
-    /// `table`: 0 for the cluster. True: it is the first such use, or the first for an hour or from this address.
+    /// `table` is 0 for the cluster. Returns true if the use should be logged, because it is the first, comes from a
+    /// different address, or follows the last logged one by an hour.
     bool count(Instant now, const port::User& user, TableId table, kit::Rights right);
     void connected(Instant now, const std::string& user);
-    /// Forgets the uses of which `is_over` says so.
+    /// Forgets the uses for which is_over(user, table, right) returns true.
     template <class IsOver>
     void forget(IsOver is_over) {
         std::erase_if(uses_, [&](const auto& one) { return std::apply(is_over, one.first); });

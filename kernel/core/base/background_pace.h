@@ -49,7 +49,7 @@ private:
     Histogram<3, std::uint32_t> window_;
     Instant window_began_{0};
     std::uint64_t cost_before_ = 0;
-    bool has_yielded_ = false;  ///< throughout the window
+    bool has_yielded_ = false;  ///< Background work has yielded throughout the window.
     std::array<Duration, 16> quiet_windows_{};
     std::size_t windows_seen_ = 0;
     Duration p99_{0};
@@ -65,14 +65,14 @@ public:
 
     explicit BackgroundPace(std::uint32_t slowdown_percent);
 
-    /// This node has answered a client's request.
+    /// Records the latency of a client request that this node has answered.
     void client(Request kind, Duration took) {
         Kind& of = kinds_[static_cast<std::size_t>(kind)];
         of.quiet.add(took);
         ++requests_;
         if (took > of.slow_after) ++slow_requests_;
     }
-    /// This node has done background work with this cost (Throttle), for itself or for another node.
+    /// Records background work of this cost (see Throttle), whether it was for this node or for another.
     void worked(std::uint64_t cost) { cost_ += cost; }
     /// Call this often. `served` counts the requests that this node has handled as a replica. `load_milli` is a lower
     /// bound for the pressure, and can exceed pressure_most when the node is overloaded.
@@ -87,7 +87,7 @@ public:
         return Duration{static_cast<std::int64_t>(bytes * 1'000'000 / guaranteed_rate_)};
     }
 
-    /// 0 if there are no clients.
+    /// Returns 0 if there are no clients.
     std::uint32_t pressure_milli() const { return pressure_; }
     Duration quiet_p99(Request kind) const { return kinds_[static_cast<std::size_t>(kind)].quiet.p99(); }
 
@@ -109,7 +109,7 @@ private:
     // Totals since the start.
     std::uint64_t requests_ = 0, slow_requests_ = 0, cost_ = 0;
 
-    // Those totals when the pressure was last steered.
+    // The time at which the pressure was last steered, and the totals then.
     Instant steered_at_{0};
     std::uint64_t requests_before_ = 0, slow_requests_before_ = 0, cost_before_ = 0;
     Instant worked_at_{0};

@@ -1,4 +1,4 @@
-// How long things took, in the same room for any number of them. Integers only, so equal on every machine. One thread.
+// A histogram of durations with a fixed size. It uses only integers, so every machine computes the same results.
 #pragma once
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 
 namespace ashlar::base {
 
-/// An octave of microseconds has 2^`bits` buckets: with 2 a quantile is right within a quarter, with 5 within 3 %.
+/// Each power of two of microseconds has 2^`bits` buckets. Quantiles are accurate to 25% with 2 bits, and 3% with 5.
 template <unsigned bits, class Count>
 class Histogram {
 public:
@@ -22,7 +22,7 @@ public:
     }
     Count count() const { return total_; }
 
-    /// So many microseconds at most did `permille` of them take; 0 without any.
+    /// Returns an upper bound in microseconds on the quantile `permille`, or 0 if there are no samples.
     std::int64_t at_most(std::int64_t permille) const {
         if (total_ == 0) return 0;
         std::int64_t left = std::max<std::int64_t>((total_ * permille + 999) / 1000, 1);
@@ -34,7 +34,7 @@ public:
         return static_cast<std::int64_t>(end_of(last));
     }
 
-    /// Each counts half of what it did.
+    /// Halves the weight of all samples.
     void halve() {
         total_ = 0;
         for (Count& one : counts_) {
@@ -45,7 +45,7 @@ public:
 
 private:
     static constexpr std::size_t in_octave = std::size_t{1} << bits;
-    /// The last one takes all that took half an hour and more.
+    /// The last bucket takes all durations from about half an hour on.
     static constexpr std::size_t buckets = in_octave * (32 - bits);
 
     static std::size_t bucket_of(std::uint64_t us) {
@@ -53,7 +53,7 @@ private:
         const auto shift = static_cast<std::size_t>(std::bit_width(us)) - 1 - bits;
         return std::min(shift * in_octave + static_cast<std::size_t>(us >> shift), buckets - 1);
     }
-    /// The largest number of microseconds that falls into it.
+    /// Returns the largest number of microseconds that falls into a bucket.
     static std::uint64_t end_of(std::size_t bucket) {
         if (bucket < in_octave) return bucket;
         return (std::uint64_t{in_octave + bucket % in_octave + 1} << (bucket / in_octave - 1)) - 1;

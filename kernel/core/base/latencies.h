@@ -1,5 +1,5 @@
-// How long things took lately, within a quarter. Old samples fade by halving, by their number or when whoever holds
-// it says that time has passed. One thread.
+// Recent latencies, accurate to 25%. Old samples lose half their weight when there are too many, or on a call of
+// fade().
 #pragma once
 
 #include <cstdint>
@@ -11,17 +11,17 @@ namespace ashlar::base {
 
 class Latencies {
 public:
-    /// More samples than this are halved, so that the last few thousand count.
+    /// Above this count all weights are halved, so that the last few thousand samples dominate.
     static constexpr std::uint32_t remembered = 4096;
 
     void add(Duration took) {
         times_.add(took.us);
         if (times_.count() > remembered) fade();
     }
-    /// No less than `permille` of the samples took; 0 when there are none.
+    /// Returns an upper bound on the quantile `permille`, or 0 if there are no samples.
     Duration quantile(std::uint32_t permille) const { return Duration{times_.at_most(permille)}; }
     std::uint32_t samples() const { return times_.count(); }
-    /// Every sample counts half of what it did.
+    /// Halves the weight of all samples.
     void fade() { times_.halve(); }
 
 private:

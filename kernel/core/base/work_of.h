@@ -1,4 +1,4 @@
-// Makes a Work of a function, for work that has nothing to do on the loop when it finishes.
+// Wraps a function as a Work that has nothing to do on the event loop when it finishes.
 #pragma once
 
 #include <functional>

@@ -1,12 +1,12 @@
-// A voter's side of the consensus on the next epoch, as edits of the node's durable state.
+// The acceptor's side of the consensus on the next epoch, written as edits of the node's durable state.
 //
-// Single-decree Paxos (Lamport, "Paxos Made Simple", 2001), one instance for each epoch. The members of epoch e vote on
-// epoch e + 1, the founders on epoch 1. A response may be sent only after the edited state is durable. An edit that
-// does not grant leaves the state unchanged. A founder's promise binds it to one list of founders for good. So of two
-// lists that share a node, only one can get all its promises.
+// Each epoch is one instance of single-decree Paxos (Lamport, "Paxos Made Simple", 2001). The members of epoch e vote
+// on epoch e + 1, and the founders on epoch 1. A response may be sent only after the edited state is durable, and an
+// edit that grants nothing leaves the state unchanged. A founder's promise binds it to one list of founders for ever,
+// so of two lists that share a node, only one can collect all its promises.
 //
-// Only voters are answered, and a ballot may exceed the one before it only by a bound. So no faulty proposer can use up
-// the ballot numbers. A voter that lies about its own votes can still break the consensus. Pure.
+// Only voters are answered, and a ballot may exceed the previous one only by a bounded amount, so a faulty proposer
+// cannot use up the ballot numbers. A voter that lies about its own votes can still break the consensus.
 #pragma once
 
 #include <cstdint>
@@ -18,36 +18,36 @@
 
 namespace ashlar::consensus {
 
-/// How far a ballot may exceed the highest one promised. Honest ballots differ by a few. To use up all rounds takes
-/// 2^40 such leaps, each made durable.
+/// How far a ballot may exceed the highest promised one. Honest ballots differ by only a few rounds, and using up all
+/// rounds would take 2^40 durable leaps of this size.
 inline constexpr std::uint64_t round_leap_max = std::uint64_t{1} << 24;
 
-/// A hash that identifies a sorted list of voters in messages. `origin` is that of the cluster, 0 before the first
-/// ring.
+/// Returns the hash that identifies a sorted list of voters in messages. `origin` is Agreed::origin, or 0 before epoch
+/// 1.
 std::uint64_t voters_hash(std::uint64_t origin, std::span<const NodeId> voters);
 bool is_voter(const ledger::Agreed& agreed, NodeId node);
-/// The hash of the voters among which this node votes on the epoch after `state.agreed`; 0: it has no vote. `founders`
-/// is the hash of the founders that this node sees. It counts while there is no ring and the node is bound to no list.
+/// Returns the hash of the voters for the epoch after `state.agreed`, or 0 if this node is not one of them. `founders`
+/// is the hash of the founders that this node sees. It applies while there is no ring and the node is bound to no list.
 std::uint64_t mark_of(const ledger::State& state, std::uint64_t founders);
 
 struct VoteResult {
     bool granted = false;
-    wire::Ballot promised;  ///< when not granted: the higher ballot
-    wire::Ballot accepted;  ///< of a promise: the ballot accepted before, if any
+    wire::Ballot promised;  ///< If the vote was not granted, the higher ballot that was promised.
+    wire::Ballot accepted;  ///< For a promise, the ballot that was accepted earlier, if any.
     Bytes value;
 };
 
-/// `founders`: the founders that this node sees while there is no ring; empty: none. Fails if the request is for
-/// another epoch (conflict) or another list of voters (unsupported), if its sender has no vote (not_authorized), or if
-/// the ballot is out of bounds (corrupt).
+/// `founders` lists the founders that this node sees while there is no ring. Fails if the request is for another epoch
+/// (conflict) or another list of voters (unsupported), if its sender has no vote (not_authorized), or if the ballot is
+/// out of bounds (corrupt).
 Result<VoteResult> promise(ledger::State& state, const wire::Prepare& asked, std::span<const NodeId> founders);
-/// Fails in the same cases, and if the value is invalid.
+/// Fails in the same cases as promise(), and if the value is invalid.
 Result<VoteResult> accept(ledger::State& state, const wire::Accept& asked);
 
-/// For an edit of the ledger: copies a vote's result to `keep`, and fails unless it was granted.
+/// Copies a vote's result to `keep`, and fails unless it was granted, so that the edit of the ledger is abandoned.
 Result<void> require_granted(const Result<VoteResult>& said, VoteResult& keep);
 
-/// Decodes `value`; fails if the voters with the hash `mark` cannot decide it as the state after `before`.
+/// Decodes `value`. Fails unless the voters with the hash `mark` may decide it as the successor of `before`.
 Result<ledger::Agreed> proper_value(const ledger::Agreed& before, View value, std::uint64_t mark);
 
 }  // namespace ashlar::consensus

@@ -13,15 +13,15 @@ namespace ashlar::consensus {
 struct PeerView {
     const wire::RosterEntry* entry = nullptr;
     PeerState state = PeerState::alive;
-    bool is_hearsay = false;  ///< member::MemberStatus
+    bool is_hearsay = false;  ///< See member::MemberStatus.
 };
 
-/// "n1 (0000000000000001)"
+/// Returns text such as "n1 (0000000000000001)".
 inline std::string called(const wire::RosterEntry& entry) {
     return kit::text(entry.name, " (", kit::hex16(entry.node.value), ")");
 }
 
-/// "n1, n2 and 5 more". Calls `name_of` for the first few items only, which keeps the sentence short and cheap.
+/// Returns text such as "n1, n2 and 5 more". `name_of` is called only for the first few items.
 template <class Items, class NameOf>
 std::string first_names(const Items& items, NameOf name_of) {
     constexpr std::size_t most = 8;
@@ -33,15 +33,15 @@ std::string first_names(const Items& items, NameOf name_of) {
 class ClusterView {
 public:
     virtual ~ClusterView() = default;
-    /// The node's background address; empty while unknown.
+    /// Returns the node's background address, which is empty while it is unknown.
     virtual port::Peer peer(NodeId node) const = 0;
-    /// All known nodes and this one, sorted by node; valid until the roster changes.
+    /// Returns all known nodes including this one, sorted by ID. The result is valid until the roster changes.
     virtual std::vector<PeerView> all() const = 0;
     virtual wire::RosterEntry& self() = 0;
-    /// node.name of one that was not heard since this node started; empty: not known either.
+    /// Returns the recorded name of a node that has not been heard from since this start, or an empty string.
     virtual std::string noted_name(NodeId) const { return {}; }
 
-    /// Sends nothing while the address is unknown: the roster will learn it.
+    /// Sends a background message, or drops it if the node's address is not known yet.
     void say(const port::Turn& turn, NodeId node, const wire::Message& message) const {
         port::Peer to = peer(node);
         if (!to.address.empty()) turn.effects.send(to, port::Channel::background, message);

@@ -12,7 +12,7 @@ namespace ashlar::consensus {
 /// Whether a node reads format 1000, according to gossip or, if it was not heard since the start, the node metadata.
 bool reads_newest_format(const ledger::State& state, const ClusterView& view, NodeId node);
 
-/// True if the members times the partitions of `next` reach `least`, and every member of both states reads the format.
+/// Whether the product of the members and partitions of `next` reaches `least`, and all members read format 1000.
 bool should_be_compact(const ledger::State& state, const ledger::Agreed& next, const ClusterView& view,
                        std::uint64_t least);
 

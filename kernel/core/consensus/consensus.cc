@@ -48,7 +48,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Accepted& 
     refuse(turn, from, proposer_.accepted(turn, from, said));
 }
 
-/// Counts the refusal. Logs it if an honest node cannot have sent the message.
+/// Counts a rejected message, and logs it if an honest node cannot have sent it.
 void Consensus::refuse(const port::Turn& turn, NodeId from, const Result<void>& heard) {
     if (heard) return;
     counters_.refused.add();
@@ -65,7 +65,7 @@ bool Consensus::timely(const port::Turn& turn, NodeId from, Epoch epoch) {
     if (epoch.value > held.value + 1) catch_up(turn, from);
     if (epoch.value != held.value + 1 || is_removing(from)) return false;
     if (held.value == 0 || is_voter(state().agreed, from)) return true;
-    // Refused here, so that it does not wait for the ledger.
+    // The request is rejected here, so that it does not wait for the ledger.
     refuse(turn, from, fail(Code::not_authorized, "vote request from a node that is not a voter"));
     return false;
 }
@@ -94,10 +94,10 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Prepare& a
     const ledger::Vote& vote = state().vote;
     rival_at_ = turn.now.steady;
     if (vote.epoch == asked.epoch && vote.promised == asked.ballot && vote.voters == asked.voters) {
-        // Promised before, and durable: the response was lost.
-        return say_to(turn, from, promise_for(asked, vote.accepted, vote.value));
+        // This promise is already durable, so the earlier response must have been lost.
+        return send_to_peer(turn, from, promise_for(asked, vote.accepted, vote.value));
     }
-    if (!preparing_.insert(from).second) return;  // one at a time: the node will ask again
+    if (!preparing_.insert(from).second) return;  // The proposer will ask again.
     auto verdict = std::make_shared<VoteResult>();
     parts_.changes.ask(
         turn,
@@ -107,11 +107,11 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Prepare& a
         [this, verdict, asked, from](const port::Turn& later, const Result<void>& outcome) {
             preparing_.erase(from);
             if (!outcome && verdict->promised.round == 0) return refuse(later, from, outcome);
-            if (!outcome && verdict->granted) return;  // not durable, so not sent
+            if (!outcome && verdict->granted) return;  // A promise that is not durable must not be sent.
             wire::Promise answer = promise_for(asked, verdict->accepted, verdict->value);
             answer.granted = verdict->granted;
             answer.promised = verdict->promised;
-            say_to(later, from, answer);
+            send_to_peer(later, from, answer);
         });
 }
 
@@ -119,7 +119,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Accept& as
     if (asked.ballot.node != from || !timely(turn, from, asked.epoch)) return;
     const ledger::Vote& vote = state().vote;
     if (vote.epoch == asked.epoch && vote.accepted == asked.ballot && vote.value == asked.value) {
-        return say_to(turn, from, wire::Accepted{asked.epoch, asked.ballot, true, {}});
+        return send_to_peer(turn, from, wire::Accepted{asked.epoch, asked.ballot, true, {}});
     }
     const bool bound = asked.epoch.value > 1 || (vote.epoch == asked.epoch && vote.voters == asked.voters);
     if (!bound)
@@ -141,7 +141,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Accept& as
             voting_.erase(from);
             if (!outcome && verdict->promised.round == 0) return refuse(later, from, outcome);
             if (!outcome && verdict->granted) return;
-            say_to(later, from, wire::Accepted{epoch, ballot, verdict->granted, verdict->promised});
+            send_to_peer(later, from, wire::Accepted{epoch, ballot, verdict->granted, verdict->promised});
         });
 }
 
@@ -150,7 +150,7 @@ void Consensus::learn(const port::Turn& turn, ledger::Agreed decided, std::optio
         return then(turn, fail(Code::conflict, "this node is already storing this epoch or a newer one"));
     if (parts_.check)
         if (auto served = parts_.check(decided); !served) {
-            say(turn, unserved_lasts, served.error().detail);
+            report_problem(turn, unserved_lasts, served.error().detail);
             return then(turn, served.error());
         }
     learning_ = decided.epoch();
@@ -202,7 +202,7 @@ void Consensus::store(const port::Turn& turn, const std::shared_ptr<const ledger
                                                now->recoveries.back().after.value, " by force-removing ",
                                                parts_.cluster_view.names(now->recoveries.back().lost)));
                 parts_.decided(later, *before, *now);
-                if (decision) tell_all(later, *before, *now, *decision);
+                if (decision) announce_decision(later, *before, *now, *decision);
                 proposer_.learned(later, *now);
             }
             then(later, outcome);
@@ -210,18 +210,18 @@ void Consensus::store(const port::Turn& turn, const std::shared_ptr<const ledger
 }
 
 void Consensus::pump(const port::Turn& turn) {
-    // Voters need the present state before they can vote on the next one, so it goes first.
+    // Voters need the current state before they can vote on the next one, so it is sent first.
     send_states(turn);
     proposer_.pump(turn);
     if (turn.now.steady < look_at_) return;
     // A problem that was not reported again is over.
     if (turn.now.steady >= problem_.since) problem_.what.clear();
     look_at_ = turn.now.steady + parts_.rules.tick;
-    look_around(turn);
+    check_roster(turn);
     finish_old_votes(turn);
 }
 
-void Consensus::say(const port::Turn& turn, Duration lasts, std::string problem) {
+void Consensus::report_problem(const port::Turn& turn, Duration lasts, std::string problem) {
     write(turn, LogLevel::warn, "problem", problem);
     problem_ = {std::move(problem), turn.now.steady + lasts};
 }
@@ -230,7 +230,7 @@ void Consensus::write(const port::Turn& turn, LogLevel level, std::string_view t
     if (auto line = said_.say(topic, words, turn.now.steady)) parts_.log.write(level, *line);
 }
 
-void Consensus::say_to(const port::Turn& turn, NodeId who, const wire::Message& message) {
+void Consensus::send_to_peer(const port::Turn& turn, NodeId who, const wire::Message& message) {
     parts_.cluster_view.say(turn, who, message);
 }
 

@@ -25,7 +25,7 @@ bool counts(const PeerView& seen) {
     return seen.state != PeerState::down && seen.entry->epoch.value == 0 && seen.entry->join == wire::JoinMode::unset;
 }
 
-/// The nodes that expect another number.
+/// Describes the nodes that have a different cluster.initial_size.
 std::vector<std::string> at_odds(const std::vector<PeerView>& sightings, std::uint32_t expect) {
     std::vector<std::string> out;
     for (const PeerView& seen : sightings) {
@@ -36,8 +36,8 @@ std::vector<std::string> at_odds(const std::vector<PeerView>& sightings, std::ui
     return out;
 }
 
-/// Nodes that share a name. A node that comes back with an empty disk is recognised by its name alone
-/// (node_replacement.h).
+/// Describes the nodes that share a name. Names must be unique, because a node that returns with an empty disk is
+/// recognised by its name alone (node_replacement.h).
 std::string namesakes(const std::vector<PeerView>& sightings) {
     std::vector<std::uint64_t> hashes;
     for (const PeerView& seen : sightings)
@@ -58,7 +58,7 @@ std::string namesakes(const std::vector<PeerView>& sightings) {
     return out;
 }
 
-/// Founders that could not read a ring with machines, if it would have any.
+/// Returns the founders whose release could not read the first ring, if that ring would have machines.
 std::vector<std::string> too_old(const std::vector<PeerView>& sightings) {
     constexpr std::uint8_t protocol_of_machines = 11;
     std::vector<std::string> out;
@@ -85,15 +85,14 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
             if (out.formed.value == 0) out.formed = entry.node;
             continue;
         }
-        if (entry.join != wire::JoinMode::unset) continue;  // it founds no ring
+        if (entry.join != wire::JoinMode::unset) continue;  // The node founds no ring.
         ids.push_back(entry.node);
         entries.push_back(&entry);
         // A slow node votes like any other.
         all_well = all_well && seen.state <= PeerState::slow && !entry.stopping;
     }
     out.mark = voters_hash(0, ids);
-    // A single node makes its ring at its first start (kernel/core/node). If it has none later, it must not make
-    // another.
+    // A single node creates its ring at its first start (kernel/core/node), and must never create another here.
     out.complete = expect > 1 && ids.size() == expect && out.formed.value == 0;
     for (const wire::RosterEntry* entry : entries) {
         if (entry->known != out.mark) apart.push_back(entry);

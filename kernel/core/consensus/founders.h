@@ -1,9 +1,8 @@
-// Finds the nodes that would make the first ring, as this node's roster shows them.
+// Finds the founders of the first ring in this node's roster.
 //
-// The founders are the nodes that hold no ring and are not down. A hash identifies their list, and each node reports
-// the hash that it sees (RosterEntry::known) once they are complete, that is, as many as cluster.initial_size says.
-// They are ready when none is suspect, all report the same hash, none expects another number, and no two share a
-// name. A problem is a sentence that tells the operator what to do. Pure.
+// The founders are the nodes that have no ring and are not down. Their list is *complete* when it has
+// cluster.initial_size nodes, and each node then gossips a hash of the list that it sees (RosterEntry::known). They are
+// *ready* when none is suspect, all report the same hash, all expect the same size, and no two share a name.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +15,14 @@
 namespace ashlar::consensus {
 
 struct Founders {
-    std::vector<Member> founders;       ///< sorted by node; empty unless they are complete
-    std::vector<std::string> machines;  ///< of each
-    std::uint64_t mark = 0;             ///< hash of the founders, complete or not
-    bool complete = false;              ///< as many as expected
-    bool ready = false;                 ///< complete, none suspect, all see the same list
-    NodeId formed;                      ///< a node that already holds a ring; 0: none
-    std::string problem;                ///< what the operator must solve; empty: nothing
-    std::string apart;                  ///< the nodes that report another list; may pass by itself
+    std::vector<Member> founders;       ///< Sorted by node ID, and empty unless the list is complete.
+    std::vector<std::string> machines;  ///< The machine of each founder.
+    std::uint64_t mark = 0;             ///< The hash of the list, whether or not it is complete.
+    bool complete = false;
+    bool ready = false;
+    NodeId formed;        ///< A node that already has a ring, or 0.
+    std::string problem;  ///< A problem that the operator must solve, or empty.
+    std::string apart;    ///< Names the nodes that report another list, which may be transient.
 };
 
 Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t expect);

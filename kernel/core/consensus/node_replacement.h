@@ -1,8 +1,8 @@
-// Replaces a member that comes back with an empty disk: to the ring it is another node, to people it has the same name.
+// Replaces a member that returns with an empty disk. It has the same name as before, but a new node ID.
 //
-// It has a new id, no ring and no vote. The member with its name, data centre and rack is down. The new node takes over
-// the claims of the old id, and the data must be copied to it. Until then it does not answer for these ranges
-// (tables/missing_ranges.h), so a read of R owners still finds a write that W owners acknowledged. Pure.
+// The new node has no ring and no vote, and the member with its name, data centre and rack is down. The new node takes
+// over that member's claims. Until their data has been copied to it, it does not count for reads
+// (tables/missing_ranges.h), so a read of R replicas still finds a write that W replicas have acknowledged.
 #pragma once
 
 #include <optional>
@@ -19,19 +19,19 @@ struct NodeReplacement {
     bool operator==(const NodeReplacement&) const = default;
 };
 
-/// The first replacement found. None if several nodes have the name, since the place is ambiguous then. A node that
-/// only others speak of replaces none: with TLS, what it says itself proves its name. `noted`: names of members that
-/// are missing in the roster, as after an outage of all nodes.
+/// Returns the first replacement found. A name that several nodes have is ambiguous, and is skipped. So is a node known
+/// only from others' gossip, because with TLS only its own messages prove its name. `noted` supplies the names of
+/// members that are missing from the roster, as after an outage of all nodes.
 std::optional<NodeReplacement> find_replacement(const ledger::Agreed& held, const std::vector<PeerView>& sightings,
                                                 const std::vector<ledger::Address>& noted);
-/// Tells the operator of a node without a place in the ring what to expect, as far as the node knows, and to wait if
-/// that helps. `after`: Rules::take_home_after.
+/// Explains to the operator what a node outside the ring is waiting for, and what to do about it. `after` is
+/// Rules::replace_dead_node_after.
 std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& sightings, const wire::RosterEntry& self,
                       Duration after);
-/// Whether this state makes the node an owner of data that it does not hold. All that it owns is then marked as
-/// missing, durably with the state itself. A founder that learns late of the ring it voted for has missed nothing.
+/// Whether this state makes the node a replica of data that it does not hold. All its ranges are then marked as
+/// missing, in the same write as the state. A founder that learns late of the ring it voted for has missed nothing.
 bool joins_without_data(const ledger::State& at, const ledger::Agreed& now);
-/// An edit; fails with conflict if another member has made the same replacement.
+/// Applies the replacement. Fails with conflict if another member has already made it.
 Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who);
 
 }  // namespace ashlar::consensus

@@ -41,7 +41,7 @@ bool has_split(const ledger::Agreed& held, const ledger::Agreed& offered) {
     // A state without one of this node's recoveries is either from before it, or continues the history that it ended.
     if (own != held.recoveries.end()) return other != offered.recoveries.end() || offered.epoch() > own->after;
     if (other == offered.recoveries.end() || held.epoch() <= other->after) return false;
-    // This node has gone on without knowing of the recovery. It gives way unless it has removed a survivor in turn.
+    // This node's history continued without the recovery. It adopts the offered state unless it has removed a survivor.
     return std::ranges::any_of(other->survivors, [&held](NodeId node) {
         return held.member(node) == nullptr || std::ranges::binary_search(held.move.dead, node);
     });

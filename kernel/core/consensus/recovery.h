@@ -1,9 +1,9 @@
-// The rules by which a minority of the voters goes on after an operator has force-removed all the others.
+// The rules by which a minority of the voters continues after an operator has force-removed all the others.
 //
 // All survivors decide the recovery together. The removed nodes may have decided later epochs, and may still be
 // running, so the recovered state skips epochs and table IDs, and records who was removed. That record decides which
 // state a node takes when the two histories meet. docs/internals/protocols.md, "Recovery from a lost majority", has the
-// argument. Pure functions.
+// argument.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace ashlar::consensus {
 /// How many epochs and table IDs a recovery skips: more than the removed nodes can have used in the meantime.
 inline constexpr std::uint32_t recovery_leap = 65'536;
 
-/// What a node that a recovery has removed tells clients and operators.
+/// The error with which a node that a recovery has removed answers clients and operators.
 inline constexpr View lost_node_words =
     "this node was force-removed when the cluster recovered from the loss of its majority, and serves no requests. To "
     "add it again, restart it with an empty data directory";

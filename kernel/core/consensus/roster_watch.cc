@@ -12,14 +12,14 @@
 namespace ashlar::consensus {
 namespace {
 
-/// If the lists differ for so long, gossip does not solve it.
+/// If the founders' lists differ for this long, gossip is not going to reconcile them.
 constexpr Duration apart_too_long = seconds(10);
 constexpr Duration challenge_pause = seconds(60);
 /// A proposer has this long to decide, beyond the time to send its value, before another node proposes.
 constexpr Duration proposer_time = seconds(2);
 
-/// How long a node waits for the nodes before it: proposer_time times log2 of its place, interpolated linearly. So the
-/// wait stays short even if only the last of many nodes has something to propose.
+/// Returns how long a node waits for the `nodes` before it to propose: proposer_time times log2 of its position,
+/// interpolated linearly. The wait thus stays short even if only the last of many nodes has something to propose.
 Duration wait_behind(std::size_t nodes) {
     const std::size_t place = nodes + 1, floor = std::bit_floor(place);
     const std::size_t steps = static_cast<std::size_t>(std::countr_zero(floor)) * floor + place - floor;
@@ -61,22 +61,23 @@ void Consensus::find_newer_state(const port::Turn& turn, const std::vector<PeerV
     if (!newer.empty()) {
         catch_up(turn, newer[parts_.random.next() % newer.size()]);
     } else if (!strangers.empty() && turn.now.steady - challenged_at_ >= challenge_pause) {
-        // The node has left this ring, or never belonged to it: its state tells which.
+        // The node has left this ring or never belonged to it, and its state shows which.
         challenged_at_ = turn.now.steady;
-        say_to(turn, strangers[next_stranger_++ % strangers.size()], wire::StateRequest{Epoch{0}});
+        send_to_peer(turn, strangers[next_stranger_++ % strangers.size()], wire::StateRequest{Epoch{0}});
     }
 }
 
 void Consensus::warn_of_removal(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const ledger::Agreed& held = state().agreed;
     const Duration looks = parts_.rules.tick + parts_.rules.tick;
-    if (held.has_lost(state().node)) return say(turn, looks, std::string(lost_node_words));
+    if (held.has_lost(state().node)) return report_problem(turn, looks, std::string(lost_node_words));
     if (held.epoch().value != 0 && held.member(state().node) == nullptr)
-        return say(turn, looks,
-                   kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
-                             held.epoch().value,
-                             "). It owns no partitions, its data is unused, and it only forwards requests. To rejoin, "
-                             "restart it with an empty data directory"));
+        return report_problem(
+            turn, looks,
+            kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
+                      held.epoch().value,
+                      "). It owns no partitions, its data is unused, and it only forwards requests. To rejoin, "
+                      "restart it with an empty data directory"));
     if (held.recoveries.empty()) return;
     std::vector<NodeId> unaware;
     for (const PeerView& peer : seen)
@@ -84,13 +85,14 @@ void Consensus::warn_of_removal(const port::Turn& turn, const std::vector<PeerVi
             held.has_lost(peer.entry->node))
             unaware.push_back(peer.entry->node);
     if (!unaware.empty())
-        say(turn, looks,
+        report_problem(
+            turn, looks,
             "force-removed nodes are running a version that cannot learn of their removal, so they may serve outdated "
             "data to clients that connect to them. Stop these nodes: " +
                 parts_.cluster_view.names(unaware));
 }
 
-void Consensus::look_around(const port::Turn& turn) {
+void Consensus::check_roster(const port::Turn& turn) {
     const ledger::Agreed& held = state().agreed;
     if (parts_.cluster_view.self().epoch != held.epoch()) parts_.cluster_view.self().epoch = held.epoch();
     const std::vector<PeerView> seen = parts_.cluster_view.all();
@@ -106,7 +108,7 @@ void Consensus::look_around(const port::Turn& turn) {
         propose_replacement(turn, seen);
 }
 
-/// Usually only the first living member proposes. If another does, too, its edit fails.
+/// Usually only the first living member proposes a replacement. If a second one does too, its edit fails.
 void Consensus::propose_replacement(const port::Turn& turn, const std::vector<PeerView>& seen) {
     auto now = find_replacement(state().agreed, seen, state().addresses);
     if (now != replacement_.what || !now) {
@@ -135,14 +137,14 @@ void Consensus::propose_replacement(const port::Turn& turn, const std::vector<Pe
         [](const port::Turn&, const Result<void>&) {});
 }
 
-/// Members send their state to this node as soon as they hear of it; that says what it waits for (prospects()).
+/// Warns only while no member responds. A member sends its state, and prospects() then explains the wait.
 void Consensus::await_ring(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const bool is_heard = std::ranges::any_of(
         seen, [](const PeerView& peer) { return peer.state != PeerState::down && peer.entry->epoch.value != 0; });
     if (!is_heard)
-        say(turn, parts_.rules.tick + parts_.rules.tick,
-            "this node is waiting to join a cluster (cluster.join), but no cluster member responds: check "
-            "cluster.seeds and the firewall");
+        report_problem(turn, parts_.rules.tick + parts_.rules.tick,
+                       "this node is waiting to join a cluster (cluster.join), but no cluster member responds: check "
+                       "cluster.seeds and the firewall");
 }
 
 void Consensus::found(const port::Turn& turn, const Founders& seen) {
@@ -153,20 +155,22 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
     self.expect = parts_.rules.expect;
     const ledger::Vote& vote = state().vote;
     bool bound = vote.epoch.value == 1;
-    // The operator must change this list first, so the node does not bind itself to it.
+    // A list with a problem has to change first, so the node does not bind itself to it.
     if (seen.complete && seen.problem.empty()) founders_ = ids_of(seen.founders);
-    if (!seen.problem.empty()) say(turn, looks, seen.problem);
+    if (!seen.problem.empty()) report_problem(turn, looks, seen.problem);
     const bool is_apart = seen.complete && seen.problem.empty() && !seen.apart.empty();
     if (is_apart != disagreeing_.what) disagreeing_ = {is_apart, turn.now.steady};
     if (is_apart && turn.now.steady - disagreeing_.since >= apart_too_long) {
-        say(turn, looks,
+        report_problem(
+            turn, looks,
             kit::text("cannot form the cluster: all ", parts_.rules.expect,
                       " nodes (cluster.initial_size) are up, but ", seen.apart,
                       " and this node do not see the same set of nodes. Run `ashlar status` on each to see which nodes "
                       "it cannot reach or rejects"));
     }
     if (bound && seen.complete && vote.voters != seen.mark) {
-        say(turn, looks,
+        report_problem(
+            turn, looks,
             "cannot form the cluster: this node has already voted for a different set of initial nodes. If one of "
             "those nodes is permanently gone, stop all nodes, empty their data directories (they hold no data yet) and "
             "start them again");
@@ -191,25 +195,26 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
     };
     proposal.then = [this](const port::Turn& later, const Result<void>& outcome) {
         if (!outcome)
-            say(later, parts_.rules.usual_deadline, "the cluster has not formed yet: " + outcome.error().detail);
+            report_problem(later, parts_.rules.usual_deadline,
+                           "the cluster has not formed yet: " + outcome.error().detail);
     };
     proposer_.propose(turn, std::move(proposal));
 }
 
-/// The votes that a dead proposer has left may be a majority. Nobody knows until another node completes the vote.
+/// A failed proposer may have left a majority of votes. The outcome is unknown until another node completes them.
 void Consensus::finish_old_votes(const port::Turn& turn) {
     const ledger::Vote& vote = state().vote;
     bool open = vote.epoch.value == state().agreed.epoch().value + 1 && vote.accepted.round != 0;
     if (const auto accepted = recovery_in(state().agreed, vote.value))
-        say(turn, parts_.rules.tick + parts_.rules.tick,
-            "a recovery from a lost majority has begun, and completes once all of these nodes are up: " +
-                parts_.cluster_view.names(accepted->survivors));
+        report_problem(turn, parts_.rules.tick + parts_.rules.tick,
+                       "a recovery from a lost majority has begun, and completes once all of these nodes are up: " +
+                           parts_.cluster_view.names(accepted->survivors));
     if (!open || !proposer_.idle() || vote.promised != old_vote_.what) {
         old_vote_.what = open ? vote.promised : wire::Ballot{};
         old_vote_.since = turn.now.steady;
         return;
     }
-    // The proposer may not be known to be down yet, but nobody waits for it.
+    // The failed proposer may not be marked down yet, so it is left out of the nodes to wait for.
     const std::size_t before = living_before_ - (living_before_ != 0 && vote.promised.node < state().node ? 1 : 0);
     const std::size_t voters = std::max<std::size_t>(state().agreed.ring.members.size(), founders_.size());
     const Duration sending = budget_.time_for(vote.value.size(), voters);

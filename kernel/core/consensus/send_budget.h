@@ -1,5 +1,5 @@
 // Paces the messages that carry the cluster metadata. In a large cluster they add up to many megabytes for each epoch,
-// which would stall the event loop and delay gossip if they were all sent in one turn. Loop only.
+// which would stall the event loop and delay gossip if they were all sent in one turn. Event loop only.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +26,7 @@ public:
         return true;
     }
     Instant renewed() const { return renewed_; }
-    /// How long it takes to send a message of this size to so many nodes.
+    /// Returns how long it takes to send a message of this size to this many nodes.
     Duration time_for(std::size_t bytes, std::size_t nodes) const {
         const std::size_t per_window = bytes == 0 ? nodes + 1 : (bytes_per_window_ + bytes - 1) / bytes;
         return Duration{window.us * static_cast<std::int64_t>(nodes / per_window)};

@@ -1,4 +1,4 @@
-// How a decided state reaches the other nodes, and which states this node takes from them.
+// The part of Consensus that sends decided states to other nodes, and validates the states that they send.
 #include <algorithm>
 #include <utility>
 
@@ -12,11 +12,11 @@ namespace ashlar::consensus {
 namespace {
 
 constexpr Duration ask_pause = milliseconds(200);
-/// A state is sent to the same node again after this time: if it is still behind, it asks again.
+/// The minimum time before the same state is sent to a node again. A node that is still behind asks again.
 constexpr Duration give_pause = milliseconds(200);
-/// A bound for false claims: epochs are made by operators and node replacements, so no node can have missed so many.
+/// A larger jump must be a false claim, because no node can have missed this many epochs.
 constexpr std::uint64_t epoch_leap_max = std::uint64_t{1} << 24;
-/// How long a problem stays in the status after its last occurrence. A lasting one occurs again before that.
+/// How long a problem stays in the status after its last occurrence. A persistent problem recurs before that.
 constexpr Duration other_ring_lasts = seconds(130);
 constexpr Duration not_among_lasts = seconds(10);
 
@@ -31,8 +31,8 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Decided& s
     if (said.epoch <= std::max(state().agreed.epoch(), learning_)) return;
     const ledger::Vote& vote = state().vote;
     if (offer_.value != nullptr && offer_.epoch == said.epoch && offer_.ballot == said.ballot)
-        return take_state(turn, from, *offer_.value);
-    if (vote.epoch == said.epoch && vote.accepted == said.ballot) return take_state(turn, from, vote.value);
+        return receive_state(turn, from, *offer_.value);
+    if (vote.epoch == said.epoch && vote.accepted == said.ballot) return receive_state(turn, from, vote.value);
     catch_up(turn, from);
 }
 
@@ -42,10 +42,10 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState&
     if (given.epoch == state().agreed.epoch() && given.epoch.value != 0 && given.state == encoded_state()) return;
     if (ledger::epoch_in(given.state) != given.epoch || given.epoch.value == 0)
         return refuse(turn, from, fail(Code::corrupt, "the cluster metadata does not have the announced epoch"));
-    take_state(turn, from, given.state);
+    receive_state(turn, from, given.state);
 }
 
-void Consensus::take_state(const port::Turn& turn, NodeId from, View bytes) {
+void Consensus::receive_state(const port::Turn& turn, NodeId from, View bytes) {
     const ledger::Agreed& held = state().agreed;
     auto agreed = ledger::decode_agreed(bytes);
     if (!agreed) return refuse(turn, from, fail(Code::corrupt, agreed.error().detail));
@@ -53,19 +53,21 @@ void Consensus::take_state(const port::Turn& turn, NodeId from, View bytes) {
     if (epoch.value == 0) return;
     if (held.epoch().value != 0 && agreed->origin != held.origin) {
         counters_.refused.add();
-        return say(turn, other_ring_lasts,
-                   kit::text(parts_.cluster_view.name(from),
-                             " belongs to a different cluster with the same cluster.name: rename one of the two "
-                             "clusters, or start that node with an empty data directory"));
+        return report_problem(
+            turn, other_ring_lasts,
+            kit::text(parts_.cluster_view.name(from),
+                      " belongs to a different cluster with the same cluster.name: rename one of the two "
+                      "clusters, or start that node with an empty data directory"));
     }
-    // A removed node that has only gone on as part of the old majority gives way by itself once it hears this state.
+    // A removed node that merely continued with the old majority adopts this node's state once it receives it.
     const bool gives_way = epoch < held.epoch() && !has_split(*agreed, held);
     if (has_split(held, *agreed) && !gives_way) {
         counters_.refused.add();
-        return say(turn, other_ring_lasts,
-                   kit::text("the cluster has split in two: ", parts_.cluster_view.name(from),
-                             " belongs to the other part, and each part has removed nodes of the other. They exchange "
-                             "no data. Stop the nodes of one part, and add them again with empty data directories"));
+        return report_problem(
+            turn, other_ring_lasts,
+            kit::text("the cluster has split in two: ", parts_.cluster_view.name(from),
+                      " belongs to the other part, and each part has removed nodes of the other. They exchange "
+                      "no data. Stop the nodes of one part, and add them again with empty data directories"));
     }
     if (epoch < held.epoch() || (is_removing(from) && !agreed->has_lost(from))) return;
     // The sender must be in one of the two rings. A node that has left knows what its last ring decided.
@@ -85,18 +87,18 @@ void Consensus::take_state(const port::Turn& turn, NodeId from, View bytes) {
                                ". The other node's metadata was rejected; please report this bug"));
     }
     if (held.epoch().value == 0 && agreed->member(state().node) == nullptr) {
-        return say(turn, not_among_lasts,
-                   kit::text("this node is not a member of the cluster (", agreed->ring.members.size(),
-                             " nodes, epoch ", epoch.value, "): ",
-                             prospects(*agreed, parts_.cluster_view.all(), parts_.cluster_view.self(),
-                                       parts_.rules.replace_dead_node_after)));
+        return report_problem(turn, not_among_lasts,
+                              kit::text("this node is not a member of the cluster (", agreed->ring.members.size(),
+                                        " nodes, epoch ", epoch.value, "): ",
+                                        prospects(*agreed, parts_.cluster_view.all(), parts_.cluster_view.self(),
+                                                  parts_.rules.replace_dead_node_after)));
     }
     learn(turn, std::move(*agreed), std::nullopt, [](const port::Turn&, const Result<void>&) {});
 }
 
-/// A voter that was sent the value only hears which ballot was decided, so the state reaches each node once.
-void Consensus::tell_all(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
-                         const Decision& decision) {
+/// A voter that already has the value is told only which ballot was decided, so each node receives the state once.
+void Consensus::announce_decision(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
+                                  const Decision& decision) {
     std::set<NodeId> all;
     for (const ledger::Agreed* state : {&before, &now})
         for (const Member& member : state->members()) all.insert(member.node);
@@ -104,7 +106,7 @@ void Consensus::tell_all(const port::Turn& turn, const ledger::Agreed& before, c
     for (const NodeId node : all) {
         if (std::ranges::binary_search(decision.offered, node) &&
             parts_.cluster_view.peer(node).protocol >= wire::protocol_of_decisions)
-            say_to(turn, node, wire::Decided{Epoch{before.epoch().value + 1}, decision.ballot});
+            send_to_peer(turn, node, wire::Decided{Epoch{before.epoch().value + 1}, decision.ballot});
         else if (is_owed_.insert(node).second)
             owed_.push_back(node);
     }
@@ -112,12 +114,12 @@ void Consensus::tell_all(const port::Turn& turn, const ledger::Agreed& before, c
 }
 
 void Consensus::catch_up(const port::Turn& turn, NodeId who) {
-    // Separate timers, so that a node outside the ring cannot keep this one from asking a member.
+    // The timers are separate, so that a node outside the ring cannot keep this node from asking a member.
     const bool member = state().agreed.member(who) != nullptr;
     Instant& last = member ? asked_at_ : stranger_asked_at_;
     if (turn.now.steady - last < ask_pause) return;
     last = turn.now.steady;
-    say_to(turn, who, wire::StateRequest{std::max(state().agreed.epoch(), learning_)});
+    send_to_peer(turn, who, wire::StateRequest{std::max(state().agreed.epoch(), learning_)});
 }
 
 void Consensus::give(const port::Turn& turn, NodeId who) {
@@ -136,7 +138,7 @@ void Consensus::send_states(const port::Turn& turn) {
         owed_.pop_front();
         is_owed_.erase(node);
         if (state().agreed.has_lost(node) && !reads_newest_format(state(), parts_.cluster_view, node)) continue;
-        say_to(turn, node, wire::PushState{state().agreed.epoch(), encoded_state()});
+        send_to_peer(turn, node, wire::PushState{state().agreed.epoch(), encoded_state()});
     }
 }
 

@@ -22,12 +22,12 @@ constexpr std::size_t log_runs_most = 10'000;
 }  // namespace
 
 ChangeLogs::ChangeLogs(LogFiles* files, port::Works& works, const port::Limits& limits, Log& log, Meter& meter,
-                       std::uint64_t life)
+                       std::uint64_t run_id)
     : files_(files),
       works_(works),
       limits_(limits),
       log_(log),
-      life_(life),
+      run_id_(run_id),
       segment_bytes_(std::min(limits.feed_bytes / segments_least, segment_bytes_most)),
       size_(meter.metric("ashlar_change_log_bytes", "The size of this node's change logs.")),
       evictions_(meter.metric("ashlar_change_log_evictions_total",
@@ -37,7 +37,7 @@ ChangeLogs::ChangeLogs(LogFiles* files, port::Works& works, const port::Limits& 
 std::uint64_t ChangeLogs::draw() {
     Bytes bytes;
     kit::Writer(bytes).u64(++draws_);
-    return kit::hash64(bytes, life_);
+    return kit::hash64(bytes, run_id_);
 }
 
 void ChangeLogs::open(const ledger::Agreed& state) {

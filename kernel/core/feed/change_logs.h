@@ -1,5 +1,5 @@
 // The change logs of all tables that have a feed: which logs exist, how much they keep, and when their segments are
-// written, read and removed. Loop only.
+// written, read and removed. Event loop only.
 //
 // Recording a write only appends to memory and cannot fail. Whatever goes wrong afterwards drops the oldest records,
 // which followers notice as a gap.
@@ -19,9 +19,9 @@ namespace ashlar::feed {
 
 class ChangeLogs {
 public:
-    /// Without `files`, the logs keep only what fits in memory. `life` is a random number drawn at this start.
+    /// Without `files`, the logs keep only what fits in memory. `run_id` is a random number drawn at this start.
     ChangeLogs(LogFiles* files, port::Works& works, const port::Limits& limits, Log& log, Meter& meter,
-               std::uint64_t life);
+               std::uint64_t run_id);
 
     /// Continues the logs of the last run if it ended cleanly, and begins the others.
     void open(const ledger::Agreed& state);
@@ -69,7 +69,7 @@ private:
     port::Works& works_;
     const port::Limits& limits_;
     Log& log_;
-    const std::uint64_t life_;
+    const std::uint64_t run_id_;
     const std::uint64_t segment_bytes_;
     std::uint64_t draws_ = 0;
     std::map<TableId, Kept> logs_;

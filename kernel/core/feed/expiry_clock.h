@@ -1,4 +1,4 @@
-// The time by which a feed decides whether a value has expired. Loop only.
+// The time by which a feed decides whether a value has expired. Event loop only.
 //
 // A value that is delivered as absent is not delivered again, so a fast clock would make a follower lose it for good. A
 // value that is delivered too long does no harm, because the follower applies its expiry time. The feed therefore goes
@@ -12,7 +12,7 @@ namespace ashlar::feed {
 
 class ExpiryClock {
 public:
-    /// Must be called regularly, also while nobody follows.
+    /// Call this regularly, even while there are no followers.
     void observe(const Now& now);
     /// Notes the clocks of the position's members, as gossip has last reported them.
     void compare(Instant now, const Position& position, const Parts& parts);
@@ -21,7 +21,7 @@ public:
 private:
     // Each clock is kept as its lead over this node's monotonic clock, which no jump affects.
     static constexpr Duration unknown{INT64_MAX};
-    Duration own_ = unknown, own_before_ = unknown;  ///< The lowest of the present window, and of the one before it.
+    Duration own_ = unknown, own_before_ = unknown;  ///< The lowest lead in the current window and in the previous one.
     Instant window_ends_{0};
     Duration members_ = unknown;
 };

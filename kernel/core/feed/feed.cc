@@ -6,7 +6,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Followers may exceed limits.waits by this part of it, but by at least this many, so that watches cannot stall them.
+/// Followers may exceed limits.waits by a fraction of it, with a fixed minimum, so that watches cannot stall them.
 constexpr std::size_t followers_part = 20, followers_least = 16;
 
 }  // namespace
@@ -16,7 +16,7 @@ Feed::Feed(Parts parts, LogFiles* files, port::Works& works, Log& log, const Wal
       wall_(wall),
       send_(
           [this](const port::Turn& turn, NodeId to, const wire::Message& message) { return send(turn, to, message); }),
-      logs_(files, works, parts_.limits, log, parts_.meter, parts_.life),
+      logs_(files, works, parts_.limits, log, parts_.meter, parts_.run_id),
       waiting_(parts_.meter.metric("ashlar_waiting_clients", "Calls of watchers and followers that are in progress.")),
       refused_(port::refused_waits(parts_.meter)),
       messages_(parts_.meter.metric("ashlar_feed_messages_total",
@@ -31,7 +31,7 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
         hear(turn, to, message);
         return true;
     }
-    // A notice that ends all subscriptions is retried until it is taken, so it can wait for the node to return.
+    // A notice that ends all subscriptions is retried until it has been sent, so it can wait for the node to return.
     const auto* notice = std::get_if<wire::WriteNotice>(&message);
     if (notice != nullptr && notice->table.value == 0 && parts_.health.state(to) == PeerState::down) return false;
     const port::Peer peer = parts_.members.peer(to, port::Channel::link);

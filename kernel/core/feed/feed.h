@@ -1,4 +1,4 @@
-// Watches and change feeds: connects their parts, and passes each event to the one that handles it. Loop only.
+// Watches and change feeds: connects their parts, and passes each event to the one that handles it. Event loop only.
 //
 //   As a replica                                         For a client
 //   ChangeLogs     record the keys that were written     Watches     serve wait_for_write
@@ -30,7 +30,7 @@ public:
     void lost(const port::Turn& turn, NodeId peer);
     /// Must be called when the catalogue has the new state, and before the next write.
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now);
-    /// The node has turned out to run on an older copy of its disk, so its logs lack the records of a later run.
+    /// Discards the logs, because the disk is an outdated copy and they lack the records of a later run.
     void forget_logs();
     void pump(const port::Turn& turn);
     /// Whether pump() should be called without delay, because a read or a write has given it work.
@@ -49,7 +49,7 @@ private:
 
     const Parts parts_;
     const WallTime& wall_;
-    bool is_stirring_ = false;  ///< Something may have become due that the node does not know of.
+    bool is_stirring_ = false;  ///< Work may be due that the node's timers do not know of yet.
     const Send send_;
     ChangeLogs logs_;
     Subscriptions subscriptions_{send_};

@@ -41,7 +41,7 @@ Error too_few_logs() {
 }
 
 /// A read can fail with the error of any one replica, such as a table that this replica does not know yet. A follower
-/// would take that code for a verdict on its own call, and give up.
+/// would mistake that code for a permanent failure of its own call, and give up.
 Error as_retryable(Error error) {
     if (error.code != Code::timed_out && error.code != Code::overloaded) error.code = Code::unavailable;
     return error;
@@ -271,7 +271,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     const PageBuilder::Page page = call.page->finish(position);
     const std::uint32_t unreachable = count_unreachable(logs);
     const bool is_cut_off = 2 * std::size_t{unreachable} >= logs.size();
-    // While nodes are down, it is no news that held keys stay unreadable, and the call waits for changes of the others.
+    // While nodes are down, held keys are expected to stay unreadable, so the call waits for changes to other keys.
     const bool expects_failure = page.is_held && unreachable != 0 && !is_cut_off && call.waits;
     if (const auto& failure = call.page->failure() && !expects_failure ? call.page->failure() : call.listing_failure;
         failure && !page.has_moved)
@@ -308,7 +308,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
         return answer(turn, call, followed, page.changes);
     }
     if (position.needs_snapshot && !call.waits) return refuse(turn, call, too_few_logs());
-    // Clients take an error to another node, which may reach more members than this one.
+    // After an error, clients retry at another node, which may reach more members than this one.
     if (!is_covered && unreachable != 0 && (is_cut_off || !call.waits))
         return refuse(turn, call, too_few_to_catch_up(unreachable, logs.size()));
     if (!followed.is_caught_up) call.wait_until = std::max(call.wait_until, call.began + stalled_pause);

@@ -1,4 +1,4 @@
-// Serves the call `changes`. Loop only.
+// Serves the call `changes`. Event loop only.
 //
 // A call makes one or more attempts at a page. An attempt fetches the members' records, decides whether a snapshot must
 // begin (gap_rules.h), lists the next keys of a snapshot, and reads the keys of the page. If there is nothing to
@@ -53,7 +53,7 @@ private:
 
         Stage stage = Stage::due;
         Instant timer = port::never;
-        Instant deadline{0};                ///< Of the present attempt.
+        Instant deadline{0};                ///< The deadline of the current attempt.
         Instant notified_at = port::never;  ///< The first notice since the present attempt began.
         bool may_heal = false;              ///< The attempt began after all gaps that it may close were repaired.
         std::shared_ptr<Fetch> fetch;
@@ -102,7 +102,7 @@ private:
     std::map<LogClient::Share, Instant> gathering_;  ///< Until when the notices of a share's latest write may arrive.
     std::deque<std::uint32_t> queue_;                ///< Calls that wait for their turn. Some may have ended.
     std::uint32_t last_id_ = 0;
-    std::size_t attempts_ = 0, reads_ = 0;  ///< How many are in progress.
+    std::size_t attempts_ = 0, reads_ = 0;  ///< The number of attempts in progress.
     Instant next_expiry_{0};
     Meter::Counter &delivered_, &snapshots_;
 };

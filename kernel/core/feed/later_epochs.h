@@ -1,4 +1,4 @@
-// Handles positions from an epoch that this node has not reached. Loop only.
+// Handles positions from an epoch that this node has not reached. Event loop only.
 //
 // Usually the node merely lags behind, and the follower must try again. But if all nodes were restored from earlier
 // copies, that epoch never comes. The evidence for this is that every member, asked some time after the position was

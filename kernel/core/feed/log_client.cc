@@ -82,7 +82,7 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
 }
 
 void LogClient::ask(const port::Turn& turn, wire::LogRequest request, const Pending& pending) {
-    request.ref.value = parts_.life + ++requests_;
+    request.ref.value = parts_.run_id + ++requests_;
     if (const auto silent = silent_.find(pending.node); silent != silent_.end()) {
         finish(pending, FetchedLog::State::unreachable);
         if (turn.now.steady < silent->second) return;

@@ -1,4 +1,4 @@
-// Fetches records from the change logs of the members, for all followers that call this node. Loop only.
+// Fetches records from the change logs of the members, for all followers that call this node. Event loop only.
 //
 // A member whose log has been read to its end promises a notice of its next record. Until that arrives, no follower of
 // the same share has to ask it again, so the messages follow the number of writes and not the size of the cluster.
@@ -69,7 +69,7 @@ public:
     bool has_promise(NodeId node) const;
     void forget_promises() { quiet_.clear(); }
     void drop_expired(Instant now);
-    /// Since when the log of a member has not been read here.
+    /// Returns the time since which this node has not read a member's log.
     Instant unread_since(NodeId node) const;
 
 private:
@@ -100,7 +100,7 @@ private:
     std::map<std::uint64_t, Pending> pending_;
     std::map<NodeId, Instant> silent_;   ///< Members that are not waited for, and when each is next asked.
     std::map<NodeId, Instant> read_at_;  ///< When each member's log was last read.
-    Instant began_ = port::never;        ///< This stands in for the logs that were never read.
+    Instant began_ = port::never;        ///< The time to report for logs that were never read.
     std::uint64_t requests_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Answers the requests of other nodes, and of this one, for the records of a change log. Loop only.
+// Answers the requests of other nodes, and of this one, for the records of a change log. Event loop only.
 #pragma once
 
 #include <map>

@@ -33,7 +33,7 @@ struct Parts {
     tables::FeedReads& reads;
     const port::Limits& limits;
     Meter& meter;
-    std::uint64_t life;  ///< A random number drawn at this start.
+    std::uint64_t run_id;  ///< A random number drawn at this start.
     /// Returns a time at which all replicas of this node's partitions held everything that this node held.
     std::function<std::optional<Instant>()> in_sync_at;
 

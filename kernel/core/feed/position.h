@@ -42,7 +42,7 @@ struct Snapshot {
 };
 
 struct Position {
-    std::uint64_t cluster = 0;  ///< ledger::Agreed::origin
+    std::uint64_t cluster = 0;  ///< See ledger::Agreed::origin.
     TableId table;
     TokenRange tokens;
     bool is_local = false;  ///< Only the members of `datacentre` are read.

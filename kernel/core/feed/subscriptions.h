@@ -1,4 +1,4 @@
-// The nodes that want a notice of this replica's next write to a watched token or to a followed share. Loop only.
+// The nodes that want a notice of this replica's next write to a watched token or to a followed share. Event loop only.
 //
 // A subscription ends with its first notice, so a node that nobody asks sends nothing.
 #pragma once
@@ -15,12 +15,12 @@ class Subscriptions {
 public:
     explicit Subscriptions(const Send& send) : send_(send) {}
 
-    // These return false if there are too many subscriptions.
+    // These two functions return false if there are too many subscriptions.
     bool add_watch(Instant now, NodeId node, TableId table, Token token);
     bool add_share(Instant now, NodeId node, TableId table, const TokenRange& tokens);
 
     bool has_watches() const { return !watches_.empty(); }
-    // These queue the notices, which pump() sends.
+    // These functions queue the notices, which pump() sends.
     void notify_watches(TableId table, Token token);
     void notify_shares(TableId table, Token token);
     void notify_everyone();

@@ -59,7 +59,7 @@ void Watches::begin_round(const port::Turn& turn, const Key& key, Topic& topic) 
         for (std::uint32_t i = 0; i < walk.owners; ++i) topic.replicas.push_back({walk.nodes[i]});
         topic.expires = now + wire::subscription_time;
     }
-    topic.mark = parts_.life + ++rounds_;
+    topic.mark = parts_.run_id + ++rounds_;
     topic.asked_until = now + response_time_most;
     topic.wakes_at = port::never;
     for (Replica& replica : topic.replicas) {
@@ -167,7 +167,7 @@ void Watches::pump(const port::Turn& turn) {
 
 void Watches::end_all(const port::Turn& turn) {
     // No round has this mark, so the next wait subscribes before the client reads.
-    const std::uint64_t unknown = parts_.life;
+    const std::uint64_t unknown = parts_.run_id;
     for (const auto& [key, topic] : std::exchange(topics_, {}))
         for (const Waiter& waiter : topic.waiters) answer(turn, waiter.ticket, unknown, true);
     timers_.clear();

@@ -1,4 +1,4 @@
-// Serves wait_for_write. Loop only.
+// Serves wait_for_write. Event loop only.
 //
 // For each watched token, this node subscribes at the token's replicas, however many clients watch it. A mark names one
 // round of such subscriptions, and is given out only when the round is complete. Every write that a replica stores

@@ -1,9 +1,8 @@
-// The agreed state as bytes: format 1 while nothing moves, which every release reads, 200 with partitions under way,
-// 300 where a table has a setting that those cannot say, or a later plan has overtaken partitions, 400 once a plan has
-// chosen the replicator, 500 once versions are named with an epoch, 700 while a table or the cluster has a later
-// setting, 800 while a table is grouped or serial, or a member has a machine, 1000 in a large cluster or after a
-// recovery, 1100 while a table has a change feed, and 1200 while a table is a mirror target or promoted.
-// docs/internals/disk.md, section "Ledger", has the tables.
+// The metadata is encoded in the oldest format that suffices. Every release reads format 1. Format 200 is needed during
+// rebalancing, 300 for the table settings of 0.3.0 or a superseded move, 400 once a plan has chosen the replicator, 500
+// once actors contain an epoch, 700 for later table and cluster settings, 800 for grouped or serial tables and for
+// machines, 1000 in a large cluster or after a recovery, 1100 for a change feed, and 1200 for a mirror target or a
+// promoted table. docs/internals/disk.md, section "Cluster metadata", describes the fields.
 #include "ledger/agreed.h"
 
 #include <algorithm>
@@ -26,14 +25,14 @@ namespace {
 
 struct Format {
     std::uint64_t number;
-    std::uint8_t protocol;  ///< the first whose nodes read it
+    std::uint8_t protocol;  ///< The first protocol whose nodes can read the format.
 };
-/// Each has all parts of those before it, from 300 on.
+/// From 300 on, each format has all the fields of the earlier ones.
 constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},   {500, 7},
                               {700, 10}, {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
-/// A release with a new setting gets a format here, and a protocol, so that no older node is asked to read it.
+/// A release with a new setting must add a format and a protocol above, so that no older node is asked to read it.
 constexpr auto has_format = [](const auto& row) {
     return row.since == 100 || std::ranges::count(formats, row.since, &Format::number) == 1;
 };
@@ -43,18 +42,18 @@ static_assert(std::ranges::all_of(kit::table_settings, has_format) &&
 /// Actor::slice has 32 bits.
 constexpr std::uint64_t slice_max = 0xffff'ffff;
 
-// What is under way, from format 300 on.
+// From format 300 on, one byte says which kind of move is in progress.
 constexpr std::uint8_t kind_moving = 1;
 constexpr std::uint8_t kind_overtaken = 2;
 
-/// All rings name their replicator, or none does.
+/// Checks that either all rings name their replicator or none does.
 bool replicators_hold(const Agreed& agreed) {
     return std::ranges::all_of(agreed.move.former, [&agreed](const port::FormerRing& former) {
         return former.replicator.empty() == agreed.replicator.empty();
     });
 }
 
-/// What format 700 adds.
+/// Writes the fields that format 700 adds.
 void put_later(kit::Writer& out, const Agreed& agreed) {
     for (const port::Table& table : agreed.tables) put_texts(out, kit::texts_of(kit::table_settings, table));
     put_texts(out, kit::texts_of(kit::cluster_settings, agreed.settings));
@@ -109,8 +108,8 @@ bool rest_on_one_ring(const Agreed& a, const Agreed& b) {
            a.replicator == b.replicator;
 }
 
-/// Whether every key has the same owners in both, and none is on its way. The names count too, because clients learn
-/// with the ring which tables are grouped or serial.
+/// Whether both have the same tables with the same replicas, and nothing is moving. Table names count too, because
+/// clients learn together with the ring which tables are grouped or serial.
 bool places_alike(const Agreed& a, const Agreed& b) {
     const auto is_same = [](const port::Table& one, const port::Table& other) {
         return one.id == other.id && one.name == other.name && one.replication == other.replication;
@@ -118,7 +117,7 @@ bool places_alike(const Agreed& a, const Agreed& b) {
     return rest_on_one_ring(a, b) && a.named_from == b.named_from && std::ranges::equal(a.tables, b.tables, is_same);
 }
 
-/// Whether the keys of all tables that both have are with the same nodes, and none is on its way.
+/// Whether the tables that exist in both have the same replicas, and nothing is moving.
 bool owners_alike(const Agreed& a, const Agreed& b) {
     const auto keeps_replicas = [&b](const port::Table& table) {
         const auto later = std::ranges::lower_bound(b.tables, table.name, {}, &port::Table::name);
@@ -334,7 +333,7 @@ std::vector<Member> Agreed::members() const {
     for (auto former = move.former.rbegin(); former != move.former.rend(); ++former)
         out.insert(out.end(), former->ring.members.begin(), former->ring.members.end());
     out.insert(out.end(), move.leaving.begin(), move.leaving.end());
-    // What the latest ring says of a node counts.
+    // A node's description in the latest ring takes precedence.
     keep_first_of_each(out);
     return out;
 }

@@ -1,8 +1,8 @@
-// What the members of a cluster have agreed on: the ring, and the tables that go with it, under one epoch.
+// The cluster metadata: the ring and the tables on which the members have agreed, under one epoch.
 //
-// One value, one byte form: equal states are equal bytes, so that two nodes can tell whether they hold the same. The
-// bytes travel (as the value of an agreement, as the answer to a node that was away) and stand in the ledger; what
-// is not canonical or too large is refused. Plain values, any thread.
+// The encoding is canonical, so two nodes can compare their metadata by its bytes. Those bytes are the value that
+// consensus decides, are sent to nodes that are behind, and are stored in the ledger. Decoding rejects bytes that are
+// too large or not canonical.
 #pragma once
 
 #include <algorithm>
@@ -21,15 +21,15 @@
 
 namespace ashlar::ledger {
 
-/// What the background transport carries in one message, with room to spare. A member is about 50 bytes, a claim 16
-/// (2 in format 1000), a table about 60.
+/// The metadata must fit into one background message, with room to spare. A member takes about 50 bytes, a claim 16 (2
+/// in format 1000), and a table about 60.
 inline constexpr std::size_t agreed_bytes_max = 2 * 1024 * 1024 - 64 * 1024;
 
-/// Who changed the state, for those who ask later.
+/// One entry in the history of operators' changes.
 struct NotedChange {
-    Epoch epoch;  ///< that it made; 0 until follow()
+    Epoch epoch;  ///< The epoch that the change created. It is 0 until follow() sets it.
     WallTime at;
-    std::string node;  ///< that was asked, by name
+    std::string node;  ///< The name of the node that received the call.
     std::string who;
     std::string what;
     bool operator==(const NotedChange&) const = default;
@@ -38,49 +38,49 @@ inline constexpr std::size_t history_max = 100;
 
 /// A change that a minority of the voters decided, after an operator had force-removed all the others.
 struct Recovery {
-    Epoch after;                    ///< the last epoch that the survivors knew
-    std::vector<NodeId> survivors;  ///< the voters that decided it, sorted
-    std::vector<NodeId> lost;       ///< the members that it removed, sorted
+    Epoch after;                    ///< The last epoch that the survivors knew.
+    std::vector<NodeId> survivors;  ///< The voters that decided the recovery, sorted.
+    std::vector<NodeId> lost;       ///< The members that the recovery removed, sorted.
     bool operator==(const Recovery&) const = default;
 };
 
 struct Agreed {
-    Ring ring;                        ///< the wanted one; its epoch is that of all of this; 0: nothing is agreed yet
-    std::vector<port::Table> tables;  ///< sorted by name
-    std::uint32_t last_table = 0;     ///< highest table id ever given
-    std::uint64_t origin = 0;         ///< drawn with epoch 1 and kept: tells two clusters of one name apart
-    std::uint64_t stamp = 0;          ///< drawn for each epoch by whoever proposed it, who so knows its own
-    port::RingMove move;              ///< partitions that do not live by `ring` yet
-    /// The plugin that places keys on `ring`, once a plan has changed it. Empty: the one that every node was set up
-    /// with (State::replicator). Named once, all rings under way name theirs.
+    Ring ring;  ///< The wanted ring. Its epoch is that of the whole metadata, and 0 before the cluster has formed.
+    std::vector<port::Table> tables;  ///< Sorted by name.
+    std::uint32_t last_table = 0;     ///< The highest table ID that was ever assigned.
+    std::uint64_t origin = 0;         ///< A random number from epoch 1, which distinguishes clusters of the same name.
+    std::uint64_t stamp = 0;  ///< A random number for each epoch, by which its proposer recognises its own proposal.
+    port::RingMove move;      ///< The partitions that do not follow `ring` yet.
+    /// The replicator of `ring`, once a plan has changed it. If empty, each node uses the one that it was set up with
+    /// (State::replicator). If it is set, every former ring in `move` names its replicator too.
     std::string replicator;
-    /// Whoever has learned of this epoch names versions with it as Actor::slice. 0: nobody has asked for that yet.
+    /// Nodes that know this epoch use it as the Actor::slice of new versions. It is 0 until a node proposes one.
     Epoch named_from;
     kit::ClusterSettings settings;
-    /// The earlier epoch since which only settings have changed, such as rights; 0: this one changed more.
+    /// The earlier epoch since which only settings, such as permissions, have changed, or 0 if this epoch changed more.
     Epoch placed;
-    /// The last changes of operators, oldest first. Kept while the state has a setting that needs its format.
+    /// The latest changes by operators, oldest first. They are kept only while the metadata needs format 700 or later.
     std::vector<NotedChange> history;
-    /// What the machines of members are called (port/machine.h), sorted: gossip cannot tell it of one that is down.
+    /// The sorted names of the members' machines (port/machine.h). Gossip cannot supply them for members that are down.
     std::vector<std::string> machines;
-    // Both are 0 unless a table is serial.
-    Epoch owned_since;       ///< from this epoch on its keys have had the owners that they have now
-    WallTime purged_before;  ///< its tombstones may be purged up to then, and all that is written is later
+    // The next two fields are 0 unless some table is serial.
+    Epoch owned_since;       ///< Since this epoch, the keys of serial tables have had their current replicas.
+    WallTime purged_before;  ///< Serial tombstones up to this time may be purged, and all new writes are later.
     /// The cluster is so large that it uses format 1000 for its size alone (consensus/compact_state.h).
     bool is_compact = false;
-    std::vector<Recovery> recoveries;  ///< all that the cluster has been through, oldest first
+    std::vector<Recovery> recoveries;  ///< All recoveries of this cluster, oldest first.
     Departures departures;
     Epoch epoch() const { return ring.epoch; }
     bool has_serial_table() const;
     bool has_feed() const;
-    /// The number of the ring for requests and clients: a grant is no new ring.
+    /// Returns the epoch of the ring as requests and clients see it. A change of settings alone does not raise it.
     Epoch ring_epoch() const { return placed.value != 0 ? placed : epoch(); }
-    /// In the wanted ring, or in a former one that partitions still live by; nullptr: no member.
+    /// Finds a member of the wanted ring, of a former ring, or among those leaving. Returns nullptr for other nodes.
     const Member* member(NodeId node) const;
-    /// All of them, sorted by node.
+    /// Returns the members of all rings and those that are leaving, sorted by node ID.
     std::vector<Member> members() const;
-    /// Who votes on the next epoch, sorted: the members. While partitions move, those of the rings that are read now,
-    /// without the nodes given up for dead. So nodes that only join take no majority with them when they fail.
+    /// Returns the sorted voters for the next epoch, which are normally all members. During rebalancing they are the
+    /// members of the rings that serve reads, except force-removed ones, so failing joiners cannot break the majority.
     std::vector<NodeId> voters() const;
     /// Whether a recovery has removed the node.
     bool has_lost(NodeId node) const {
@@ -91,32 +91,32 @@ struct Agreed {
     bool operator==(const Agreed&) const = default;
 };
 
-/// Sorts them by node, and leaves the first entry of each.
+/// Sorts members by node ID, and keeps only the first element for each node.
 void keep_first_of_each(std::vector<Member>& members);
 
-/// What this node has promised and accepted as a voter on the next epoch (Lamport, "Paxos Made Simple", 2001). Of no
-/// meaning once that epoch is known.
+/// What this node has promised and accepted as a voter for the next epoch (Lamport, "Paxos Made Simple", 2001). It is
+/// irrelevant once that epoch is decided.
 struct Vote {
-    Epoch epoch;               ///< the one it is about; 0: none
-    wire::Ballot promised;     ///< no older ballot is answered any more
-    wire::Ballot accepted;     ///< round 0: none
-    Bytes value;               ///< what was accepted
-    std::uint64_t voters = 0;  ///< hash of who votes; for epoch 1 the promise binds to that list for good
+    Epoch epoch;               ///< The epoch being voted on, or 0 if there is no vote.
+    wire::Ballot promised;     ///< Lower ballots are refused.
+    wire::Ballot accepted;     ///< Its round is 0 if nothing has been accepted.
+    Bytes value;               ///< The accepted value.
+    std::uint64_t voters = 0;  ///< The hash of the voters. For epoch 1, a promise binds the node to that list for ever.
     bool operator==(const Vote&) const = default;
 };
 
-/// Makes an edited copy of `before` the state of the next epoch.
+/// Turns `next`, an edited copy of `before`, into the metadata of `epoch`, and updates its derived fields.
 void follow(const Agreed& before, Epoch epoch, Agreed& next);
-/// The oldest format that can say all of it.
+/// Returns the oldest format that can represent this metadata.
 std::uint64_t format_of(const Agreed& agreed);
-/// The oldest protocol whose nodes read the state as encode_agreed() writes it.
+/// Returns the oldest protocol whose nodes can read the result of encode_agreed().
 std::uint8_t protocol_of(const Agreed& agreed);
 Bytes encode_agreed(const Agreed& agreed);
-/// Refuses with corrupt: damaged, not canonical, or a ring whose claims are nobody's.
+/// Fails with corrupt if the bytes are damaged or not canonical, or if a claim's owner is not a member.
 Result<Agreed> decode_agreed(View bytes);
 /// The epoch of an encoded state, without decoding or checking the rest.
 Epoch epoch_in(View bytes);
-/// Tables of `before` that `now` has not: what they held is to be cleared.
+/// Returns the tables of `before` that `now` lacks, whose data must be deleted.
 std::vector<port::Table> gone(const Agreed& before, const Agreed& now);
 
 }  // namespace ashlar::ledger

@@ -11,7 +11,7 @@
 namespace ashlar::ledger {
 namespace {
 
-/// Each member of each ring, in the order of the bytes: the wanted ring, the former ones, those that leave.
+/// Returns all members in the order of the encoding: those of the wanted ring, of the former rings, and those leaving.
 template <class State>
 auto all_places(State& agreed) {
     std::vector<decltype(agreed.ring.members.data())> out;

@@ -1,4 +1,4 @@
-// The agreed state while partitions move, formats 200 and 300. docs/internals/disk.md, section "Ledger", has the table.
+// The fields of a move in formats 200 and 300 are described in docs/internals/disk.md, section "Cluster metadata".
 #include <algorithm>
 #include <functional>
 
@@ -20,7 +20,7 @@ bool spans_hold(const port::RingMove& move, Epoch epoch) {
             port::RingSpan same = move.spans[i - 1];
             if (same.first >= span.first) return false;
             same.first = span.first;
-            if (same == span) return false;  // one span
+            if (same == span) return false;  // Equal neighbours must have been merged.
         }
         const bool changes = span.stage != port::MoveStage::settled;
         if (span.layout > move.former.size() || (changes && span.layout == move.former.size())) return false;

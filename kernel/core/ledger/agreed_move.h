@@ -1,4 +1,4 @@
-// The part of the agreed state that exists only while partitions move, as bytes; private to agreed.cc.
+// Encodes the part of the cluster metadata that exists only during rebalancing. Private to agreed.cc.
 #pragma once
 
 #include "kit/bytes.h"
@@ -6,13 +6,13 @@
 
 namespace ashlar::ledger {
 
-/// Whether it says more than nodes below protocol 5 can read.
+/// Whether the move has too many former rings, or a superseded destination, for nodes before protocol 5 to read.
 bool is_overtaken(const port::RingMove& move);
-/// `as_differences`: former rings may be written as their differences from the wanted one (format 1000).
+/// With `as_differences` (format 1000), former rings may be written as their differences from the wanted ring.
 void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, bool overtaken, bool as_differences);
-/// Spoils the reader if the bytes cannot be that.
+/// Marks the reader as failed if the bytes are malformed.
 void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtaken);
-/// Whether spans, terms and former rings fit together; that each ring is well-formed is checked where all are.
+/// Whether the spans, terms and former rings are consistent. The caller checks that each ring is well-formed.
 bool move_holds(const Ring& wanted, const port::RingMove& move);
 
 }  // namespace ashlar::ledger

@@ -11,12 +11,12 @@
 namespace ashlar::ledger {
 namespace {
 
-// How the claims are written.
+// The three encodings of the claims.
 constexpr std::uint8_t claims_with_tokens = 0;
 constexpr std::uint8_t claims_of_equal_length = 1;
 constexpr std::uint8_t claims_that_differ = 2;
 
-/// Equal partitions need no borders: a ring of 65,536 has half a million bytes of them.
+/// Whether the partitions are equal, so that their boundaries can be omitted. That saves 512 KiB for 65,536 partitions.
 bool is_even(const std::vector<Claim>& claims) {
     if (claims.size() < 2 || !std::has_single_bit(claims.size())) return false;
     const Token width = ~Token{0} / claims.size() + 1;

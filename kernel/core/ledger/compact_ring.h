@@ -22,12 +22,12 @@ private:
 
     const Ring& ring_;
     int shift_;
-    std::vector<std::uint32_t> slots_;  ///< a guess for each slot; a wrong guess falls back to a binary search
+    std::vector<std::uint32_t> slots_;  ///< A guess for each slot. A wrong guess falls back to a binary search.
 };
 
 /// If `base` has the same partitions, only the claims that differ from it are written.
 void put_compact_ring(kit::Writer& out, const Ring& ring, const Ring* base = nullptr);
-/// Spoils the reader if the bytes are not such a ring. The caller checks that the ring is well-formed.
+/// Marks the reader as failed if the bytes are malformed. The caller checks that the ring is well-formed.
 Ring take_compact_ring(kit::Reader& in, const Ring* base = nullptr);
 
 }  // namespace ashlar::ledger

@@ -1,6 +1,6 @@
-// The members that have left the cluster lately. A follower of a change feed needs them, because a node that joined and
-// left between two of its calls has taken its change log along. They are part of the cluster metadata while any table
-// has a feed.
+// The members that have left the cluster recently. A follower of a change feed needs them, because the change log of a
+// node that joined and left between two of its calls is gone. They are part of the cluster metadata while any table has
+// a feed.
 #pragma once
 
 #include <string>

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::size_t text_max = 1024;
 
-// How the settings of release 0.1.0 stand in the record of a table. Later types have no such form.
+// The encodings of the table settings of release 0.1.0. Settings of later types are not stored this way.
 void put(kit::Writer&, const auto&) {}
 void take(kit::Reader&, auto&) {}
 void put(kit::Writer& out, const Replication& value) {

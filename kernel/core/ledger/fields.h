@@ -1,4 +1,4 @@
-// Parts that stand in more than one format of the ledger. docs/internals/disk.md has the tables.
+// Encoders and decoders that several formats of the ledger share. docs/internals/disk.md describes the fields.
 #pragma once
 
 #include <algorithm>
@@ -10,14 +10,14 @@
 
 namespace ashlar::ledger {
 
-/// Sorted, nothing twice.
+/// Whether the items are strictly ascending.
 template <class T, class Less>
 bool rising(const std::vector<T>& items, Less less) {
     auto not_less = [less](const T& a, const T& b) { return !less(a, b); };
     return std::adjacent_find(items.begin(), items.end(), not_less) == items.end();
 }
 
-/// Reads a count, and so many items with `take`. Each item has at least `least` bytes.
+/// Reads a count, and then that many items with `take`. Each item has at least `least` bytes.
 template <class Take>
 auto take_list(kit::Reader& in, std::uint64_t least, Take take) {
     std::vector<decltype(take(in))> out;
@@ -25,9 +25,9 @@ auto take_list(kit::Reader& in, std::uint64_t least, Take take) {
     return out;
 }
 
-/// A 32-bit number as varint; a larger one spoils the reader.
+/// Reads a varint, and marks the reader as failed if it exceeds 32 bits.
 std::uint32_t take_u32(kit::Reader& in);
-/// A name: at most 1024 bytes, longer ones spoil the reader.
+/// Reads a name, and marks the reader as failed if it exceeds 1,024 bytes.
 std::string take_text(kit::Reader& in);
 void put_nodes(kit::Writer& out, const std::vector<NodeId>& nodes);
 std::vector<NodeId> take_nodes(kit::Reader& in);
@@ -37,9 +37,9 @@ void put_replication(kit::Writer& out, const Replication& replication);
 Replication take_replication(kit::Reader& in);
 void put_tables(kit::Writer& out, const std::vector<port::Table>& tables);
 std::vector<port::Table> take_tables(kit::Reader& in);
-/// The settings of 0.3.0: a bit for each that is not as usual.
+/// Encodes the table settings of 0.3.0, with one bit for each that differs from its default.
 std::uint8_t flags_of(const port::Table& table);
-/// `table` has them as usual.
+/// `table` must still have the defaults of those settings.
 void take_flags(std::uint8_t flags, port::Table& table);
 void put_texts(kit::Writer& out, const kit::SettingTexts& texts);
 kit::SettingTexts take_texts(kit::Reader& in);

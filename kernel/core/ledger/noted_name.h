@@ -1,4 +1,3 @@
-// The name that this node has noted of a member.
 #pragma once
 
 #include <algorithm>
@@ -8,7 +7,7 @@
 
 namespace ashlar::ledger {
 
-/// Its node.name; empty: none is noted.
+/// Returns the node.name that this node has recorded for a member, or an empty string.
 inline std::string_view noted_name(const State& state, NodeId member) {
     const auto found = std::ranges::find(state.addresses, member, &Address::node);
     return found == state.addresses.end() ? std::string_view() : std::string_view(found->name);

@@ -29,7 +29,7 @@ bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const w
     return true;
 }
 
-/// What to remember now. For a member that was not heard of yet, the earlier note.
+/// Returns the records to store now. A member that has not been heard from keeps its earlier record.
 std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
     std::vector<ledger::Address> out;
     const std::vector<ledger::Address>& held = changes_.state().addresses;
@@ -50,7 +50,7 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
         }
         if (old != held.end()) out.push_back(*old);
         all_read_lives = all_read_lives && old != held.end() && old->life != 0;
-        // One that has just joined was heard by whoever took it in.
+        // The protocol of a member that has just joined was checked by the node that added it.
         all_read_protocols = all_read_protocols && has_protocols;
     }
     for (ledger::Address& address : out) {
@@ -60,7 +60,7 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
     return out;
 }
 
-void AddressBook::tell_noted(const port::Turn& turn) const {
+void AddressBook::send_noted_incarnations(const port::Turn& turn) const {
     for (const ledger::Address& noted : changes_.state().addresses) {
         const wire::RosterEntry* entry = members_.entry(noted.node);
         if (noted.life == 0 || entry == nullptr) continue;
@@ -81,7 +81,7 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
     leases_due_ = turn.now.steady + lease_interval_;
     looked_at_ = members_.changes();
     looked_in_ = ring.epoch;
-    tell_noted(turn);
+    send_noted_incarnations(turn);
     std::vector<ledger::Address> now = known(ring);
     for (const ledger::Address& address : now)
         if (const wire::RosterEntry* entry = members_.entry(address.node); entry && entry->incarnation == address.life)
@@ -101,7 +101,7 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
             return Result<void>{};
         },
         [this](const port::Turn&, const Result<void>&) {
-            asked_ = false;  // what was not stored is noted with the next change
+            asked_ = false;  // If the write has failed, the next change tries again.
         });
 }
 

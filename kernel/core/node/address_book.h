@@ -1,9 +1,9 @@
-// Remembers in the ledger where each member of the ring was last heard, its name, incarnation, counters and protocol.
+// Records in the ledger each member's last known address, name, incarnation, counter lease and protocol.
 //
-// After a start the node contacts these addresses like seeds, so members find each other even if every seed is gone.
-// And it can tell a member that starts whether that one's disk is an older copy (remembered_identity.h). The ledger is
-// stored when an address, incarnation or protocol has changed, and at most six times in a tombstone grace period for
-// new leases. Incarnations and protocols are noted once every member can read such a ledger. Loop only.
+// After a start, the node contacts these addresses like seeds, so members find each other even if every seed is gone.
+// The records also tell a starting member whether its disk is an outdated copy (remembered_identity.h). The ledger is
+// written when an address, incarnation or protocol changes, and for new leases at most six times per tombstone grace
+// period. Incarnations and protocols are recorded only once every member can read such a ledger. Event loop only.
 #pragma once
 
 #include <set>
@@ -30,17 +30,17 @@ public:
 
     /// The addresses to gossip with first: the configured seeds and those remembered here.
     static std::vector<std::string> seeds(std::vector<std::string> configured, const ledger::State& state);
-    /// Answers a node that asks for its past; true if the message was such a question.
+    /// Answers a starting node that asks what is remembered of it. Returns false for any other message.
     bool hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const;
-    /// Notes what has changed. If a member runs under another incarnation or lease than the one noted, tells it the
-    /// noted one (older_copy.h). Call at the end of a turn.
+    /// Records what has changed. A member whose incarnation or lease differs from the recorded one is sent the record
+    /// (older_copy.h). Call this at the end of a turn.
     void pump(const port::Turn& turn, const Ring& ring);
-    /// What the watermark must keep. Members are removed from it as they are heard.
+    /// Returns the start that the watermark must record. Members are removed from it as they are heard from.
     const UnconfirmedStart& unconfirmed_start() const { return start_; }
 
 private:
     std::vector<ledger::Address> known(const Ring& ring) const;
-    void tell_noted(const port::Turn& turn) const;
+    void send_noted_incarnations(const port::Turn& turn) const;
     WallTime last_contact(NodeId node) const {
         return heard_.contains(node) ? WallTime{0} : last_run_.last_contact(node);
     }
@@ -49,8 +49,8 @@ private:
     member::Members& members_;
     const LastRun last_run_;
     UnconfirmedStart start_;
-    std::set<NodeId> heard_;                       ///< The members whose notes are from this run.
-    std::uint64_t looked_at_ = ~std::uint64_t{0};  ///< Members::changes() then
+    std::set<NodeId> heard_;                       ///< The members whose records are from this run.
+    std::uint64_t looked_at_ = ~std::uint64_t{0};  ///< Members::changes() at the last update.
     Epoch looked_in_;
     const Duration lease_interval_;
     Instant leases_due_{0};

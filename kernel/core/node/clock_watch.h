@@ -1,5 +1,5 @@
 // Notices when this node's wall clock jumps, by comparing it with the monotonic clock. A node without peers has no
-// other way to tell the operator about a wrong clock. Loop only.
+// other way to tell the operator about a wrong clock. Event loop only.
 #pragma once
 
 #include <cstdlib>

@@ -1,7 +1,7 @@
-// Keeps out of the agreed state tables whose conflict resolver some member lacks. Loop only.
+// Keeps a table out of the cluster metadata if some member lacks its conflict resolver. Event loop only.
 //
-// A resolver is added node by node, so nodes may differ in those that they have. A node that was away when a table was
-// made, and lacks its resolver, stays at the state that it has: it serves the other tables, and says so.
+// A resolver is installed node by node, so the nodes may have different ones. If a node was down when a table was
+// created and lacks its resolver, it keeps its current metadata, serves the other tables and reports the problem.
 #pragma once
 
 #include "ledger/agreed.h"
@@ -9,11 +9,11 @@
 
 namespace ashlar::node {
 
-/// The conflict resolvers of these tables.
+/// Returns the names of the conflict resolvers that these tables use.
 member::Resolvers resolvers_of(const std::vector<port::Table>& tables);
 
-/// Fails with unsupported, and names them, if members of the next state lack the resolver of a table, or have it in
-/// another format, and one of the two is new. Whoever is given up for dead, or was not heard, is not asked.
+/// Fails with unsupported, naming the nodes, if a member of `next` lacks a table's resolver or has it in another
+/// format. Only new resolvers and new members are checked, and force-removed or unheard members are skipped.
 Result<void> check_resolvers(const ledger::Agreed& before, const ledger::Agreed& next, const member::Members& members);
 
 }  // namespace ashlar::node

@@ -36,7 +36,7 @@ Node::Components::Components(Parts given)
       stamps(parts.limits.clock_skew, *parts.log),
       entries(catalogue, stamps),
       past_actors(changes, members, parts.limits),
-      life(parts.random->next()),
+      run_id(parts.random->next()),
       silent_nodes(members),
       promises(
           changes, catalogue, missing, parts.limits, *parts.meter,
@@ -45,14 +45,14 @@ Node::Components::Components(Parts given)
           },
           [this](Instant now, Instant since) { return consensus.has_turn(now, since); }),
       serial_owner(serial_parts()),
-      serial_leader(serial_parts(), *parts.meter, life,
+      serial_leader(serial_parts(), *parts.meter, run_id,
                     [this](const port::Turn& turn, const wire::SerialResponse& response) {
                         coordinator.hear(turn, catalogue.self(), response);
                     }),
       coordinator(request::AdmissionContext{*parts.partitioner, parts.limits, catalogue, dots, health, stamps, fence,
                                             replica_requests, past_actors, guard},
                   engine, works, commits, dots, changes, members, hints, serial_leader, silent_nodes, *parts.meter,
-                  life),
+                  run_id),
       replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
                      *parts.meter),
       consensus(consensus_parts()),
@@ -95,7 +95,7 @@ Node::Components::Components(Parts given)
     if (parts.past.is_older()) feed.forget_logs();
     catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);
-    // Before there is a ring, its first table needs this one.
+    // A node without a ring needs the default resolver for its first table.
     if (changes.state().agreed.tables.empty())
         members.use({parts.default_resolver});
     else
@@ -123,10 +123,11 @@ request::SettingChanges::Propose Node::Components::propose() {
     };
 }
 
-/// Contexts name many actors: from the next epoch on all name versions with it, so that those of before can be
-/// forgotten. If that fails, it is asked again as long as keys need it.
+/// When causal contexts have grown to many actors, proposes that all nodes use new actors from the next epoch on, so
+/// that the old ones can be dropped. If the proposal fails, it is repeated for as long as some key needs it.
 void Node::Components::cut_epochs(const port::Turn& turn) {
-    if (past_actors.takes_cut(turn) && !wanted_cut) wanted_cut = {changes.state().agreed.named_from, turn.now.steady};
+    if (past_actors.should_propose_epoch(turn) && !wanted_cut)
+        wanted_cut = {changes.state().agreed.named_from, turn.now.steady};
     if (!wanted_cut || !consensus.has_turn(turn.now.steady, wanted_cut->since)) return;
     const auto cut = [was = std::exchange(wanted_cut, std::nullopt)->what](ledger::Agreed& state) -> Result<void> {
         if (state.named_from != was) return fail(Code::conflict, "another node has already made this change");
@@ -169,7 +170,7 @@ feed::Parts Node::Components::feed_parts() {
             coordinator,
             parts.limits,
             *parts.meter,
-            life,
+            run_id,
             [this] { return anti_entropy.in_sync_at(); }};
 }
 
@@ -187,8 +188,8 @@ consensus::Parts Node::Components::consensus_parts() {
         missing.ring_changed();
         if (missing.needs_owned()) missing.keep_to(turn, catalogue.owned());
         if (!now.replicator.empty()) member::leave_out_replicator(members.self());
-        // What gossip says with the new epoch must be true in it.
-        tell_load();
+        // The load and hints that gossip reports together with the new epoch must be true in that epoch.
+        publish_load();
         coordinator.ring_changed(turn);
     };
     auto change = [this](const ledger::Agreed& before, const ledger::Agreed& now) {

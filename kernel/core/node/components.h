@@ -1,7 +1,7 @@
-// What a node consists of. Deterministic, loop only. Private to the files that implement Node:
+// The components of a node. This header is private to the files that implement Node:
 //
-//   components.cc  how the components are connected      timers.cc  which one is due when
-//   messages.cc    which one handles an event            node.cc    steps, stop, status
+// components.cc  connects the components                timers.cc  runs those that are due
+// messages.cc    routes each event to its component     node.cc    steps, shutdown and status
 #pragma once
 
 #include "balance/ring_mover.h"
@@ -38,23 +38,23 @@ namespace ashlar::node {
 struct Node::Components {
     explicit Components(Parts given);
 
-    // messages.cc
+    // Defined in messages.cc.
     void handle(const port::Turn& turn, const port::Event& event);
     void hear(const port::Turn& turn, const port::Heard& heard);
     void administer(const port::Turn& turn, const port::AdminRequest& request);
-    // timers.cc
+    // Defined in timers.cc.
     void pump(const port::Turn& turn);
     void set_alarm(const port::Turn& turn);
-    void tell_load();
+    void publish_load();
     void pace_background_work(Instant now);
-    void tell_busy(Instant now, const port::BusyMeasured& busy);
+    void publish_utilisation(Instant now, const port::BusyMeasured& busy);
     std::vector<wire::KeptHints> kept_hints() const;
     bool may_leave_hints();
-    bool lacks_only_what_comes();
-    void look_at_disk(const port::Turn& turn);
+    bool lacks_only_incoming();
+    void check_disk(const port::Turn& turn);
     void note_disk(const EngineStats& stats);
-    void look_at_ledger(const port::Turn& turn);
-    // node.cc
+    void check_ledger(const port::Turn& turn);
+    // Defined in node.cc.
     WallTime read_clock(const Now& now);
     void close(const port::Turn& turn);
     void stop(const port::Turn& turn);
@@ -62,7 +62,7 @@ struct Node::Components {
 
     Parts parts;
     repair::HashTrees forest;
-    repair::WriteTrackingEngine engine;  ///< all components use this one
+    repair::WriteTrackingEngine engine;  ///< All components use this instead of `parts.engine`.
     port::Works works;
     ledger::Changes changes;
     access::Guard guard;
@@ -86,7 +86,7 @@ struct Node::Components {
     tables::EntryCheck entries;
     tables::PastActors past_actors;
     request::RecentRequests replica_requests;
-    const std::uint64_t life;  ///< drawn at this start
+    const std::uint64_t run_id;  ///< A random number drawn at this start.
     request::SilentNodes silent_nodes;
     request::RecordHistory record_history;
     request::SerialPromises promises;
@@ -109,34 +109,33 @@ struct Node::Components {
     repair::TreeSaver tree_saver;
     WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, addresses.unconfirmed_start(), works,
                                *parts.log};
-    WallTime wall{0};  ///< of the present step
+    WallTime wall{0};  ///< The wall-clock time of the current step.
     feed::Feed feed;
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
-    std::vector<std::unique_ptr<Module>> modules;  ///< destroyed before the components that they use
+    std::vector<std::unique_ptr<Module>> modules;  ///< They are destroyed before the components that they use.
 
     ClockWatch clock_watch{parts.limits.clock_skew, *parts.log};
-    std::vector<ledger::Gap> newly_missing;  ///< marked with the state that is being stored
-    port::Stall stall;                       ///< The latest one.
+    std::vector<ledger::Gap> newly_missing;  ///< The ranges that the metadata being stored marks as missing.
+    port::Stall stall;                       ///< The latest stall of the event loop.
     bool begun = false;
     enum class Stop : std::uint8_t { no, draining, storing, done } stopping = Stop::no;
-    Epoch no_hints_in;  ///< the latest in which may_leave_hints() found none
-    std::pair<Epoch, std::uint32_t>
-        gaps_seen;           ///< of lacks_only_what_comes(): the epoch, and how often any were marked
-    bool gaps_come = false;  ///< what it found
-    /// Agreed::named_from when this node began to want a later one, until it has its turn to propose that.
+    Epoch no_hints_in;                          ///< The latest epoch in which may_leave_hints() returned false.
+    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and mark count for which the next field holds.
+    bool gaps_are_incoming = false;             ///< The cached result of lacks_only_incoming().
+    /// Set while this node waits for its turn to propose a later Agreed::named_from. It holds the value to be replaced.
     std::optional<consensus::Since<Epoch>> wanted_cut;
-    std::uint64_t served_before = 0;  ///< requests as a replica, at the last BusyMeasured
-    Instant busy_at{0};               ///< when that was
-    Instant disk_look{0};             ///< when the disk's free space is next told to the others
-    Instant ledger_look{0};           ///< when the ledger's file is next checked
-    Instant armed = port::never;      ///< the earliest wake-up requested and not received yet
-    Instant away_until{0};  ///< after a pause of this node: until then refuse requests, whose clients may have given up
-    /// Of the timers that are not asked in each turn.
+    std::uint64_t served_before = 0;  ///< The number of replica requests served at the last BusyMeasured event.
+    Instant busy_at{0};               ///< The time of the last BusyMeasured event.
+    Instant disk_look{0};             ///< When the free disk space is next published through gossip.
+    Instant ledger_look{0};           ///< When the ledger's file is next checked.
+    Instant armed = port::never;      ///< The earliest wake-up that has been requested and not yet received.
+    Instant away_until{0};  ///< After a pause, requests are rejected until then, as their clients may be gone.
+    /// The state of the resting timers, which are those that do not run in every turn.
     struct Rest {
-        Instant since{0};           ///< when they were last asked
-        Instant due = port::never;  ///< the first of them, as it said then
-        bool is_stirred = true;     ///< since then something else has happened than reads and writes
-        bool has_skipped = false;   ///< since then a turn has ended without them
+        Instant since{0};           ///< When they last ran.
+        Instant due = port::never;  ///< The earliest due time that they reported then.
+        bool is_stirred = true;     ///< Something other than a read or a write has happened since they ran.
+        bool has_skipped = false;   ///< A turn has ended without running them.
     } rest;
     /// A recovery has removed this node. It serves no requests and keeps its data, which may be the only copy.
     bool is_lost() const { return changes.state().agreed.has_lost(changes.state().node); }
@@ -145,16 +144,16 @@ private:
     /// A component that acts when time has passed.
     struct Timer {
         void (*pump)(Components&, const port::Turn&);
-        Instant (*due)(const Components&);  ///< nullptr: it needs no wake-up of its own
+        Instant (*due)(const Components&);  ///< If nullptr, the component needs no wake-up of its own.
         bool while_stopping = true;
-        bool each_turn = false;  ///< acts on what requests have just left; the others do so within `timers_rest`
+        bool each_turn = false;  ///< Requests leave work for it. Other timers may rest for `timers_rest`.
     };
     static const Timer timers[];
     void pump_resting(const Timer& timer, const port::Turn& turn);
     Instant due_of_resting() const;
     consensus::Parts consensus_parts();
     request::SerialParts serial_parts();
-    /// The edit, refused where some member could not read its outcome.
+    /// Wraps an edit so that it fails if some member could not read the resulting metadata.
     consensus::Edit readable(consensus::Edit edit);
     request::SettingChanges::Propose propose();
     kit::TableSettings table_defaults() const;

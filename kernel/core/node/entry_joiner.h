@@ -1,10 +1,10 @@
-// The joiner that storage engines merge entries with: passes them to the resolver named by their tag.
+// The joiner with which storage engines merge entries. It passes them to the conflict resolver that their tag names.
 //
-// The host makes it before the engine. Immutable, any thread. Fails with corrupt if an entry has no known tag, or if
-// two entries of one key have different ones.
+// The host creates it before the engine. It is immutable, so any thread may use it. It fails with corrupt if an entry
+// has an unknown tag, or if two entries of one key have different tags.
 //
 // A dropped table is the exception. Its entries stay in the engine's log and files for a while, and its resolver may
-// have been uninstalled by then. Nobody reads them, so joining them succeeds without the resolver.
+// have been uninstalled by then. They are never read, so joining them succeeds without the resolver.
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ struct DroppedTables {
 
 class EntryJoiner final : public Joiner {
 public:
-    /// By plugin name. The resolvers must outlive the joiner.
+    /// `resolvers` is keyed by plugin name. The resolvers must outlive the joiner.
     explicit EntryJoiner(const std::map<std::string, ConflictResolver*>& resolvers, DroppedTables dropped = {});
 
     Result<Bytes> join(TableId table, View a, View b) const noexcept override;

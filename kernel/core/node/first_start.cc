@@ -11,7 +11,7 @@
 namespace ashlar::node {
 namespace {
 
-/// `life` (ledger::State::life) has 16 bits for the incarnation and 16 for its starts.
+/// ledger::State::life() has 16 bits for the incarnation and 16 bits for the number of starts within it.
 constexpr std::uint32_t starts_max = 0xffff;
 
 Error another(View what, View made, View wanted, View cure) {
@@ -19,7 +19,7 @@ Error another(View what, View made, View wanted, View cure) {
                                              "', but the configuration specifies '", wanted, "': ", cure));
 }
 
-/// Keys stay where they are, whatever the configuration says by now. So what places them must be there.
+/// Keys stay where they were placed even if the configuration changes, so the replicators in use must be loaded.
 Result<void> check_replicators(const ledger::State& state, const Identity& wanted) {
     std::vector<std::string> used{replicator_of(state, wanted.replicator)};
     for (const port::FormerRing& former : state.agreed.move.former)
@@ -50,7 +50,7 @@ Result<void> check_same(const ledger::State& state, const Identity& wanted) {
         "this node holds no data yet, you can start it with an empty data directory instead";
     constexpr View choice = "restore the previous setting, or start with an empty data directory and import the data";
     if (state.cluster != wanted.cluster) return another("cluster.name", state.cluster, wanted.cluster, cluster);
-    // Before there is a ring, no other node knows this name, and nothing is stored.
+    // A node without a ring may be renamed, because no member knows its name and it stores no data.
     if (state.name != wanted.name && state.agreed.epoch().value != 0)
         return another("node.name", state.name, wanted.name, place);
     if (auto same = check_same_engine(state, wanted); !same) return same;
@@ -78,22 +78,22 @@ Result<void> check_default_resolver(const ledger::State& state, const Identity& 
     return {};
 }
 
-/// Whether the node has only ever been alone, and nobody has made a table or written anything: every write draws a
-/// counter, also a removal. An unclean stop leaves that open.
+/// Whether the node has always been alone, with no table created and nothing written. Every write, including a remove,
+/// uses a counter. After an unclean stop the answer is unknown, and so false.
 bool is_unused(const ledger::State& state) {
     return state.clean && state.counter_used == 0 && state.agreed.epoch().value == 1 &&
            state.agreed.members().size() == 1 && state.agreed.last_table <= 1;
 }
 
-/// Counts the incarnation up. `as_another`: from now on versions are named by a new actor.
-void next_life(ledger::State& state, bool as_another) {
+/// Advances the incarnation. With `as_new_actor`, the node creates its versions as a new actor from now on.
+void advance_incarnation(ledger::State& state, bool as_new_actor) {
     const std::uint32_t keyed = state.keyed_life();
     const bool used_up = state.starts >= starts_max;
-    if (as_another || used_up) ++state.incarnation;
-    state.starts = as_another || used_up ? 0 : state.starts + 1;
-    // An older ledger cannot store it. Then counters per key start again as well, which costs a pair in each vector
-    // clock.
-    const bool has_place = state.clean && !as_another && !used_up && lives_are_noted(state);
+    if (as_new_actor || used_up) ++state.incarnation;
+    state.starts = as_new_actor || used_up ? 0 : state.starts + 1;
+    // The older ledger format cannot store `keyed_since`. Per-key counters then restart too, which adds one pair to
+    // each vector clock.
+    const bool has_place = state.clean && !as_new_actor && !used_up && lives_are_noted(state);
     state.keyed_since = has_place ? keyed : 0;
 }
 
@@ -108,7 +108,7 @@ ledger::State first_state(const Identity& wanted, Random& random) {
     return state;
 }
 
-/// If one node is the cluster, it makes the first ring without consensus.
+/// A single-node cluster creates its first ring without consensus.
 Result<void> found_alone(ledger::State& state, const Identity& wanted, Random& random, const Partitioner& partitioner) {
     if (state.agreed.epoch().value != 0 || wanted.expect > 1 || wanted.joins) return {};
     if (state.vote.epoch.value != 0) {
@@ -163,7 +163,7 @@ Result<ledger::Agreed> first_agreed(const Identity& wanted, std::span<const Memb
 
 Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& random, const Partitioner& partitioner) {
     ledger::State state;
-    // Who installs a node before its configuration is written has a ring of one that nobody needs.
+    // A node that was installed and started before it was configured has formed an unused cluster, which is discarded.
     const bool is_left = ledger.has_state() && ledger.state().cluster != wanted.cluster &&
                          ledger.state().engine == wanted.engine && is_unused(ledger.state());
     if (ledger.has_state() && !is_left) {
@@ -182,7 +182,7 @@ Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& ran
 
 Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::uint64_t block,
                                const RememberedIdentity& past) {
-    if (!past.duplicate_at.empty()) return {};  // the node takes no part
+    if (!past.duplicate_at.empty()) return {};  // The node will be quarantined.
     ledger::State state = ledger.state();
     const std::size_t members = state.agreed.members().size();
     const bool others = members > 1;
@@ -196,7 +196,7 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
     // Other members may hold versions of an actor that an older copy of the disk does not know.
     state.incarnation = std::max(state.incarnation, ledger::incarnation_of(past.latest));
     const bool may_have_lost = !state.clean || keeps != EngineKeeps::all || !past.is_confirmed;
-    if (!state.clean || members != 1) next_life(state, others && may_have_lost);
+    if (!state.clean || members != 1) advance_incarnation(state, others && may_have_lost);
     const bool is_unheard = others && past.life != 0 && !past.is_answered;
     state.known_as = is_unheard && lives_are_noted(state) ? known_as : 0;
     if (others && (forgetful || past.is_older())) ledger::open_gap(state, TokenRange{});
@@ -207,7 +207,7 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
                               "other member reachable. Find the cause, then start the node with an empty data "
                               "directory, which gives it a new node ID"));
     }
-    // The lease never falls, because a member that remembers a higher one takes this disk for an outdated copy.
+    // The lease never falls, because a member that remembers a higher one would treat this disk as an outdated copy.
     state.counter_lease = std::max(state.counter_lease, state.counter_used + block);
     state.clean = false;
     return ledger.store_now(state);

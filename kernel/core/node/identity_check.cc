@@ -16,7 +16,7 @@ IdentityCheck::IdentityCheck(const ledger::State& state, wire::RosterEntry self,
     : state_(state), self_(std::move(self)), last_run_(last_run), started_(now) {
     self_.incarnation = no_incarnation;
     self_.heartbeat = 1;
-    self_.epoch = state.agreed.epoch();  // a node without one looks as if it had never been in a ring
+    self_.epoch = state.agreed.epoch();  // Without an epoch, the node would seem never to have been in a ring.
     if (state.agreed.members().size() < 2 || state.agreed.member(state.node) == nullptr) return;
     addresses_ = AddressBook::seeds(seeds, state);
     std::erase(addresses_, self_.background_at);
@@ -30,14 +30,14 @@ std::vector<IdentityCheck::Letter> IdentityCheck::pump(Instant now) {
     const wire::Message question = wire::GossipDelta{{self_}, {wire::RosterMark{self_.node, no_incarnation, 0}}};
     for (const std::string& address : addresses_) out.push_back(Letter{address, question});
     if (announces_) return out;
-    // If this node runs at the address where it was last heard, the process there can say so itself.
+    // If a process with this identity still runs at the last known address, it can answer for itself.
     const Memory* memory = latest();
     if (memory != nullptr && memory->entry.background_at != self_.background_at)
         out.push_back(Letter{memory->entry.background_at, question});
     return out;
 }
 
-/// Else one member that was taken over could answer for all others, or as this node.
+/// Checks the sender against its certificate, so that a compromised member cannot answer for other nodes or this one.
 bool IdentityCheck::speaks_as_itself(NodeId sender, View proven_name) const {
     if (proven_name.empty()) return true;
     const View known = sender == self_.node ? View(self_.name) : ledger::noted_name(state_, sender);
@@ -55,7 +55,7 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     if (announces_) {
         for (const wire::RosterEntry& entry : delta->entries)
             if (entry.node == self_.node && entry.incarnation >= self_.incarnation && !by_itself)
-                told_[from.node] = entry.background_at;
+                informed_[from.node] = entry.background_at;
         return {};
     }
     if (!by_itself && state_.agreed.member(from.node) == nullptr) return {};
@@ -67,7 +67,7 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
         if (entry.node != self_.node || !member::well_formed(entry)) continue;
         if (entry.incarnation != no_incarnation) own_showed_ = std::max(own_showed_, entry.wall);
         if (by_itself) {
-            if (entry.background_at != self_.background_at) double_at_ = entry.background_at;
+            if (entry.background_at != self_.background_at) duplicate_at_ = entry.background_at;
             continue;
         }
         if (first_heard_.us < 0) first_heard_ = now;
@@ -84,12 +84,11 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     return {};
 }
 
-/// A disk knows of an incarnation or lease before anybody else does. So a member that knows more proves that this disk
-/// is older.
+/// A node stores an incarnation or a lease before announcing it, so a member that knows more proves the disk outdated.
 bool IdentityCheck::is_later(const Memory& memory) const {
     const std::uint32_t life = state_.known_life();
     const wire::RosterEntry& entry = memory.entry;
-    if (entry.heartbeat == 0) return false;  // from a ledger, which proves nothing (remembered_identity.h)
+    if (entry.heartbeat == 0) return false;  // The entry is from a ledger, and proves nothing (remembered_identity.h).
     if (entry.incarnation == life) return entry.counters > state_.counter_lease;
     return entry.incarnation > life && entry.incarnation - life <= member::life_leap_max;
 }
@@ -111,7 +110,7 @@ IdentityCheck::Finding IdentityCheck::finding() const {
     if (later * 2 >= std::max<std::size_t>(memories_.size(), 1)) return Finding::older;
     const Memory* memory = latest();
     if (memory == nullptr || later != 0 || memory->entry.incarnation > state_.known_life()) return Finding::unknown;
-    // Members that were all set back confirm each other. A member that is not up may know more.
+    // Members that were all restored from old copies confirm each other, while a member that is down may know more.
     if (!is_complete() && !has_witness()) return Finding::unknown;
     const bool is_elsewhere = memory->entry.background_at != self_.background_at && !memory->entry.stopping;
     return is_elsewhere ? Finding::elsewhere : Finding::same;
@@ -127,7 +126,7 @@ bool IdentityCheck::lives_elsewhere() const {
     const auto told = std::count_if(memories_.begin(), memories_.end(), [this](const auto& one) {
         return one.second.signs >= signs_enough && one.second.entry.background_at != self_.background_at;
     });
-    return !double_at_.empty() || (told != 0 && static_cast<std::size_t>(told) * 2 >= memories_.size());
+    return !duplicate_at_.empty() || (told != 0 && static_cast<std::size_t>(told) * 2 >= memories_.size());
 }
 
 void IdentityCheck::announce(std::uint32_t life) {
@@ -139,10 +138,10 @@ void IdentityCheck::announce(std::uint32_t life) {
 
 bool IdentityCheck::over(Instant now) const {
     if (addresses_.empty()) return true;
-    if (announces_ && told_.size() >= memories_.size()) return true;
+    if (announces_ && informed_.size() >= memories_.size()) return true;
     if (began_.us < 0) return false;
-    if (announces_) return now - began_ >= (told_.empty() ? announced_most : others_most);
-    if (!double_at_.empty()) return true;
+    if (announces_) return now - began_ >= (informed_.empty() ? announced_most : others_most);
+    if (!duplicate_at_.empty()) return true;
     if (memories_.empty()) return now - began_ >= patience_most;
     if (!is_complete() && now - first_heard_ < (has_witness() ? others_most : starting_most)) return false;
     const Finding found = finding();
@@ -157,12 +156,12 @@ bool IdentityCheck::over(Instant now) const {
 std::string IdentityCheck::rival_at() const {
     std::string at;
     std::size_t rivals = 0;
-    for (const auto& [node, where] : told_) {
+    for (const auto& [node, where] : informed_) {
         if (where == self_.background_at) continue;
         at = where;
         ++rivals;
     }
-    const std::size_t own = told_.size() - rivals;
+    const std::size_t own = informed_.size() - rivals;
     return rivals > own || (rivals == own && at < self_.background_at) ? at : std::string();
 }
 
@@ -178,7 +177,7 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     const Finding found = finding();
     const Memory* memory = latest();
     if (lives_elsewhere()) {
-        out.duplicate_at = double_at_.empty() ? memory->entry.background_at : double_at_;
+        out.duplicate_at = duplicate_at_.empty() ? memory->entry.background_at : duplicate_at_;
         return out;
     }
     out.latest = memory == nullptr ? 0 : memory->entry.incarnation;

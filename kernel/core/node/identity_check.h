@@ -1,14 +1,14 @@
-// Asks the other members how far this node had come, before it begins an incarnation (first_start.h).
+// Asks the other members what they remember of this node, before it begins an incarnation (first_start.h).
 //
-// Its disk may be an older copy: a backup, or a machine set back to a snapshot. Then the node must not continue, or it
-// would bring back what the others have deleted and purged. Or the disk is a clone, and the node runs elsewhere. If
-// nobody answers within patience_most, nothing is known and the start goes on. A single member that contradicts most
-// others is not believed. The same question from other nodes is answered meanwhile.
+// The disk may be an outdated copy, such as a backup or a snapshot. The node must not start then, because it would
+// bring back data that the others have deleted and purged. The disk may also be a clone of a node that runs elsewhere.
+// If no member answers within `patience_most`, the start continues. A single member that contradicts most others is
+// ignored. Meanwhile, the node answers the same question from other starting nodes.
 //
-// Then the node announces the new incarnation, and names nothing before others know of it: otherwise an older copy
-// could not be told from the newest one. It only waits for members that answered the question.
+// The node then announces its new incarnation, and creates no version until other members know of it. Otherwise an
+// outdated copy could not be told from the current disk. It waits only for the members that answered the question.
 //
-// Sends nothing itself. Deterministic, loop only. Call pump() when due() has come, until over().
+// This class returns its messages instead of sending them. Call pump() whenever due() has come, until over() is true.
 #pragma once
 
 #include <map>
@@ -23,52 +23,52 @@ namespace ashlar::node {
 class IdentityCheck {
 public:
     static constexpr Duration ask_every = milliseconds(250);
-    /// How long to wait for the first answer, then for those of the others.
+    /// How long to wait for the first answer, and after that for the remaining answers.
     static constexpr Duration patience_most = seconds(2);
     static constexpr Duration others_most = milliseconds(300);
-    /// The latter, while all answers come from ledgers: members that start at the same time may be older copies too.
+    /// Replaces `others_most` while all answers come from ledgers, since starting members may all be outdated.
     static constexpr Duration starting_most = seconds(1);
-    /// How long to wait for a sign of life from the address where the node is said to run, and for each further one.
+    /// How long to wait for each new heartbeat of a process that is said to run under this identity at another address.
     static constexpr Duration sign_most = milliseconds(2500);
-    /// After so many signs the node is taken to run there. Fewer may be old gossip that still goes round.
+    /// After this many new heartbeats, that process is assumed to be running. Fewer could be old gossip.
     static constexpr std::uint32_t signs_enough = 3;
-    /// How long to wait until others know of the announced incarnation.
+    /// How long to wait for other members to learn of the announced incarnation.
     static constexpr Duration announced_most = seconds(1);
 
     struct Letter {
-        std::string to;  ///< host:port of the background transport
+        std::string to;  ///< The host:port of the receiver's background transport.
         wire::Message message;
     };
 
-    /// `self`: this node's roster entry; `seeds`: addresses beside those in its ledger. A node that is alone, or not in
-    /// its ring, has nobody to ask.
+    /// `self` is this node's roster entry, and `seeds` are asked in addition to the addresses in the ledger. A node
+    /// that is alone, or is not a member of its ring, asks nobody.
     IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
                   const LastRun& last_run = {}, WallTime now = WallTime{0});
 
     std::vector<Letter> pump(Instant now);
-    /// The messages to send in response. `proven_name`: see port::Heard.
+    /// Returns the messages to send in response. port::Heard describes `proven_name`.
     std::vector<Letter> hear(const wire::Sender& from, View proven_name, const wire::Message& message, Instant now);
     bool over(Instant now) const;
     Instant due() const { return ask_at_; }
-    /// Call when it is over. Fails with conflict if the disk is an older copy, and says what to do.
+    /// Returns the result once over() is true. Fails with conflict if the disk is an outdated copy.
     Result<RememberedIdentity> past() const;
-    /// The incarnation has begun. From now on it is over when others know of that.
+    /// Starts announcing the new incarnation. From now on, over() is true once other members know of it.
     void announce(std::uint32_t life);
-    /// Call when that is over: the address of another process that announced the same incarnation and wins; empty:
-    /// none.
+    /// After the announcement, returns the address of another process that announced the same incarnation and takes
+    /// precedence, or an empty string.
     std::string rival_at() const;
 
 private:
     /// What a member remembers of this node.
     struct Memory {
         wire::RosterEntry entry;
-        std::uint32_t signs = 0;  ///< newer heartbeats of that incarnation it has heard since it was first asked
+        std::uint32_t signs = 0;  ///< How often the member has reported a newer heartbeat since it was first asked.
     };
     enum class Finding : std::uint8_t {
         unknown,
-        same,       ///< no member knows more than this disk
-        elsewhere,  ///< the same, but it was last heard at another address, and had not said that it stops
-        older,      ///< this disk is the older copy
+        same,       ///< No member knows more than this disk does.
+        elsewhere,  ///< Like `same`, but the node was last heard at another address and announced no stop.
+        older,      ///< This disk is an outdated copy.
     };
     bool speaks_as_itself(NodeId sender, View proven_name) const;
     bool is_later(const Memory& memory) const;
@@ -85,15 +85,15 @@ private:
     const WallTime started_;
     std::vector<std::string> addresses_;
     std::map<NodeId, Memory> memories_;
-    std::string double_at_;  ///< where another process with this identity answered itself
-    Instant sign_{-1};       ///< the last sign of a node elsewhere
+    std::string duplicate_at_;  ///< The address from which another process with this identity has answered.
+    Instant sign_{-1};          ///< When a member last reported a newer heartbeat for this identity.
     std::map<NodeId, std::string>
-        told_;                 ///< members that know of the announced incarnation, and the address they know for it
-    WallTime own_showed_{0};   ///< this node's clock when others last heard it
-    WallTime others_show_{0};  ///< the latest clock of the others
-    Epoch epoch_;              ///< the latest that any of them has
+        informed_;             ///< The members that know the announced incarnation, and the address they have for it.
+    WallTime own_showed_{0};   ///< This node's clock when other members last heard from it.
+    WallTime others_show_{0};  ///< The latest time that another member's clock has shown.
+    Epoch epoch_;              ///< The latest epoch that another member has reported.
     bool announces_ = false;
-    Instant began_{-1};  ///< of the question, then of the announcement
+    Instant began_{-1};  ///< When the question began, and later when the announcement began.
     Instant first_heard_{-1};
     Instant ask_at_{0};
 };

@@ -10,7 +10,7 @@ namespace ashlar::node {
 
 namespace {
 
-/// The format of what a resolver stores, told by an entry: the contract has no name for it.
+/// Finds a resolver's entry format by creating an entry, because the plugin contract has no call that returns it.
 std::uint8_t format_of(const ConflictResolver& resolver) {
     Change removal;
     removal.remove = true;

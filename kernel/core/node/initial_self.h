@@ -1,4 +1,4 @@
-// What a node starts with: its roster entry, the addresses it contacts first, and its resolvers. Pure.
+// Derives a node's initial roster entry, seed addresses and plugins from its Parts.
 #pragma once
 
 #include <map>
@@ -10,10 +10,10 @@
 namespace ashlar::node {
 
 std::map<std::string, tables::LoadedResolver> loaded_resolvers(const Parts& parts);
-/// Those that are loaded. Rings that name none live by the one that the ledger remembers.
+/// A ring that names no replicator uses the one that the ledger records.
 ring::Replicators loaded_replicators(const Parts& parts);
 member::Rules cluster_of(const Parts& parts);
-/// This node's roster entry. Where ledger and configuration differ, the ledger is right.
+/// Returns this node's roster entry. Where the ledger and the configuration differ, the ledger wins.
 wire::RosterEntry self_of(const Parts& parts);
 
 }  // namespace ashlar::node

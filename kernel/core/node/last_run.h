@@ -12,14 +12,14 @@ namespace ashlar::node {
 /// A start since which the node has not heard from all members. It may have started from an outdated copy then, so it
 /// keeps this record across further starts until those members have returned.
 struct UnconfirmedStart {
-    WallTime ran_until{0};          ///< LastRun::until before that start.
-    std::uint32_t life = 0;         ///< The incarnation before that start.
-    std::uint32_t next_life = 0;    ///< The next one that was announced, or `life` if none has been.
-    std::uint64_t lease = 0;        ///< The counter lease before that start.
-    std::uint64_t next_lease = 0;   ///< The next one that the node took in the incarnation `life`.
-    std::vector<NodeId> unheard{};  ///< If it is empty, there is no such start.
+    WallTime ran_until{0};          ///< LastRun::until as it was before the unconfirmed start.
+    std::uint32_t life = 0;         ///< The incarnation before the unconfirmed start.
+    std::uint32_t next_life = 0;    ///< The next incarnation that was announced, or `life` if there is none.
+    std::uint64_t lease = 0;        ///< The counter lease before the unconfirmed start.
+    std::uint64_t next_lease = 0;   ///< The next lease that the node took in the incarnation `life`.
+    std::vector<NodeId> unheard{};  ///< The members not heard from. If it is empty, there is no such start.
 
-    /// Whether that start has skipped this incarnation or lease, so that only a lost run can have announced it.
+    /// Whether the unconfirmed start skipped this incarnation or lease, so that only a lost run can have announced it.
     bool has_skipped(std::uint32_t noted_life, std::uint64_t noted_lease) const {
         if (unheard.empty()) return false;
         return noted_life == life ? lease < noted_lease && noted_lease < next_lease

@@ -1,4 +1,4 @@
-// Which component handles an event of the host, a message of another node, or an operator's request.
+// Routes each event, message from another node and admin call to the component that handles it.
 #include "node/components.h"
 #include "request/coordinator/operation.h"
 
@@ -17,7 +17,7 @@ bool is_one_of(const wire::Message& message) {
     return (std::holds_alternative<Kinds>(message) || ...);
 }
 
-/// What happens all the time under load. The timers that rest (timers.cc) can wait to hear of it.
+/// Whether the event is part of ordinary request traffic, which need not wake the resting timers (timers.cc).
 bool is_read_or_write(const port::Event& event) {
     if (const auto* heard = std::get_if<port::Heard>(&event))
         return is_one_of<wire::ReadRequest, wire::ReadResponse, wire::WriteRequest, wire::WriteResponse,
@@ -54,22 +54,22 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
                    [&](const port::Woken&) { armed = port::never; },
                    [&](const port::StopAsked&) { close(turn); },
                    [](const port::TurnEnded&) {},
-                   [](const port::Stall&) {},  // handled by Node::step
-                   [&](const port::BusyMeasured& busy) { tell_busy(turn.now.steady, busy); },
+                   [](const port::Stall&) {},  // Node::step has handled it.
+                   [&](const port::BusyMeasured& busy) { publish_utilisation(turn.now.steady, busy); },
                },
                event);
     if (!is_read_or_write(event) && commits.plain_syncs() == plain_syncs) rest.is_stirred = true;
 }
 
 void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
-    // The hash trees are being saved: nothing may change them any more.
+    // The Merkle trees are being saved for the shutdown, so no message may change them any more.
     if (stopping == Stop::storing) return;
     if (!proven_names.admits(heard, *catalogue.ring(), turn.now.steady)) return;
     const wire::Sender& sender = heard.from;
     const NodeId from = sender.node;
     const wire::Message& message = *heard.message;
-    // A node that a recovery has removed may hold deleted values, or writes that the cluster never saw. It is only told
-    // the present state.
+    // A node that a recovery has removed may hold deleted values, or writes that the cluster never saw. Such a node is
+    // only sent the current cluster metadata.
     if (changes.state().agreed.has_lost(from) && !is_about_membership(message)) return consensus.give(turn, from);
     const auto answer = [&](const auto& m) { coordinator.hear(turn, from, m); };
     const auto ask = [&](const auto& m) { replica_server.hear(turn, from, m); };
@@ -87,8 +87,8 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
         for (const auto& module : modules) module->hear(turn, from, message);
     };
     std::visit(Overloaded{
-                   [](const wire::Greeting&) {},  // handled by the host
-                   // Clients' requests. Replicas are asked and respond; a write is forwarded to an owner of its key.
+                   [](const wire::Greeting&) {},  // The host has handled it.
+                   // Client requests: reads and writes at replicas, and forwarded writes.
                    [&](const wire::ReadRequest& m) { ask(m); },
                    [&](const wire::WriteRequest& m) { ask(m); },
                    [&](const wire::ScanRequest& m) { ask(m); },
@@ -100,13 +100,13 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::ForwardReady& m) { answer(m); },
                    [&](const wire::ForwardStart& m) { answer(m); },
                    [&](const wire::ForwardResponse& m) { answer(m); },
-                   // Serial tables: a request goes to the leader of its key, which asks the owners.
+                   // Serial tables: a request goes to the leader of its key, which asks the replicas.
                    [&](const wire::SerialRequest& m) { serial_leader.hear(turn, from, m); },
                    [&](const wire::SerialResponse& m) { answer(m); },
                    [&](const wire::SerialRead& m) { serial_owner.hear(turn, from, m); },
                    [&](const wire::SerialWrite& m) { serial_owner.hear(turn, from, m); },
                    [&](const wire::SerialVote& m) { serial_leader.hear(turn, from, m); },
-                   // Hints: the owner stores what it missed, and acknowledges that to the sender.
+                   // Hinted handoff: a replica stores the writes that it missed, and acknowledges them.
                    [&](const wire::PushHint& m) { ask(m); },
                    [&](const wire::HintAck& m) { hints.hear(turn, from, m); },
                    [&](const wire::HintsRequest& m) { awaited_hints.hear(turn, from, m); },
@@ -160,7 +160,7 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::WatchRequest&) { follow(); },
                    [&](const wire::WatchResponse&) { follow(); },
                    [&](const wire::WriteNotice&) { follow(); },
-                   // Changes of rights.
+                   // Changes of permissions.
                    [&](const wire::RightsRequest& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::RightsResponse& m) { rights_survey.hear(turn, from, m); },
                },
@@ -182,7 +182,7 @@ void Node::Components::administer(const port::Turn& turn, const port::AdminReque
                    [&](const port::DropTable& call) { table_changes.drop(turn, request, call); },
                    [&](const port::RenameTable& call) { table_changes.rename(turn, request, call); },
                    [&](const port::AlterCluster& call) { setting_changes.alter_cluster(turn, request, call); },
-                   [&](const port::AskUnnamed&) { setting_changes.tell_unnamed(turn, request); },
+                   [&](const port::AskUnnamed&) { setting_changes.report_ungranted_uses(turn, request); },
                    [&](const auto&) {
                        for (const auto& module : modules)
                            if (module->administer(turn, request)) return;

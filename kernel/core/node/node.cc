@@ -10,14 +10,14 @@
 namespace ashlar::node {
 namespace {
 
-/// If a wake-up is so late, the node was paused and not merely busy.
+/// A wake-up that is this late means that the node was paused, and not merely busy.
 constexpr Duration away_after = seconds(1);
-/// Time to read what arrived in the sockets meanwhile.
+/// After a pause, this is enough time to read the requests that have piled up in the sockets.
 constexpr Duration away_grace = milliseconds(250);
 
 }  // namespace
 
-/// Stops taking requests. What is under way may finish.
+/// Stops accepting requests. Those in flight may finish.
 void Node::Components::close(const port::Turn& turn) {
     if (stopping != Stop::no) return;
     stopping = Stop::draining;
@@ -77,9 +77,9 @@ void Node::Components::note_stop(const port::Turn& turn, bool is_clean) {
 Node::Node(Parts parts) : components_(std::make_unique<Components>(std::move(parts))) {}
 Node::~Node() = default;
 
-/// If the clock is set back a little, the node keeps showing the time that purge proofs were based on. If it is set
-/// back by more than clocks may differ, it has probably been corrected, and the node follows it: to stand still would
-/// keep the wrong time for hours. Catalogue::tombstones_from() then protects new tombstones.
+/// Returns the wall-clock time for this step. If the clock was set back a little, the result stays at the time on which
+/// purge proofs were based. A step back of more than limits.clock_skew is probably a correction, and the node follows
+/// it instead of keeping the wrong time for hours. Catalogue::tombstones_from() then protects new tombstones.
 WallTime Node::Components::read_clock(const Now& now) {
     clock_watch.observe(now);
     if (catalogue.ring()->members.size() > 1) stamps.fall_back(now.wall);
@@ -99,13 +99,13 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     components.wall = told.wall;
     port::Turn turn{told, effects, components.stall};
     if (const std::uint32_t life = components.members.newer_incarnation(); life != 0)
-        components.quarantine.stand_as_copy(life);
-    if (components.older_copy.is_proven() && !components.quarantine.stands()) {
-        components.quarantine.stand(components.older_copy.refusal());
-        // The members forget the evidence once they hear the present lease, so the next start could not ask for it.
+        components.quarantine.enter_as_outdated_copy(life);
+    if (components.older_copy.is_proven() && !components.quarantine.is_active()) {
+        components.quarantine.enter(components.older_copy.refusal());
+        // The members forget the evidence once they hear the current lease, so it is stored for the next start.
         components.watermarks.mark_outdated(turn);
     }
-    if (components.quarantine.stands()) return components.quarantine.step(turn, event);
+    if (components.quarantine.is_active()) return components.quarantine.step(turn, event);
     if (!components.begun) {
         components.begun = true;
         restore_hash_trees(components.parts, told.wall, components.catalogue, components.missing, components.forest);
@@ -194,7 +194,7 @@ const tables::TableUsage& Node::table_usage() const {
 
 Facts Node::facts() const {
     EngineStats engine = components_->parts.engine->stats();
-    // The status must show at once when the engine has stopped taking writes.
+    // The status must show at once that the engine has stopped accepting writes.
     components_->note_disk(engine);
     const Components& components = *components_;
     // List all problems: one that repairs itself must not hide one that needs the operator.
@@ -212,7 +212,7 @@ Facts Node::facts() const {
         auto known = std::ranges::find(remembered, member.node, &ledger::Address::node);
         unheard.push_back(known == remembered.end() ? ledger::Address{member.node, {}} : *known);
     }
-    if (components.quarantine.stands()) {
+    if (components.quarantine.is_active()) {
         engine.writable = false;
         engine.why_not = "this node is not serving requests";
     }
@@ -226,7 +226,7 @@ Facts Node::facts() const {
                  components.members.newest_refusal(),
                  std::move(unheard),
                  components.block_repair.needs_new_disk(),
-                 !components.quarantine.stands() && !components.is_lost(),
+                 !components.quarantine.is_active() && !components.is_lost(),
                  components.members.refused(),
                  components.members.used()};
 }

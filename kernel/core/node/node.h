@@ -1,8 +1,8 @@
-// The state machine: everything a node decides, as step(now, event, effects).
+// The state machine of a node. All of its decisions are made in step(now, event, effects).
 //
-// Deterministic: same parts, same seed, same events, same effects. It has no clock, thread, socket, file or random
-// source of its own. It calls plugins as values, and hands out blocking work. One Node is one slice; the host calls it
-// from one thread (the loop).
+// A node is deterministic: the same parts, seed and events always produce the same effects. It has no clock, thread,
+// socket, file or random source of its own, and hands blocking work to the host. The host calls it only from the event
+// loop's thread.
 #pragma once
 
 #include <map>
@@ -38,53 +38,53 @@ namespace ashlar::node {
 
 using port::Limits;
 
-/// What the host provides. All of it must outlive the node.
+/// The plugins, files and settings that the host provides. Everything that is pointed to must outlive the node.
 struct Parts {
     Partitioner* partitioner = nullptr;
     std::uint64_t partitioner_capabilities = 0;
-    Replicator* replicator = nullptr;       ///< of the configuration
-    ring::Replicators::Loaded replicators;  ///< all that are loaded; none: only that one
-    /// Lets nodes that run in one thread share their rings and preference lists; nullptr: the node has its own.
+    Replicator* replicator = nullptr;       ///< The replicator that the configuration names.
+    ring::Replicators::Loaded replicators;  ///< All loaded replicators. If empty, only `replicator` is loaded.
+    /// Lets nodes in one thread share their rings and preference lists. If nullptr, the node has a cache of its own.
     std::shared_ptr<ring::RingCache> ring_cache;
     FailureDetector* detector = nullptr;
-    std::map<std::string, ConflictResolver*> resolvers;  ///< by plugin name; all that tables may use
+    std::map<std::string, ConflictResolver*> resolvers;  ///< All loaded resolvers, by plugin name.
     std::map<std::string, std::uint64_t> resolver_capabilities;
     StorageEngine* engine = nullptr;
-    Disk* engine_disk = nullptr;  ///< for the checkpoints that backups read; nullptr: there are none
+    Disk* engine_disk = nullptr;  ///< Where backups read checkpoints, or nullptr if there are none.
     std::string engine_name;
     bool engine_is_persistent = true;
     std::string default_resolver;
-    ledger::Ledger* ledger = nullptr;            ///< already opened
-    repair::TreeFile* trees = nullptr;           ///< already loaded; nullptr: hash trees are not saved
-    const WatermarkFiles* watermarks = nullptr;  ///< already checked; nullptr: the engine is not persistent
-    feed::LogFiles* feed_files = nullptr;        ///< already taken; nullptr: change logs are kept only in memory
+    ledger::Ledger* ledger = nullptr;            ///< Must be open already.
+    repair::TreeFile* trees = nullptr;           ///< Must be loaded already. If nullptr, Merkle trees are not saved.
+    const WatermarkFiles* watermarks = nullptr;  ///< Must be checked already, or nullptr for a volatile engine.
+    feed::LogFiles* feed_files = nullptr;        ///< Must be loaded already. If nullptr, change logs stay in memory.
     Log* log = nullptr;
     Meter* meter = nullptr;
     Random* random = nullptr;
-    const Joiner* summing = nullptr;  ///< how hashing settles entries; only tests set it
+    const Joiner* summing = nullptr;  ///< Replaces the joiner that normalises entries for hashing. Only tests set it.
     Limits limits;
-    member::Rules cluster;       ///< how to find the other members
-    consensus::Rules consensus;  ///< how the first ring is made
-    Identity identity;           ///< what the first ring is made with
-    wire::RosterEntry self;      ///< this node's roster entry: at least node, incarnation and data centre
-    RememberedIdentity past;     ///< what other members said of this node before the start
+    member::Rules cluster;       ///< The settings for finding the other members.
+    consensus::Rules consensus;  ///< The settings for agreeing on the first ring.
+    Identity identity;           ///< The settings for the first ring and its `default` table.
+    wire::RosterEntry self;      ///< This node's roster entry, with at least its ID, incarnation and data centre.
+    RememberedIdentity past;     ///< What the other members remembered of this node before it started.
 };
 
-/// Status for the operator, taken on the loop.
+/// The status of a node for operators. It must be collected on the event loop.
 struct Facts {
-    Epoch epoch;  ///< of the agreed state; the ring keeps its own while only settings change
+    Epoch epoch;  ///< The epoch of the cluster metadata, which also counts changes of settings.
     std::size_t requests_in_flight = 0;
     EngineStats engine;
-    std::vector<member::MemberStatus> standings;      ///< sorted by node; with this one
-    std::map<NodeId, handoff::Hints::Account> hints;  ///< by absent owner
-    std::string problem;  ///< what prevents a first ring or keeps this node from taking part; empty: nothing
-    repair::Convergence convergence;        ///< how far the replicas of what this node owns are proven equal
-    std::string failure;                    ///< the node that was rejected last, and why; empty: none
-    std::vector<ledger::Address> unheard;   ///< members of the ring that were not heard since this start
-    bool needs_new_disk = false;            ///< a damaged block holds what no other node has
-    bool serves_requests = true;            ///< false: another process has the identity of this node
-    std::map<NodeId, std::string> refused;  ///< nodes that run with other plugins or protocols, and how they differ
-    member::Resolvers resolvers_used;       ///< those of all tables
+    std::vector<member::MemberStatus> standings;      ///< Sorted by node ID, and including this node.
+    std::map<NodeId, handoff::Hints::Account> hints;  ///< The stored hints, by the replica that they are for.
+    std::string problem;                              ///< The node's current problems, joined by "; ", or empty.
+    repair::Convergence convergence;                  ///< How recently this node's partitions were verified in sync.
+    std::string failure;                    ///< Names the node that was rejected last and the reason, or is empty.
+    std::vector<ledger::Address> unheard;   ///< The ring members that have not been heard from since this start.
+    bool needs_new_disk = false;            ///< A damaged block holds data that no other node has.
+    bool serves_requests = true;            ///< False if the node is quarantined, or a recovery has removed it.
+    std::map<NodeId, std::string> refused;  ///< The nodes with incompatible plugins or protocols, and how each differs.
+    member::Resolvers resolvers_used;       ///< The conflict resolvers of all tables.
 };
 
 struct Services;
@@ -104,24 +104,24 @@ public:
     /// Changes Limits::rebalance_bytes_per_second.
     void set_rebalance_rate(std::uint64_t bytes_per_second);
 
-    /// For what the host answers by itself, and for what it knows of certificates.
+    /// Gives the host the permission checks for the calls that it answers itself, and a place to report certificates.
     access::Guard& guard();
 
-    // For hello, status and describe. Valid until the next step.
+    // These references are valid until the next step.
     const Ring& ring() const;
-    const std::vector<port::Table>& tables() const;  ///< sorted by name
-    /// The conflict resolvers of all tables.
+    const std::vector<port::Table>& tables() const;  ///< Sorted by name.
+    /// Returns the conflict resolvers of all tables.
     const member::Resolvers& resolvers_used() const;
-    /// The address for clients of a node; empty: not known.
+    /// Returns a node's address for clients, or an empty string if it is unknown.
     std::string_view clients_at(NodeId node) const;
     Facts facts() const;
-    /// What this node's engine holds of each table.
+    /// Returns the size of each table in this node's engine.
     std::optional<TableSizes> table_sizes() const;
-    /// How much of their quotas the tables use.
+    /// Returns how much of their quotas the tables use.
     const tables::TableUsage& table_usage() const;
-    /// Which requests are refused now because too few nodes are up.
+    /// Returns the consistency levels and tables that are unavailable because too few nodes are up.
     request::RefusedRequests refused() const;
-    /// The share of each member in a table. Fails with unavailable before there is a ring, or with not_found.
+    /// Returns each member's share of a table. Fails with unavailable before there is a ring, or with not_found.
     Result<std::vector<ring::Share>> shares(View table) const;
 
 private:

@@ -15,7 +15,7 @@ OlderCopy::OlderCopy(const RememberedIdentity& past, std::uint32_t life, const r
       tombstone_grace_(tombstone_grace),
       missing_(missing),
       log_(log) {
-    if (past.is_older()) gap_ = Gap::open;  // recorded at the start (first_start.h)
+    if (past.is_older()) gap_ = Gap::open;  // start_incarnation() has already marked all ranges as missing.
 }
 
 bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self,

@@ -1,5 +1,5 @@
-// What the roster says about the health of other nodes, for the choice of replicas. A node that was never heard of is
-// down, and so is one that a recovery has removed, whose data must not be read even if it runs again. Loop only.
+// The health of other nodes according to gossip, for choosing replicas. A node that was never heard from is down. So is
+// one that a recovery has removed, because its data must not be read even if it runs again. Event loop only.
 #pragma once
 
 #include "ledger/ledger.h"

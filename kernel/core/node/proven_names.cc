@@ -9,7 +9,7 @@
 namespace ashlar::node {
 namespace {
 
-/// What a node says of itself in its gossip; empty: nothing.
+/// Returns the name that the sender gives itself in its gossip, or an empty string.
 View own_name_in(const wire::GossipDelta& gossip, NodeId sender) {
     const auto own = std::ranges::find(gossip.entries, sender, &wire::RosterEntry::node);
     return own == gossip.entries.end() ? View() : View(own->name);
@@ -29,7 +29,7 @@ bool ProvenNames::admits(const port::Heard& heard, const Ring& ring, Instant now
     const NodeId sender = heard.from.node;
     View claimed;
     if (const auto* gossip = std::get_if<wire::GossipDelta>(heard.message)) claimed = own_name_in(*gossip, sender);
-    // Before a ring has it, a node may be given another name.
+    // A node may be renamed until it becomes a member of the ring.
     if (claimed.empty() || ring.member(sender) != nullptr) {
         const View known = known_name(sender);
         if (!known.empty()) claimed = known;

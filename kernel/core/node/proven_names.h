@@ -1,9 +1,8 @@
-// Whether a node speaks as itself: what it has proven by its certificate is a name, and each message names a node by
-// its id.
+// Checks that the node ID in a message belongs to the name in the sender's certificate.
 //
-// A member of the ring keeps the name that this node has noted of it (address_book.h). Of others the roster knows the
-// name, which only their own gossip changes. So a node that was taken over cannot vote, answer or write in the place of
-// another one. Without TLS nothing is proven, and every message is taken. Loop only.
+// A ring member must keep the name that this node has recorded for it (address_book.h). Any other node has the name in
+// its roster entry, which only its own gossip can change. A compromised node therefore cannot vote, respond or write in
+// the name of another. Without TLS no name is proven, and every message is accepted. Event loop only.
 #pragma once
 
 #include "ashlar/host.h"
@@ -25,7 +24,7 @@ public:
                                 "Peer messages discarded because the sender's name did not match its certificate.",
                                 "messages_refused_name")) {}
 
-    /// False: the message is to be discarded.
+    /// Returns false if the message must be discarded.
     bool admits(const port::Heard& heard, const Ring& ring, Instant now);
 
 private:

@@ -1,7 +1,8 @@
-// A node that takes no part, because another process has its identity (identity_check.h) or its disk turned out to be
-// an older copy after the start. It refuses all requests, leaves its data untouched, and says why in its status.
+// Isolates a node if another process has its identity (identity_check.h), or if its disk turns out to be an outdated
+// copy after the start. The node rejects all requests, leaves its data untouched, and gives the reason in its status.
 //
-// If two processes named versions under one identity, writes would be lost. Only a restart ends this state. Loop only.
+// If two processes created versions under one identity, writes would be lost. Only a restart ends this state. Event
+// loop only.
 #pragma once
 
 #include <string>
@@ -14,24 +15,24 @@ namespace ashlar::node {
 
 class Quarantine {
 public:
-    /// `double_at`: address of the other process, which is told of this one; empty: none.
+    /// If `duplicate_at` is not empty, it is the address of the other process, which is then notified of this one.
     Quarantine(Log& log, std::string duplicate_at, wire::RosterEntry self);
 
-    /// Other members remember a later incarnation than this disk does.
-    void stand_as_copy(std::uint32_t life);
-    /// Stops taking part for this reason, unless there already is one.
-    void stand(std::string problem);
-    bool stands() const { return !problem_.empty(); }
+    /// Enters quarantine because other members remember `life`, a later incarnation than this disk knows.
+    void enter_as_outdated_copy(std::uint32_t life);
+    /// Enters quarantine for this reason, unless the node is quarantined already.
+    void enter(std::string problem);
+    bool is_active() const { return !problem_.empty(); }
     void step(const port::Turn& turn, const port::Event& event);
-    /// For status; empty: the node takes part.
+    /// Returns the reason for the status, or an empty string if the node is not quarantined.
     const std::string& problem() const { return problem_; }
 
 private:
     Log& log_;
-    std::string double_at_;
+    std::string duplicate_at_;
     wire::RosterEntry self_;
     std::string problem_;
-    Instant tell_at_{0};
+    Instant notify_at_{0};
 };
 
 }  // namespace ashlar::node

@@ -9,7 +9,7 @@
 namespace ashlar::node {
 namespace {
 
-/// Older formats are checked where a move begins (server/planning/ring_changes.h).
+/// Formats of earlier protocols are checked when a move begins (server/planning/ring_changes.h).
 constexpr std::uint8_t protocol_least = 5;
 
 }  // namespace
@@ -21,7 +21,7 @@ Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& 
     const bool is_new = ledger::protocol_of(before) < needed;
     std::string older;
     for (const Member& member : next.members()) {
-        // Members that read the present state read this one.
+        // The format has not changed, so existing members can read it.
         if (!is_new && before.member(member.node) != nullptr) continue;
         if (std::ranges::binary_search(next.move.dead, member.node)) continue;
         if (tables::spoken_protocol(member.node, members, noted) >= needed) continue;

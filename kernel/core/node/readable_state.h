@@ -1,4 +1,4 @@
-// Keeps out of the agreed state what some member could not read. Loop only.
+// Rejects changes to the cluster metadata that some member could not read. Event loop only.
 #pragma once
 
 #include "ledger/ledger.h"
@@ -6,12 +6,12 @@
 
 namespace ashlar::node {
 
-/// Fails with unsupported, and names them, if the next state needs a newer protocol than members of it speak. Whoever
-/// is given up for dead is not asked. Of a member that was not heard since this node started `noted` tells.
+/// Fails with unsupported, naming the nodes, if `next` needs a newer protocol than some of its members speak.
+/// Force-removed members are skipped. `noted` has the protocols of members not heard from since this start.
 Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& next, const member::Members& members,
                             const std::vector<ledger::Address>& noted);
 
-/// The same of nodes that `next` takes in, once entries may have request records.
+/// Fails with unsupported if entries may contain request records, and `next` adds a node that cannot read them.
 Result<void> check_reads_records(const ledger::State& state, const ledger::Agreed& next,
                                  const member::Members& members);
 

@@ -24,7 +24,7 @@ std::string outdated_words(const RememberedIdentity& past, View consequence) {
 
 }  // namespace
 
-/// Both times of a note were read while the two nodes ran together, so it does not matter what the clocks show now.
+/// Both times were read while the two nodes ran together, so later changes of the clocks do not matter.
 void RememberedIdentity::add_evidence(const wire::RosterEntry& seen, WallTime now) {
     const UnconfirmedStart& start = last_run.start;
     const bool is_skipped = start.has_skipped(seen.incarnation, seen.counters);

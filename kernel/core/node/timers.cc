@@ -1,5 +1,4 @@
-// What a node does when time has passed: a table of its components, in the order in which they act, and when each of
-// them is due.
+// The timers of a node: a table of its components in the order in which they run, each with the time when it is due.
 #include <algorithm>
 
 #include "kit/text.h"
@@ -8,8 +7,8 @@
 namespace ashlar::node {
 namespace {
 
-/// Under load there are tens of thousands of turns a second, most of which concern only requests. The other timers are
-/// asked at the end of the first turn after this time, and if none comes, after `timers_rest_most`.
+/// Under load there are tens of thousands of turns per second, and most concern only requests. The timers without
+/// `each_turn` rest. They run in the first turn after `timers_rest`, or after `timers_rest_most` if the node goes idle.
 constexpr Duration timers_rest = milliseconds(1);
 constexpr Duration timers_rest_most = milliseconds(20);
 
@@ -31,7 +30,7 @@ const Node::Components::Timer Node::Components::timers[] = {
      },
      [](const Components& at) { return at.catalogue.loads().due(); }, false},
     {[](Components& at, const port::Turn& turn) {
-         at.tell_load();
+         at.publish_load();
          at.pace_background_work(turn.now.steady);
      },
      nullptr},
@@ -96,7 +95,7 @@ const Node::Components::Timer Node::Components::timers[] = {
      [](const Components& at) { return at.maintenance.due(); }},
 };
 
-/// Call at the end of a turn, and when woken.
+/// Runs the timers. Call this at the end of a turn and after a wake-up.
 void Node::Components::pump(const port::Turn& turn) {
     rest.has_skipped =
         !rest.is_stirred && !feed.is_stirring() && stopping == Stop::no && turn.now.steady < rest.since + timers_rest;
@@ -108,8 +107,8 @@ void Node::Components::pump(const port::Turn& turn) {
     rest.is_stirred = false;
     rest.since = turn.now.steady;
     dots.hold(members.is_superseded());
-    look_at_disk(turn);
-    if (stopping == Stop::no) look_at_ledger(turn);
+    check_disk(turn);
+    if (stopping == Stop::no) check_ledger(turn);
     for (const Timer& timer : timers) {
         if (!timer.while_stopping && stopping != Stop::no) continue;
         if (timer.each_turn)
@@ -139,7 +138,7 @@ void Node::Components::set_alarm(const port::Turn& turn) {
         if (timer.due != nullptr && timer.each_turn && (timer.while_stopping || stopping == Stop::no))
             next = std::min(next, timer.due(*this));
     if (feed.is_stirring()) next = turn.now.steady;
-    // What is overdue is due now, so that the delay so far does not look like a pause of this node.
+    // An overdue timer is set to now, so that its delay is not mistaken for a pause of this node.
     next = std::max(next, turn.now.steady);
     if (next >= armed) return;
     armed = next;
@@ -147,7 +146,7 @@ void Node::Components::set_alarm(const port::Turn& turn) {
 }
 
 /// Updates what gossip tells the others about this node.
-void Node::Components::tell_load() {
+void Node::Components::publish_load() {
     wire::RosterEntry& self = members.self();
     const std::size_t waiting =
         (coordinator.waiting() + replica_server.waiting()) * 1000 / parts.limits.requests_in_flight;
@@ -157,7 +156,7 @@ void Node::Components::tell_load() {
     self.counters = dots.leased();
     self.convergence_age = anti_entropy.oldest();
     const std::uint32_t missing_milli = missing.missing_milli();
-    const bool comes = missing_milli != 0 && lacks_only_what_comes();
+    const bool comes = missing_milli != 0 && lacks_only_incoming();
     self.refilling_milli = comes ? 0 : missing_milli;
     self.filling_milli = comes ? missing_milli : 0;
     self.joint_proven = anti_entropy.joint_proven();
@@ -174,18 +173,18 @@ void Node::Components::pace_background_work(Instant now) {
     quiet_write_p99.set(pace.quiet_p99(base::BackgroundPace::Request::write).us);
 }
 
-/// So that every node can say how many nodes the traffic needs.
-void Node::Components::tell_busy(Instant now, const port::BusyMeasured& busy) {
+/// Publishes this node's utilisation through gossip, so that every node can give capacity advice.
+void Node::Components::publish_utilisation(Instant now, const port::BusyMeasured& busy) {
     wire::RosterEntry& self = members.self();
     const std::uint64_t served = catalogue.loads().served();
     const Duration passed = now - std::exchange(busy_at, now);
-    self.busy_milli = std::max(busy.milli, 1u);  // 0 would mean that it does not say
+    self.busy_milli = std::max(busy.milli, 1u);  // Zero would mean that the node does not report it.
     self.requests = static_cast<std::uint32_t>((served - std::exchange(served_before, served)) * 1'000'000 /
                                                static_cast<std::uint64_t>(std::max<std::int64_t>(passed.us, 1)));
     if (busy.clients != nullptr) self.clients = *busy.clients;
 }
 
-/// For whom this node keeps most writes.
+/// Returns the replicas for which this node stores the most hints.
 std::vector<wire::KeptHints> Node::Components::kept_hints() const {
     std::vector<wire::KeptHints> out;
     if (hints.entries() == 0) return out;
@@ -196,18 +195,18 @@ std::vector<wire::KeptHints> Node::Components::kept_hints() const {
     return out;
 }
 
-/// Whether this node lacks only what it is being sent to own it later, so that reads miss nothing. As of the last
-/// change of the ring or of a mark: what is filled meanwhile makes it no worse.
-bool Node::Components::lacks_only_what_comes() {
+/// Whether all missing ranges are incoming ones that this node does not serve reads for yet. The result is cached until
+/// the ring changes or another range is marked, because filling a range cannot make it false.
+bool Node::Components::lacks_only_incoming() {
     const std::pair now{catalogue.ring()->epoch, missing.times_marked()};
-    if (now != gaps_seen) gaps_come = !catalogue.is_read_here(missing.gaps());
+    if (now != gaps_seen) gaps_are_incoming = !catalogue.is_read_here(missing.gaps());
     gaps_seen = now;
-    return gaps_come;
+    return gaps_are_incoming;
 }
 
-/// A member that leaves is let go when it has no hints. So it reports one until its last writes have ended, which may
-/// still leave some, and until those from before its start are counted. Once it knows that others own everything it
-/// begins no more writes, so one look in each epoch that finds none is enough.
+/// A leaving member is removed once it reports no hints. It therefore reports at least one while its last writes may
+/// still leave hints, and until the hints from before its start have been counted. It begins no writes once it knows
+/// that others own all partitions, so one check per epoch that finds none is enough.
 bool Node::Components::may_leave_hints() {
     const ledger::Agreed& agreed = changes.state().agreed;
     const bool leaves = agreed.move.any() && agreed.ring.member(members.self().node) == nullptr;
@@ -217,8 +216,8 @@ bool Node::Components::may_leave_hints() {
     return false;
 }
 
-/// So the status of every node shows a disk that fills up.
-void Node::Components::look_at_disk(const port::Turn& turn) {
+/// Publishes the state of the disk once a second, so that the status of every node shows a disk that is filling up.
+void Node::Components::check_disk(const port::Turn& turn) {
     if (turn.now.steady < disk_look) return;
     disk_look = turn.now.steady + seconds(1);
     note_disk(parts.engine->stats());
@@ -227,15 +226,15 @@ void Node::Components::look_at_disk(const port::Turn& turn) {
 void Node::Components::note_disk(const EngineStats& stats) {
     wire::RosterEntry& self = members.self();
     self.disk = stats.writable ? wire::DiskRoom::enough : wire::DiskRoom::none;
-    // What is in the log alone is in no table file yet.
+    // Data that is only in the commit log is not in any SSTable yet, so both sizes count.
     self.data_bytes = stats.disk_bytes + stats.log_bytes;
     const EngineFigures figures = parts.engine->figures();
     self.disk_free_bytes = figures.disk_free_bytes;
     if (figures.disk_nearly_full && stats.writable) self.disk = wire::DiskRoom::little;
 }
 
-/// Without the ledger's file no start accepts the engine's data. Do not wait for a clean stop to write it again.
-void Node::Components::look_at_ledger(const port::Turn& turn) {
+/// Rewrites the ledger's file at once if it is lost, because no start would accept the engine's data without it.
+void Node::Components::check_ledger(const port::Turn& turn) {
     if (turn.now.steady < ledger_look || !changes.idle()) return;
     ledger_look = turn.now.steady + seconds(5);
     changes.check(turn, [this](const port::Turn&, const Result<void>& found) {

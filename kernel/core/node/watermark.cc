@@ -120,7 +120,7 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                       "directory instead; it will replace its old identity and be rebuilt from the other "
                       "replicas. If this copy's data is needed, remove the file `",
                       outdated_name, "` from node.data_directory to accept that risk"));
-    // The outer copy is written first, so an operator has removed it in order to accept an outdated engine.
+    // The outer copy is written first, so an operator must have removed it to accept an outdated engine.
     if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
     const Watermark& last = **outer;
     if (engine.applied() < last.synced)
@@ -161,7 +161,7 @@ Result<void> WatermarkFiles::write_both(const Watermark& watermark) const {
     return written ? write_watermark(engine_files_, watermark) : written;
 }
 
-/// The outer copy stays, because it also says how old the data is.
+/// The outer copy is kept, because it also records how old the data is.
 Result<void> WatermarkFiles::detach_engine() const {
     if (auto removed = engine_files_.remove(watermark_name); !removed && removed.error().code != Code::not_found)
         return removed;

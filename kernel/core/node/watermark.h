@@ -40,7 +40,7 @@ struct Watermark {
     }
 };
 
-/// The two files. All methods block.
+/// The two watermark files: the outer copy beside the ledger, and the inner copy in engine/. All methods block.
 class WatermarkFiles {
 public:
     static constexpr std::string_view name = "watermark";
@@ -59,7 +59,7 @@ public:
         (void)write_both(
             Watermark::of(state, engine.synced(), state.counter_used, false, now, past.unconfirmed_start(state)));
     }
-    /// Makes check() fail until an operator removes the file `outdated_name`. It needs no free space.
+    /// Makes check() fail until an operator removes the file `outdated_name`. This works even on a full disk.
     Result<void> mark_outdated() const;
     /// Replaces the copy beside the node metadata.
     Result<void> write(const Watermark& watermark) const;

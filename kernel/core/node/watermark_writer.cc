@@ -17,7 +17,7 @@ void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     // A new lease is usually recorded together with the next writes.
     if (changes_.state().counter_lease == written_lease_) lease_at_ = turn.now.steady + interval;
     const bool has_new_lease = lease_at_ <= turn.now.steady;
-    // A purge can also follow the return of a member, without any write.
+    // A member's return can also be followed by a purge, even without a write, so it schedules a renewal too.
     const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
     if (has_writes || has_news || idle_renewal_at_.us < 0)
         idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);

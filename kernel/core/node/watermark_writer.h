@@ -14,10 +14,10 @@ namespace ashlar::node {
 
 class WatermarkWriter {
 public:
-    /// After a crash, an engine that was set back by less than this goes unnoticed. The node is a new actor then, and
-    /// anti-entropy restores the missing writes.
+    /// After a crash, an engine that was rolled back by less than this goes unnoticed. The node is a new actor then,
+    /// and anti-entropy restores the missing writes.
     static constexpr Duration interval = seconds(5);
-    /// The grace period of a real node is always longer than this.
+    /// A lower bound for the idle renewal. The grace period of a real node is always longer than this.
     static constexpr Duration idle_interval_min = seconds(60);
 
     /// `files` is nullptr if the engine keeps nothing across restarts.
@@ -46,8 +46,8 @@ private:
     std::uint64_t written_lease_ = changes_.state().counter_lease;
     std::size_t unheard_ = start_.unheard.size();
     Instant not_before_{0};
-    Instant lease_at_ = port::never;  ///< From then on, a new lease is recorded even without any write.
-    Instant idle_renewal_at_{-1};     ///< It is negative before the first turn, and `never` once that renewal is done.
+    Instant lease_at_ = port::never;  ///< From this time on, a new lease is recorded even without a write.
+    Instant idle_renewal_at_{-1};     ///< Negative before the first turn, and `never` once the idle renewal is done.
 };
 
 }  // namespace ashlar::node

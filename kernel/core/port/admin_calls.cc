@@ -1,4 +1,4 @@
-// The right that each call needs, and what it does in the words of a refusal and of the audit log.
+// The permission that each admin call requires, and the description of the call in errors and in the audit log.
 #include "port/admin_calls.h"
 
 #include "kit/quoted_name.h"
@@ -7,7 +7,7 @@
 namespace ashlar::port {
 namespace {
 
-/// Names come from outside.
+/// The name comes from a client, so it is truncated and quoted.
 std::string table_words(View name) {
     return "table " + kit::quoted_name(name.substr(0, 64));
 }

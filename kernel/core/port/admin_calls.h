@@ -1,7 +1,7 @@
-// The calls of operators that the node works on, and its answers: a struct for each. Calls that only look at this node
-// ask Node directly.
+// The admin calls that go through the state machine, and their answers. Calls that only inspect this node use the
+// methods of Node instead.
 //
-// Each call says what it needs. Views in an answer are valid during Effects::answer only.
+// need() returns the permission that a call requires. The views in an answer are valid only during Effects::answer.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@
 namespace ashlar::port {
 
 struct CreateTable {
-    Table table;  ///< without an id; what it has as kit::unsaid_table() does becomes the default
+    Table table;  ///< It has no ID yet. Fields that equal those of kit::unsaid_table() get their defaults.
     Need need() const;
 };
 struct DropTable {
@@ -29,7 +29,7 @@ struct DropTable {
 struct AlterTable {
     std::string name;
     kit::SettingTexts settings;
-    bool anyway = false;  ///< although somebody would be refused from then on
+    bool anyway = false;  ///< Applies the change even if a client would lose access.
     Need need() const;
 };
 struct RenameTable {
@@ -48,10 +48,10 @@ struct Scrub {
     Need need() const;
 };
 struct Repair {
-    std::string table;  ///< empty: all
+    std::string table;  ///< If empty, all tables are repaired.
     TokenRange tokens{};
-    std::string datacentre{};  ///< empty: all
-    bool as_first = false;     ///< only partitions that this node is the first to compare
+    std::string datacentre{};  ///< If empty, all data centres take part.
+    bool as_first = false;     ///< Covers only the partitions whose comparison this node starts.
     bool dry_run = false;
     Need need() const;
 };
@@ -63,13 +63,13 @@ struct ChangeRing {
     RingRequest ring;
     Need need() const;
 };
-/// Makes a checkpoint, tells of one, or removes it.
+/// Creates a checkpoint, describes an existing one, or removes it.
 struct AskCheckpoint {
-    std::uint64_t number = 0;  ///< 0: make one
+    std::uint64_t number = 0;  ///< If 0, a new checkpoint is created.
     std::string files_after{};
     bool remove = false;
-    bool complete = false;  ///< with remove: it is in a backup
-    bool count = false;     ///< when making one: also count its entries
+    bool complete = false;  ///< With `remove`, a backup has copied the whole checkpoint.
+    bool count = false;     ///< Counts the entries of a new checkpoint.
     Need need() const;
 };
 struct ReadCheckpoint {
@@ -79,21 +79,21 @@ struct ReadCheckpoint {
     std::uint32_t bytes = 0;
     Need need() const;
 };
-/// Settings of the cluster, and in the same step those of tables that move no data.
+/// Changes the cluster's settings, and in the same epoch any table settings that move no data.
 struct AlterCluster {
     kit::SettingTexts settings;
     std::map<std::string, kit::SettingTexts> tables{};
     bool anyway = false;
     Need need() const;
 };
-/// Asks all members who uses what without having been granted it.
+/// Asks all members which users have made requests without a grant.
 struct AskUnnamed {
     Need need() const;
 };
 /// Asks whether these nodes can be stopped together without loss of availability or data.
 struct CheckStop {
-    std::vector<std::string> nodes;             ///< names, IDs or "machine:NAME"
-    std::vector<std::string> ignored_tables{};  ///< their availability and data do not count
+    std::vector<std::string> nodes;             ///< Each is a node name, a node ID or "machine:NAME".
+    std::vector<std::string> ignored_tables{};  ///< The availability and the data of these tables are not checked.
     Need need() const;
 };
 /// Asks all members for their slow requests.
@@ -111,18 +111,18 @@ using AdminCall =
 
 struct AdminRequest {
     AdminCall call;
-    Instant deadline{};  ///< {0}: the usual one of a change
+    Instant deadline{};  ///< If 0, the default deadline for metadata changes applies.
     Ticket ticket{};
     User user = node_user();
 };
 
-/// Who obeys a change of settings by now, and what an operator should know of it.
+/// Reports which members have applied a change of settings, with any notes for the operator.
 struct Confirmation {
-    std::uint32_t members = 0;             ///< 0: nobody was asked
-    std::vector<std::string> unconfirmed;  ///< of them, by name
+    std::uint32_t members = 0;             ///< The number of members that were asked to confirm.
+    std::vector<std::string> unconfirmed;  ///< The names of the members that did not confirm.
     std::vector<std::string> notes;
 };
-/// Created, altered, renamed or dropped.
+/// The answer to creating, altering, renaming or dropping a table.
 struct TableChanged {
     Table table;
     Confirmation confirmation{};
@@ -131,27 +131,27 @@ struct ClusterChanged {
     kit::ClusterSettings settings;
     Confirmation confirmation;
 };
-/// Long work was begun, or asked to end; Node::jobs tells how far it is.
+/// The answer to a call that starts or cancels a background job.
 struct JobStarted {
     std::uint64_t number = 0;
 };
-/// Fewer bytes than were asked for only at the end of the file.
+/// Part of a checkpoint's file. It is shorter than requested only at the end of the file.
 struct CheckpointPiece {
     View bytes;
 };
-/// What a user has done without having been granted it, at all members together.
+/// The requests that one user has made without a grant, summed over all members.
 struct UnnamedUse {
-    std::string user;   ///< empty: without a name
-    std::string table;  ///< empty: the cluster
+    std::string user;   ///< Empty for an anonymous client.
+    std::string table;  ///< Empty for a cluster permission.
     kit::Rights right = kit::right::none;
     std::uint64_t times = 0;
-    Duration ago{0};      ///< the last time,
-    std::string address;  ///< and from where
+    Duration ago{0};      ///< The time since the last such request.
+    std::string address;  ///< The client address of the last such request.
 };
 struct UnnamedUses {
     std::vector<UnnamedUse> uses;
-    std::vector<std::string> silent;  ///< members that did not say, by name
-    bool are_counted = false;         ///< somebody is named, so others are counted
+    std::vector<std::string> silent;  ///< The names of the members that did not respond.
+    bool are_counted = false;         ///< False before the first grant, when nothing is counted.
 };
 /// The answer to CheckStop.
 struct StopReport {
@@ -159,13 +159,13 @@ struct StopReport {
         NodeId node;
         std::uint32_t incarnation = 0;
         std::string name{}, clients_at{}, datacentre{}, rack{}, machine{};
-        std::string trouble{};  ///< why it cannot be relied on now, such as "is down"; empty if it can
+        std::string trouble{};  ///< Why the member is unreliable now, such as "is down", or empty.
     };
-    std::vector<std::string> reasons;  ///< why the nodes must not be stopped; empty if they can be
-    bool lasting = false;              ///< one of the reasons would hold even if all members were healthy
+    std::vector<std::string> reasons;  ///< Why the nodes must not be stopped. Empty if stopping is safe.
+    bool lasting = false;              ///< At least one reason would hold even if all members were healthy.
     std::vector<std::string> notes;
-    std::vector<Member> members;                 ///< sorted by name
-    std::vector<std::string> passing_reasons{};  ///< the reasons that can go away without an operator's decision
+    std::vector<Member> members;                 ///< Sorted by name.
+    std::vector<std::string> passing_reasons{};  ///< The reasons that can clear without an operator.
 };
 
 using AdminAnswer = std::variant<TableChanged, ClusterChanged, JobStarted, Explanation, RingReport, Checkpoint,

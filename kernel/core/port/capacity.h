@@ -1,4 +1,4 @@
-// How many nodes the traffic needs: by which rules an operator judges that, and what the answer is. Plain values.
+// The rules by which an operator decides how many nodes the traffic needs, and the resulting advice.
 #pragma once
 
 #include <cstdint>
@@ -11,52 +11,53 @@
 namespace ashlar::port {
 
 struct CapacityRules {
-    std::uint32_t load_milli = 600;  ///< x 1000: how busy a node shall be
-    std::uint32_t disk_milli = 700;  ///< x 1000: how full its disk shall be
-    std::uint32_t requests = 0;      ///< a second, of one node as a replica; 0: they do not count
-    std::uint32_t least = 0;         ///< nodes; 0: as many as there are replicas
+    std::uint32_t load_milli = 600;  ///< The target utilisation of a node, in thousandths.
+    std::uint32_t disk_milli = 700;  ///< The target fill level of a disk, in thousandths.
+    std::uint32_t requests = 0;      ///< The target requests per second of a replica, or 0 for none.
+    std::uint32_t least = 0;         ///< The minimum number of nodes. 0 means the replication factor.
     Duration short_for = seconds(180);
     Duration ample_for = seconds(1800);
-    Duration machine_time = seconds(300);  ///< until a new machine runs a node
+    Duration machine_time = seconds(300);  ///< How long it takes to start a node on a new machine.
 };
 
-/// Of one data centre, or of the whole cluster if its replicator does not tell them apart.
+/// The advice for one data centre, or for the whole cluster if its replicator ignores data centres.
 struct CapacityAdvice {
     enum class State : std::uint8_t {
         steady,
-        quiet,      ///< fewer nodes would do, but not for long enough
-        ample,      ///< fewer nodes do
-        rising,     ///< more nodes are needed, but not for long enough
-        lacking,    ///< more nodes are needed
-        moving,     ///< partitions move
-        blocked,    ///< a node is down, or figures are missing
-        no_relief,  ///< the last new node did not help
-        uneven,     ///< one node is busy, and the others are not
-        slow,       ///< a node answers slowly without being busy
+        quiet,      ///< Fewer nodes would suffice, but that has not lasted long enough yet.
+        ample,      ///< Fewer nodes have sufficed for CapacityRules::ample_for.
+        rising,     ///< More nodes are needed, but that has not lasted long enough yet.
+        lacking,    ///< More nodes have been needed for CapacityRules::short_for.
+        moving,     ///< Rebalancing is in progress.
+        blocked,    ///< A node is down, or its metrics are missing.
+        no_relief,  ///< The node that was added last did not reduce the load.
+        uneven,     ///< One node is busy, and the others are not.
+        slow,       ///< A node responds slowly although it is not busy.
     };
     State state = State::steady;
-    std::string datacentre;    ///< empty: the whole cluster
-    std::uint32_t have = 0;    ///< nodes that have a share of the keys
-    std::uint32_t wanted = 0;  ///< as many as it has, until others have been needed for long enough
+    std::string datacentre;    ///< Empty for the whole cluster.
+    std::uint32_t have = 0;    ///< The number of nodes that own partitions.
+    std::uint32_t wanted = 0;  ///< Equals `have` until another number has been needed for long enough.
     std::uint32_t busy_milli = 0;
-    std::string sentence;              ///< for people, with its numbers
-    std::vector<std::string> waiting;  ///< new nodes that could be taken in, by name
-    std::string leave;                 ///< ample: the node that could leave
-    std::vector<std::string> down;     ///< members that were not given up, by name
-    std::vector<std::string> leaving;  ///< members, by name
+    std::string sentence;              ///< The advice as text for the operator.
+    std::vector<std::string> waiting;  ///< The names of the nodes that are waiting to join.
+    std::string leave;                 ///< In the state `ample`, the node that could be removed.
+    std::vector<std::string> down;     ///< The names of the members that are down and not force-removed.
+    std::vector<std::string> leaving;  ///< The names of the members that are leaving.
     /// `have` and `wanted` count machines, and `waiting` and `leave` name whole ones (kit/machine_word.h).
     bool counts_machines = false;
 };
 
-/// What `ashlar cluster autoscale` leaves with a node.
+/// The state that `ashlar cluster autoscale` stores on a node.
 struct AutoscaleNote {
-    std::map<std::string, std::string> sentences;  ///< what has failed, by the data centre of an advice
-    Duration lasts{0};                             ///< of the sentences: an autoscale that has ended takes none back
-    std::string memory;                            ///< for the next autoscale
-    std::int64_t written_s = 0;                    ///< by its clock; 0: there is no note
+    std::map<std::string, std::string> sentences;  ///< Failure messages, by CapacityAdvice::datacentre.
+    Duration lasts{0};           ///< How long the messages are shown. An autoscaler that has exited cannot clear them.
+    std::string memory;          ///< Opaque state for the next run of the autoscaler.
+    std::int64_t written_s = 0;  ///< By the autoscaler's clock, or 0 if there is no note.
 };
 
-/// Whether an operator who did not ask should hear of it: neither what passes by itself nor what is said elsewhere.
+/// Whether the state is shown to an operator who did not ask for advice. Transient states are not, and neither are
+/// those that the status already reports in another way.
 constexpr bool is_for_operators(CapacityAdvice::State state) {
     using State = CapacityAdvice::State;
     return state == State::ample || state == State::lacking || state == State::no_relief || state == State::uneven ||

@@ -1,4 +1,4 @@
-// What a node tells of a checkpoint that a backup reads. Plain values; views are valid during the call only.
+// The description of a checkpoint that a backup reads. Its views are valid only during the call that passes it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace ashlar::port {
 
-/// Equal name, size and mark: the same content, also in another checkpoint of this node.
+/// Files with the same name, size and mark have the same contents, even in different checkpoints of one node.
 struct CheckpointFile {
     std::string name;
     std::uint64_t bytes = 0;
@@ -19,20 +19,20 @@ struct CheckpointFile {
 
 /// How many entries, including tombstones, the node had when the checkpoint was made.
 struct CheckpointCount {
-    bool done = false;  ///< the other members are valid only when this is set
+    bool done = false;  ///< The other fields are valid only when this is set.
     std::map<TableId, std::uint64_t> entries;
-    std::uint64_t damaged_blocks = 0;  ///< could not be read, so their entries are not counted
-    std::string damage;                ///< the error of the first one
+    std::uint64_t damaged_blocks = 0;  ///< The number of unreadable blocks, whose entries are not counted.
+    std::string damage;                ///< The error of the first unreadable block.
 };
 
 struct Checkpoint {
     std::uint64_t number = 0;
-    bool ready = false;  ///< all its files are there
-    View form;           ///< who can read the files: "engine", or "entries" (docs/internals/disk.md, Backups)
+    bool ready = false;  ///< All files of the checkpoint have been written.
+    View form;           ///< The format of the files: "engine" or "entries" (docs/internals/disk.md, Backups).
     std::span<const CheckpointFile> files;
-    bool more = false;  ///< there are files after these
+    bool more = false;  ///< More files follow those in `files`.
     View engine = {};
-    const CheckpointCount* count = nullptr;  ///< nullptr: no count was asked for
+    const CheckpointCount* count = nullptr;  ///< Set only if a count was requested.
 };
 
 }  // namespace ashlar::port

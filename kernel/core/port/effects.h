@@ -1,7 +1,8 @@
-// All that a node may ask of the world. Called during Node::step, in the order things shall happen.
+// Everything that a node can ask its host to do. The node calls these methods during Node::step, in the order in which
+// the effects must happen.
 //
-// The host carries them out at once (a reply is encoded while its views are valid); the simulator queues
-// them. None may call back into the node.
+// The host carries out each effect at once, so a reply is encoded while its views are valid. The simulator queues them.
+// No effect may call back into the node.
 #pragma once
 
 #include <cstdint>
@@ -14,41 +15,41 @@
 
 namespace ashlar::port {
 
-/// Which queue of worker threads a piece of work joins.
+/// The queues of blocking work. The two read queues run several items at once, and the others one at a time.
 enum class WorkQueue : std::uint8_t {
-    sync,             ///< one at a time: commit log
-    read,             ///< several: the look-ups and scans for which a client waits
-    maintain,         ///< one at a time: flush, compaction, scrub, checkpoint
-    ledger,           ///< one at a time: the ledger's file
-    plan,             ///< one at a time, in order: preference lists and plans, which need only the processor
-    background_read,  ///< several: all other look-ups and scans
+    sync,             ///< Writes and syncs the commit log.
+    read,             ///< Runs the lookups and scans for which a client is waiting.
+    maintain,         ///< Flushes, compacts, scrubs and creates checkpoints.
+    ledger,           ///< Writes the node metadata.
+    plan,             ///< Computes preference lists and ring plans, in the order of submission.
+    background_read,  ///< Runs all other lookups and scans.
 };
 inline constexpr std::size_t work_queues = 6;
 
-/// Whom to say something to. The world keeps connections by address; it knows no roster.
+/// The destination of a message. The host keeps its connections by address, and has no membership list.
 struct Peer {
-    NodeId node;   ///< {0}: whoever is there (a seed); background only
-    View address;  ///< host:port of the channel
-    /// The newest that both speak, as far as this node has heard: what is said may need it.
+    NodeId node;   ///< On the background channel, 0 means any node at this address, such as a seed.
+    View address;  ///< The host:port of the channel.
+    /// The newest protocol that both nodes are known to speak. The message may depend on it.
     std::uint8_t protocol = wire::protocol_min;
 };
 
 class Effects {
 public:
-    /// The answer to a request. Views are valid during the call only.
+    /// Sends the reply to a client's request. Its views are valid only during the call.
     virtual void reply(Ticket ticket, const Reply& reply) = 0;
     virtual void refuse(Ticket ticket, const Failure& failure) = 0;
-    /// The answer to an operator's call, unless it is refused.
+    /// Sends the answer to an admin call that has succeeded.
     virtual void answer(Ticket ticket, const AdminAnswer& answer) = 0;
-    /// Says something to another node, in order per peer and channel; the message may be lost, and late. False: not
-    /// taken (the queue towards it is full), nothing was said. What is said in one turn travels together.
+    /// Sends a message to another node. Messages stay in order per peer and channel, but may be lost or delayed. Those
+    /// of one turn are sent together. Returns false, and sends nothing, if the queue to the peer is full.
     virtual bool send(const Peer& to, Channel channel, const wire::Message& message) = 0;
-    /// Run work.run() on a worker thread, unless its turn there comes after `until`, then step the node with WorkDone.
-    /// The node owns the work until then.
+    /// Runs work.run() on a worker thread, unless it is still queued at `until`, and then steps the node with WorkDone.
+    /// The node keeps `work` alive until that event.
     virtual void run(WorkQueue queue, WorkId id, Work& work, Instant until) = 0;
-    /// Step with Woken no earlier than this. A later call with an earlier moment wins; a later one adds nothing.
+    /// Requests a Woken event at or after `when`. Of several pending requests, only the earliest has an effect.
     virtual void wake_at(Instant when) = 0;
-    /// Everything is durable and no work is under way: the loop may end.
+    /// Reports that all data is durable and no work is in progress, so the event loop may exit.
     virtual void stopped() = 0;
 
 protected:

@@ -1,7 +1,7 @@
-// One client call as a value, the same whether it came by Thrift or from the simulator.
+// A client's request and its reply as plain values, whether the request came through Thrift or from the simulator.
 //
-// All views borrow from whoever made the request and stay valid only while Node::step runs; what must last
-// longer the node copies. The server has checked frame and container bounds; the node checks everything else.
+// The views in a request are valid only during Node::step, so the node copies whatever it needs for longer. The host
+// has checked the sizes of frames and containers, and the node checks everything else.
 #pragma once
 
 #include <array>
@@ -23,7 +23,7 @@ namespace ashlar::port {
 
 struct User;
 
-/// Names a waiting client call; made by the host, unique while the call is open.
+/// Identifies a client call that is waiting for its reply. The host assigns it, and it is unique among open calls.
 struct Ticket {
     std::uint64_t value = 0;
     auto operator<=>(const Ticket&) const = default;
@@ -52,30 +52,30 @@ inline bool may_wait(Call call) {
     return call >= Call::wait_for_write;
 }
 
-/// One key of a request: the whole of a get or put, one item of a multi_get or multi_put.
+/// The arguments for one key: those of a single-key call, or of one item of a multi_get or multi_put.
 struct Item {
     View key;
     View value;
-    View context;  ///< as given by the client; see has_context
+    View context;  ///< The client's causal context, if `has_context` is set.
     bool has_context = false;
-    bool overwrite = false;  ///< without context: take that of a read made first
+    bool overwrite = false;  ///< Without a context, the write reads the key and replaces what it finds.
     bool has_ttl = false;
-    Duration ttl{0};                       ///< with has_ttl: 0 never expires
-    std::optional<WallTime> expires = {};  ///< goes before ttl
-    std::optional<WallTime> written = {};  ///< of a value that is stored again; else now
-    bool operation = false;       ///< the value changes one that merges: not for a table that keeps it as it is
-    bool lacks_value = false;     ///< the client set none, which is not an empty one
-    bool without_values = false;  ///< get: only the context is wanted
-    Duration touch{0};            ///< get: what is found shall live at least so much longer
+    Duration ttl{0};                       ///< Valid with `has_ttl`. Zero means that the value never expires.
+    std::optional<WallTime> expires = {};  ///< Takes precedence over `ttl`.
+    std::optional<WallTime> written = {};  ///< The original write time of a value that is being restored.
+    bool operation = false;                ///< The value is a CRDT operation, which a table of plain values rejects.
+    bool lacks_value = false;              ///< The client set no value, which differs from an empty value.
+    bool without_values = false;           ///< A get returns only the causal context.
+    Duration touch{0};                     ///< A get extends the TTL of the values that it finds to at least this.
 };
 
-/// Why a client says that it scans a table, for the audit log.
+/// The purpose that a client states for a scan, for the audit log.
 enum class ScanPurpose : std::uint8_t { unstated, exports, removes };
 
 /// The arguments that only `wait_for_write` and `changes` have. WaitRequest and ChangesRequest in ashlar.thrift
 /// describe them. The key of a wait is in Request::item, and the size of a page in Request::limit.
 struct Following {
-    std::optional<View> position;  ///< For a wait, the mark.
+    std::optional<View> position;  ///< For a wait, the mark that the previous wait returned.
     Duration wait{0};
     std::int32_t share = 1;
     std::int32_t shares = 1;
@@ -83,9 +83,9 @@ struct Following {
     bool is_from_now = false;
 };
 
-/// The results that only those two calls have. The changes of a page are in Reply::items.
+/// The results that only `wait_for_write` and `changes` have. The changes of a page are in Reply::items.
 struct Followed {
-    View position;  ///< For a wait, the mark.
+    View position;  ///< For a wait, the mark to pass to the next wait.
     bool has_changed = false;
     bool snapshot_begins = false;
     bool snapshot_ends = false;
@@ -104,7 +104,7 @@ struct Mirroring {
     bool protects = false;
 };
 
-/// MirrorState in ashlar.thrift describes these.
+/// The state of a mirrored table. MirrorState in ashlar.thrift describes the fields.
 struct MirrorState {
     TableId table;
     WallTime clock;
@@ -119,30 +119,30 @@ struct Request {
     Call call = Call::get;
     Ticket ticket;
     View table;
-    Item item;                    ///< single-key calls; put_if: context is `expected`
-    std::span<const Item> items;  ///< multi_*
+    Item item;                    ///< For single-key calls. The context of a put_if is the one that it expects.
+    std::span<const Item> items;  ///< For multi_get and multi_put.
     Consistency consistency;
-    std::optional<bool> strict;  ///< only owners count; nothing: as the table says
+    std::optional<bool> strict;  ///< Whether to use a strict quorum. If unset, the table decides.
     Sync sync = Sync::table_default;
     RequestId request;
-    bool repeated = false;     ///< it was sent before, with this request id
-    bool only_serial = false;  ///< refused by any other table
-    Instant deadline;          ///< the host fills in the default and enforces the ceiling
-    // scan
-    View page;  ///< with has_page: where to resume
+    bool repeated = false;     ///< The client has sent this request before, with the same request ID.
+    bool only_serial = false;  ///< The request fails unless the table is serial.
+    Instant deadline;          ///< The host applies the default and the maximum.
+    // The arguments of a scan.
+    View page;  ///< The page token at which to resume, if `has_page` is set.
     bool has_page = false;
     View prefix;
-    View from_key, to_key;    ///< the first that may come, and the lowest that may not; empty: no bound
-    std::uint32_t limit = 0;  ///< 0: the node's default
+    View from_key, to_key;    ///< The half-open range [from_key, to_key). An empty key means no bound.
+    std::uint32_t limit = 0;  ///< If 0, the node's default applies.
     bool reverse = false;
     bool keys_only = false;
     ScanPurpose purpose = ScanPurpose::unstated;
-    const User* user = nullptr;  ///< nullptr: the node itself, which may do everything
+    const User* user = nullptr;  ///< If nullptr, the request is the node's own and has all permissions.
     wire::Increment increment = {};
     Duration unread{0};  ///< How long the request waited in its socket because the event loop was stalled.
     wire::TraceId trace = {};
     bool is_sampled = false;  ///< The client records this trace, so the reply has a Timing even if it is fast.
-    const Following* following = nullptr;  ///< Set for the calls that may_wait().
+    const Following* following = nullptr;  ///< Set only for wait_for_write and changes.
     Mirroring mirroring = {};
 };
 
@@ -155,7 +155,7 @@ struct Timing {
     Duration waited{0};
 };
 
-/// What became of a request. In every answer and every failure.
+/// The replica counts that a request achieved. Every reply and every failure reports them.
 struct Achieved {
     std::uint32_t answered = 0;
     std::uint32_t owners = 0;
@@ -168,48 +168,48 @@ struct Achieved {
     const Timing* timing = nullptr;  ///< Set for slow and sampled requests, and valid as long as the reply's views.
 };
 
-/// A version as the client gets it.
+/// One version of a value, as it is returned to the client.
 struct ReplyVersion {
     View value;
     WallTime wall;
     WallTime expires{0};
     Dot dot;
-    View kind = {};  ///< Version::value_kind
+    View kind = {};  ///< See Version::value_kind.
 };
 
-/// A failed call, or item of a multi_*. The wording is ready for the client.
+/// The failure of a call or of one item of a batch. Its message is sent to the client as it is.
 struct Failure {
     Error error;
     bool retry_safe = true;
-    bool may_have_landed = false;  ///< of a write: it may be there, or come yet
-    Duration retry_after{0};       ///< overloaded only
+    bool may_have_landed = false;  ///< The write may have been applied, or may still be.
+    Duration retry_after{0};       ///< Set only for Code::overloaded.
     Achieved achieved;
 };
 
-/// One key's answer: the whole of a get, one item of a multi_*, one entry of a scan.
+/// The result for one key: that of a single-key call, of one item of a batch, or of one entry of a scan.
 struct ReplyItem {
-    View key;  ///< multi_* and scan
+    View key;  ///< Needed only in batches and scans.
     std::span<const ReplyVersion> values;
-    View context;  ///< as the client shall give it back
+    View context;  ///< The causal context, in the form in which the client passes it back.
     Achieved achieved;
-    const Failure* failure = nullptr;  ///< multi_*: this item failed
+    const Failure* failure = nullptr;  ///< Set if this item of a batch has failed.
 };
 
 struct Reply {
     Call call = Call::get;
     ReplyItem item;
-    bool found = false;                    ///< exists, remove
-    bool stored = false;                   ///< put_if, settle
-    bool is_serial = false;                ///< the table is
-    WallTime written{0};                   ///< put_if and settle in a serial table: the time of what was stored
-    bool latest_wins = false;              ///< get: in this table, whatever the context
-    std::optional<std::int64_t> sum = {};  ///< put: of a counter that was incremented
-    std::span<const ReplyItem> items;      ///< multi_*, scan
-    View page;                             ///< scan
+    bool found = false;                    ///< The result of exists and remove.
+    bool stored = false;                   ///< The result of put_if and settle.
+    bool is_serial = false;                ///< The table is serial.
+    WallTime written{0};                   ///< For put_if and settle in a serial table, the time of the stored version.
+    bool latest_wins = false;              ///< For a get, the table uses last-write-wins.
+    std::optional<std::int64_t> sum = {};  ///< The value of a CRDT counter that a put has incremented.
+    std::span<const ReplyItem> items;      ///< The results of a batch or a scan.
+    View page;                             ///< The token of a scan's next page, if `has_page` is set.
     bool has_page = false;
-    wire::IncrementResult increment = {};  ///< increment, and settle of one
+    wire::IncrementResult increment = {};  ///< The result of an increment, also when `settle` finds one.
     Duration expires_in{0};                ///< With `increment`, the time that the key has left, or 0 for no limit.
-    const Followed* followed = nullptr;    ///< Set for the calls that may_wait().
+    const Followed* followed = nullptr;    ///< Set only for wait_for_write and changes.
     const MirrorState* mirror = nullptr;   ///< Set for a follower's multi_get.
 };
 
@@ -218,7 +218,7 @@ inline bool is_serial_resolver(View name) {
     return name == kit::serial_name;
 }
 
-/// A table as everyone knows it; part of the agreed state.
+/// A table's definition, which is part of the cluster metadata.
 struct Table : kit::TableSettings {
     TableId id;
     std::string name;

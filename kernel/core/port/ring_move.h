@@ -1,8 +1,8 @@
-// By which ring each partition lives while data moves to another one.
+// Records which ring determines the replicas of each partition during rebalancing. It is part of the cluster metadata.
 //
-// A change of the ring is agreed at once, and takes effect partition by partition, when their new owners have the data.
-// Until then a partition keeps the owners that an earlier ring gave it (docs/internals/protocols.md, "Moving
-// partitions"). Plain values; part of the agreed state.
+// The members agree on a new ring, the *wanted* ring, in one step. It takes effect partition by partition, as the new
+// replicas receive the data. Until then a partition keeps the replicas that an earlier ring gave it
+// (docs/internals/protocols.md, "Moving partitions").
 #pragma once
 
 #include <algorithm>
@@ -17,53 +17,53 @@
 
 namespace ashlar::port {
 
-/// How far a partition is on its way to the wanted ring.
+/// The stage that a partition has reached in its move to the wanted ring.
 enum class MoveStage : std::uint8_t {
-    settled,   ///< its owners read and write; the next ones are being sent its data
-    joint,     ///< writes need a quorum of its owners and one of the next owners; its owners are read
-    switched,  ///< the same, but the next owners are read
+    settled,   ///< The current replicas serve reads and writes. Any next replicas are being sent the data.
+    joint,     ///< Writes need a quorum of both the current and the next replicas. Reads go to the current ones.
+    switched,  ///< Writes still need both quorums, but reads go to the next replicas.
 };
 
-/// A ring that was wanted before, with what it needs to find the owners of a partition that still lives by it.
+/// An earlier ring, with everything that is needed to find the replicas of the partitions that still follow it.
 struct FormerRing {
-    Ring ring;                                                 ///< its epoch: when it was agreed
-    std::vector<std::pair<TableId, Replication>> replication;  ///< of tables that have another one now; sorted
-    std::string replicator{};                                  ///< as ledger::Agreed::replicator
+    Ring ring;                                                 ///< Its epoch is the one in which it was agreed.
+    std::vector<std::pair<TableId, Replication>> replication;  ///< The tables' former replication, where it differs.
+    std::string replicator{};                                  ///< See ledger::Agreed::replicator.
     bool operator==(const FormerRing&) const = default;
 };
 
-/// From `first` to just before the next span's first, all partitions are equally far.
+/// A run of partitions in the same state of a move. It extends from `first` to just before the next span.
 struct RingSpan {
     static constexpr std::uint32_t wanted = ~std::uint32_t{0};
 
     Token first = 0;
-    std::uint32_t layout = 0;  ///< index in RingMove::former of the ring they live by; the size of that: the wanted one
+    std::uint32_t layout = 0;  ///< The current ring: an index into RingMove::former, or its size for the wanted ring.
     MoveStage stage = MoveStage::settled;
-    Epoch term;  ///< the epoch in which their owners or their stage last changed
-    /// Whose owners come next, for partitions that are changing owners: `wanted`, or an index in RingMove::former if a
-    /// later plan has overtaken them. They end this step first.
+    Epoch term;  ///< The epoch in which the replicas or the stage of these partitions last changed.
+    /// The ring to which the partitions are moving. It is `wanted`, or an index into RingMove::former if a later plan
+    /// has superseded their destination. Such partitions finish their current move first.
     std::uint32_t towards = wanted;
     bool operator==(const RingSpan&) const = default;
 };
 
 struct RingMove {
     static constexpr std::size_t former_max = 8;
-    /// Nodes that speak a protocol below 5 read no more, and no partitions that were overtaken.
+    /// Nodes before protocol 5 can read at most this many former rings, and no span with a superseded destination.
     static constexpr std::size_t former_max_before_5 = 3;
 
-    std::vector<FormerRing> former;  ///< oldest first; empty: nothing moves, and the rest is empty too
-    std::vector<RingSpan> spans;     ///< sorted; the first one begins at 0
-    std::vector<NodeId> dead;        ///< sorted; an operator has said that they never come back: nobody waits for them
-    std::vector<Member> leaving;     ///< sorted; of rings given up meanwhile: they may still have hints to deliver
-    bool paused = false;             ///< no partition sets out, and no data is sent ahead
-    std::uint64_t plan = 0;          ///< names the plan that was committed last
+    std::vector<FormerRing> former;  ///< Oldest first. If it is empty, nothing moves and all fields are empty.
+    std::vector<RingSpan> spans;     ///< Sorted. The first span begins at token 0.
+    std::vector<NodeId> dead;        ///< The force-removed nodes, sorted. No step waits for them.
+    std::vector<Member> leaving;     ///< Members of discarded rings, sorted. They may still have hints to deliver.
+    bool paused = false;             ///< No partition begins to move, and no data is sent ahead of a move.
+    std::uint64_t plan = 0;          ///< The ID of the plan that was committed last.
 
     bool any() const { return !former.empty(); }
-    /// The ring whose owners come next: index in `former`, or its size for the wanted one.
+    /// Returns the ring to which a span is moving: an index into `former`, or its size for the wanted ring.
     std::size_t next_of(const RingSpan& span) const {
         return span.towards == RingSpan::wanted ? former.size() : span.towards;
     }
-    /// Returns the epoch of the last step, if all partitions live by the wanted ring.
+    /// Returns the epoch of the last step, if all partitions follow the wanted ring.
     std::optional<Epoch> finished_in() const {
         std::optional<Epoch> last;
         for (const RingSpan& span : spans) {
@@ -75,7 +75,7 @@ struct RingMove {
     bool operator==(const RingMove&) const = default;
 };
 
-/// Makes one span of neighbours that are equally far.
+/// Merges neighbouring spans that are in the same state.
 inline void join_spans(RingMove& move) {
     const auto alike = [](const RingSpan& a, const RingSpan& b) {
         return a.layout == b.layout && a.stage == b.stage && a.term == b.term && a.towards == b.towards;

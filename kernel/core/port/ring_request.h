@@ -1,4 +1,4 @@
-// An operator's request about the ring, and the answer. Plain values; nodes are named as people name them.
+// An operator's request about the ring, and its answer. Nodes appear under the names that operators use.
 #pragma once
 
 #include <cstdint>
@@ -15,46 +15,46 @@ namespace ashlar::port {
 
 struct RingRequest {
     enum class Action : std::uint8_t {
-        status,  ///< how far a move is
-        plan,    ///< what a change would do; changes nothing
-        commit,  ///< begins a planned change
+        status,  ///< Reports the progress of rebalancing.
+        plan,    ///< Computes what a change would do, without making it.
+        commit,  ///< Starts a planned change.
         pause,
         resume,
-        cancel,  ///< what has moved goes back
-        advice,  ///< how many nodes the traffic needs
-        note,    ///< autoscale leaves one
+        cancel,  ///< Moves the partitions back to their earlier replicas.
+        advice,  ///< Reports how many nodes the traffic needs.
+        note,    ///< Stores the autoscaler's note.
     };
     Action action = Action::status;
-    // plan; nodes by node.name or 16 hex digits, all of a machine by kit::machine_word()
+    // The changes to plan. A node is given by its name or its ID in hex, and a whole machine by kit::machine_word().
     std::vector<std::string> join;
     std::vector<std::string> leave;
-    std::vector<std::string> dead;                             ///< never come back: nobody waits for them
-    std::vector<std::pair<std::string, std::string>> replace;  ///< old, new
+    std::vector<std::string> dead;                             ///< The members to force-remove.
+    std::vector<std::pair<std::string, std::string>> replace;  ///< Pairs of an old and a new node.
     std::vector<std::pair<std::string, std::uint32_t>> capacity;
     std::vector<std::pair<std::string, std::string>> rack;
     std::vector<std::pair<std::string, std::string>> datacentre;
-    std::vector<std::pair<std::string, Replication>> replication;  ///< by table name
-    std::string replicator;                                        ///< the plugin that shall place keys; empty: as now
-    std::vector<std::string> allow;                                ///< risks that are taken knowingly: PlanRisk names
-    bool balance = false;                                          ///< plan: move load off busy nodes, and nothing else
-    std::uint32_t partitions = 0;  ///< plan: split the partitions until there are this many; 0: as now
-    // plan: only to see what it would be like; nothing can be committed
-    std::uint32_t imagined_join = 0;  ///< so many nodes that do not exist yet
+    std::vector<std::pair<std::string, Replication>> replication;  ///< By table name.
+    std::string replicator;                                        ///< The replicator to switch to, or empty.
+    std::vector<std::string> allow;  ///< The names of the PlanRisk values that the operator accepts.
+    bool balance = false;            ///< Plans only to move load off busy nodes.
+    std::uint32_t partitions = 0;    ///< If not 0, plans to split the partitions until there are this many.
+    // The numbers of hypothetical nodes that join and leave. Such a plan cannot be committed.
+    std::uint32_t imagined_join = 0;
     std::uint32_t imagined_leave = 0;
-    std::uint64_t plan = 0;  ///< commit
-    CapacityRules rules;     ///< advice
-    AutoscaleNote note;      ///< note
+    std::uint64_t plan = 0;  ///< The ID of the plan to commit.
+    CapacityRules rules;     ///< For Action::advice.
+    AutoscaleNote note;      ///< For Action::note.
 };
 
-/// What the loss of nodes or racks does.
+/// How many nodes, racks or machines can fail while every table still serves its default consistency levels.
 struct Survival {
-    std::uint32_t nodes = 0;  ///< any so many may be lost, and each table still serves at its own levels
+    std::uint32_t nodes = 0;
     std::uint32_t racks = 0;
-    std::optional<std::uint32_t> machines{};  ///< none: each node has one to itself
+    std::optional<std::uint32_t> machines{};  ///< Unset if every node has a machine of its own.
     bool operator==(const Survival&) const = default;
 };
 
-/// One node before and after a plan. Shares are parts of a million of one copy of all data.
+/// One node before and after a plan. Shares are in millionths of one copy of all data.
 struct PlannedNode {
     NodeId node;
     std::string name;
@@ -65,56 +65,56 @@ struct PlannedNode {
     std::uint32_t held_then = 0;
     std::uint32_t receives = 0;
     std::uint32_t gives = 0;
-    std::uint64_t receives_bytes = 0;  ///< an estimate, as are the next two
+    std::uint64_t receives_bytes = 0;  ///< An estimate, as are the next two fields.
     std::uint64_t disk_used_then = 0;
-    std::uint64_t disk_bytes = 0;  ///< used and free; 0: not known
-    // Of a plan that moves load: parts of a million of all requests that replicas serve, and bytes on the disk.
+    std::uint64_t disk_bytes = 0;  ///< The used plus the free space, or 0 if unknown.
+    // For a balancing plan: the node's share of all replica requests in millionths, and its bytes on disk.
     std::uint32_t load_now = 0;
     std::uint32_t load_then = 0;
     std::uint64_t data_now = 0;
     std::uint64_t data_then = 0;
 };
 
-/// A key that gets most of the requests to its partition, where that has a quarter of a node's.
+/// A key that gets most of the requests to a partition, which itself gets at least a quarter of a node's requests.
 struct HotKeyReport {
     std::string table;
     Bytes key;
-    bool cut = false;                ///< the key goes on
-    std::uint32_t share_milli = 0;   ///< x 1000: of the requests to the partition
-    std::uint32_t load_milli = 0;    ///< x 1000: of a node's requests, what the partition has; the highest
-    std::vector<std::string> nodes;  ///< that say so, by name
+    bool cut = false;                ///< `key` is truncated.
+    std::uint32_t share_milli = 0;   ///< The key's share of the partition's requests, in thousandths.
+    std::uint32_t load_milli = 0;    ///< The partition's highest share of any node's requests, in thousandths.
+    std::vector<std::string> nodes;  ///< The names of the nodes that report the key.
 };
 
 struct RingReport {
     Epoch epoch;
-    // plan
+    // The results of Action::plan.
     std::uint64_t plan = 0;
     std::vector<PlannedNode> nodes;
     std::uint64_t moved_bytes = 0;
-    std::uint64_t least_bytes = 0;  ///< that any plan with these shares must move
-    std::uint32_t moved_milli = 0;  ///< moved over the least possible, x 1000
-    std::uint64_t seconds = 0;      ///< an estimate of the time
-    std::uint32_t busiest_now = 0;  ///< share of the busiest node over the mean by capacity, x 1000
+    std::uint64_t least_bytes = 0;  ///< The minimum that any plan with the same shares would move.
+    std::uint32_t moved_milli = 0;  ///< The ratio of `moved_bytes` to `least_bytes`, in thousandths.
+    std::uint64_t seconds = 0;      ///< The estimated duration of the rebalancing.
+    std::uint32_t busiest_now = 0;  ///< The fullest node's share relative to the capacity-weighted mean, x 1000.
     std::uint32_t busiest_then = 0;
     std::uint32_t partitions_now = 0;
     std::uint32_t partitions_then = 0;
     Survival before, during, after;
     std::vector<std::string> warnings;
-    // plan, balance
-    bool by_disk = false;        ///< it evens out how full the disks are, else the requests
-    std::uint64_t requests = 0;  ///< that replicas served in a minute
+    // The results of a balancing plan.
+    bool by_disk = false;        ///< The plan evens out disk usage instead of requests.
+    std::uint64_t requests = 0;  ///< The number of requests that replicas served in a minute.
     std::uint32_t load_busiest_now = 0;
     std::uint32_t load_busiest_then = 0;
-    std::string no_gain;  ///< why nothing should move; then there is no plan
-    // status, and balance
+    std::string no_gain;  ///< Why no partition should move. If it is set, there is no plan.
+    // Reported by Action::status and by a balancing plan.
     std::vector<HotKeyReport> hot_keys;
-    // status
+    // The results of Action::status.
     std::uint32_t partitions_moving = 0;
     std::uint32_t partitions_joint = 0;
     bool paused = false;
     std::string waits_for;
-    std::vector<std::string> waiting;    ///< nodes that wait to be taken in, by name
-    std::vector<CapacityAdvice> advice;  ///< advice
+    std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
+    std::vector<CapacityAdvice> advice;  ///< The result of Action::advice.
     AutoscaleNote note;
 };
 

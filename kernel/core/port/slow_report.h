@@ -36,13 +36,13 @@ struct SlowRow {
 struct SlowReport {
     std::string summary;
     Duration since{0};
-    std::uint64_t requests = 0;    ///< Of all tables.
+    std::uint64_t requests = 0;    ///< The number of client requests to all tables.
     std::uint64_t slow = 0;        ///< This includes requests for which `groups` had no room.
     std::vector<SlowRow> groups;   ///< The largest comes first.
     std::vector<SlowRow> slowest;  ///< Single requests. The slowest comes first.
     // The names of members whose requests are missing, in whole or in part.
     std::vector<std::string> silent, older, restarted;
-    std::vector<std::string> notes;  ///< The same in sentences.
+    std::vector<std::string> notes;  ///< The same gaps, as sentences for the operator.
 };
 
 }  // namespace ashlar::port

@@ -1,4 +1,4 @@
-// What every module is handed with each event: the clocks as they stand, and the effects that it may ask for.
+// The context that a component receives with each event: the current time, and the effects that it may request.
 #pragma once
 
 #include "ashlar/types.h"
@@ -14,15 +14,15 @@ struct Turn {
     const Stall& stall = no_stall;  ///< The latest stall of the event loop.
 };
 
-/// Refuses a call of an operator.
+/// Rejects an admin call or a request.
 inline void refuse(const Turn& turn, Ticket ticket, Error error) {
     Failure failure;
-    failure.retry_safe = error.code != Code::timed_out;  // after a time-out a change may have been made
+    failure.retry_safe = error.code != Code::timed_out;  // A change that timed out may have been made.
     failure.error = std::move(error);
     turn.effects.refuse(ticket, failure);
 }
 
-/// "Not at all": later than every moment a node will see.
+/// A time later than any that a node will see, for timers that are not set.
 inline constexpr Instant never{INT64_MAX};
 
 }  // namespace ashlar::port

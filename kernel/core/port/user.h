@@ -1,4 +1,5 @@
-// Who asks: the name in a certificate. The host has judged the certificate; the node decides what its holder may do.
+// The client that makes a request, as its certificate identifies it. The host has verified the certificate, and the
+// node checks the permissions.
 #pragma once
 
 #include <cstdint>
@@ -10,31 +11,31 @@
 namespace ashlar::port {
 
 struct User {
-    kit::CertificateId certificate{};  ///< without a name: nobody's, as without TLS
-    std::string address{};             ///< from where, for people
-    bool is_node = false;              ///< the certificate is a node's, which may do everything
-    WallTime expires{0};               ///< when the first certificate of its chain does; 0: never
+    kit::CertificateId certificate{};  ///< Its name is empty for an anonymous client, as without TLS.
+    std::string address{};             ///< The client's address, for messages and the audit log.
+    bool is_node = false;              ///< The certificate belongs to a node, and so has all permissions.
+    WallTime expires{0};               ///< The earliest expiry in the certificate chain, or 0 for none.
     std::string library{};             ///< What the client called itself in `hello`.
 
     const std::string& name() const { return certificate.name; }
 
-    // What access::Guard has worked out, so that a request takes one look.
+    // access::Guard caches the user's permissions here, so that checking a request takes one array lookup.
     mutable std::uint64_t known_in = 0;
     mutable const kit::Rights* by_table = nullptr;
     /// The number that request::ClientNames has given this client. Reset it to 0 after changing a name above.
     mutable std::uint32_t client_number = 0;
 };
 
-/// The node itself, or whoever has its key.
+/// Returns the user that stands for the node itself, or for a client with a node's certificate.
 inline User node_user() {
     return User{{}, {}, true};
 }
 
-/// What a call needs.
+/// The permission that a call requires.
 struct Need {
     kit::Rights rights;
-    std::string what;     ///< that it does, to follow "may not": "drop table 'carts'"
-    std::string table{};  ///< with the rights to read and write
+    std::string what;     ///< Describes the call so that it can follow "may not", as in "drop table 'carts'".
+    std::string table{};  ///< The table, if the permission is to read or write.
 };
 
 }  // namespace ashlar::port

@@ -22,7 +22,7 @@ void HotKeySearch::name(View key, bool goes_on) {
 }
 
 void HotKeySearch::look(const EntryKey& key, const Separators& separators) {
-    // The generator of Knuth's MMIX.
+    // These are the constants of Knuth's MMIX generator.
     mixed_ = mixed_ * 6364136223846793005u + 1442695040888963407u;
     until_ = 1 + static_cast<std::uint32_t>((mixed_ >> 33) % (2 * stride_ - 1));
     const auto grouped = separators.find(key.table);
@@ -35,7 +35,7 @@ void HotKeySearch::look(const EntryKey& key, const Separators& separators) {
         candidate_.table = key.table;
         name(key.key, false);
     }
-    // A list of the group, or another one of its keys.
+    // After a listing of the group or a request for a second key in it, the whole group is reported as hot.
     if (separator && hash == hash_ && (key.key == group_of(key.key, separator) || key.key != candidate_.key))
         name(Bytes(placing) + *separator, true);
     if (hash == hash_)

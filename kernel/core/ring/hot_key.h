@@ -1,8 +1,8 @@
-// Finds the key that most requests to a partition are for, if there is one.
+// Finds the key that gets more than half of the requests to a partition, if there is one.
 //
-// It looks at some of the requests only, at uneven distances, since clients may ask for the same keys in turn. The
-// first ones elect a candidate by the majority vote of Boyer and Moore, the others count how many are for it. So one
-// key is kept, however many there are. The keys of a group count as one, since no plan can part them. Loop only.
+// Requests are sampled at irregular intervals, because clients may cycle through the same keys. The first samples elect
+// a candidate by the Boyer-Moore majority vote, and the rest measure its share, so only one key is ever stored. The
+// keys of a group count as one key, because no plan can separate them. Event loop only.
 #pragma once
 
 #include <map>
@@ -14,21 +14,21 @@
 
 namespace ashlar::ring {
 
-/// So much of a key is kept and told to others.
+/// A hot key is truncated to this length for gossip.
 inline constexpr std::size_t hot_key_bytes = 128;
 
-/// Of the tables that have groups.
+/// The separator of each table that has key groups.
 using Separators = std::map<TableId, char>;
 
 class HotKeySearch {
 public:
-    /// Begins anew; on average one of `stride` requests is looked at.
+    /// Starts a new search, which samples one in `stride` requests on average.
     void begin(std::uint32_t stride);
     void see(const EntryKey& key, const Separators& separators) {
         if (left_ > 0 && --until_ == 0) look(key, separators);
     }
     bool ended() const { return left_ == 0; }
-    /// Once ended: the key that had more than half of the requests. Only table, key and share are known here.
+    /// After the search has ended, returns the key with more than half of the samples. Its `load_milli` is not set.
     std::optional<wire::HotKey> found() const;
 
 private:
@@ -36,11 +36,11 @@ private:
     void name(View key, bool goes_on);
 
     std::uint32_t stride_ = 1;
-    std::uint32_t until_ = 1;  ///< so many requests, and the last of them is looked at
-    std::uint64_t mixed_ = 0;  ///< makes the distances uneven
-    std::uint32_t left_ = 0;   ///< requests still to look at
-    std::uint32_t votes_ = 0;  ///< of the candidate more than against it; later: how many requests were for it
-    std::uint64_t hash_ = 0;   ///< of the candidate
+    std::uint32_t until_ = 1;  ///< The number of requests until the next sample.
+    std::uint64_t mixed_ = 0;  ///< The state of the generator for the sampling intervals.
+    std::uint32_t left_ = 0;   ///< The number of samples still to take.
+    std::uint32_t votes_ = 0;  ///< The candidate's lead during the vote, and afterwards its number of samples.
+    std::uint64_t hash_ = 0;   ///< The hash of the candidate.
     wire::HotKey candidate_;
 };
 

@@ -1,5 +1,5 @@
-// Groups of keys: in a table with `group-by`, what stands before the first separator places a key. So all keys of a
-// group have one token, and lie side by side on the same owners, in the order of their bytes. Pure.
+// Key groups. In a table with `group-by`, the part of a key before the first separator is its partition key. All keys
+// of a group therefore have one token, and are stored contiguously and in byte order on the same replicas.
 #pragma once
 
 #include <optional>
@@ -9,21 +9,21 @@
 
 namespace ashlar::ring {
 
-/// Nothing: the table has no groups.
+/// Unset if the table has no key groups.
 using Separator = std::optional<char>;
 
-/// Of the setting: one byte as it is, or as 0x and two hex digits. Nothing for any other text.
+/// Parses the setting `group-by`, which is one byte, or 0x and two hex digits. Any other text yields no separator.
 Separator separator_of(View group_by);
-/// The one way to write it, which tables keep.
+/// Returns the canonical text of a separator, which is what table settings store.
 std::string text_of(char separator);
 
-/// The group of a key or a prefix, with its separator. Empty: it has none, or begins with it.
+/// Returns the group of a key or prefix with its separator, or nothing if the separator is absent or comes first.
 inline View group_of(View key, Separator separator) {
     const std::size_t at = separator ? key.find(*separator) : View::npos;
     return at == View::npos || at == 0 ? View() : key.substr(0, at + 1);
 }
 
-/// What of a key places it. So `ann` lies with `ann/cart`.
+/// Returns the part of a key that determines its token. For example, `ann` is stored together with `ann/cart`.
 inline View placing_part(View key, Separator separator) {
     const View group = group_of(key, separator);
     return group.empty() ? key : group.substr(0, group.size() - 1);

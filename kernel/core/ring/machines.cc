@@ -25,7 +25,7 @@ void ReplicaPlacer::place(Token token, const Replication& replication, Walk& wal
 void ReplicaPlacer::separate_machines(Walk& walk) {
     struct Listed {
         std::size_t place, member;
-        std::uint32_t turn;  ///< how many nodes of the same machine precede it
+        std::uint32_t turn;  ///< The number of nodes of the same machine that precede this one.
     };
     std::vector<std::vector<Listed>> datacentres(sites_.datacentres);
     for (std::size_t place = 0; place < walk.nodes.size(); ++place) {
@@ -61,7 +61,7 @@ void ReplicaPlacer::limit_fallback_nodes(Walk& walk) const {
 
 MachinesAsRacks::MachinesAsRacks(const PlanRequest& asked) : request_(asked) {
     if (!port::has_machines(asked.members)) return;
-    std::map<View, std::set<View>> racks;  // by data centre
+    std::map<View, std::set<View>> racks;  // By data centre.
     std::set<View> with_machines;
     for (const Member& member : asked.members) {
         if (member.capacity > 0) racks[member.datacentre].insert(member.rack);
@@ -72,7 +72,7 @@ MachinesAsRacks::MachinesAsRacks(const PlanRequest& asked) : request_(asked) {
             const auto there = racks.find(member.datacentre);
             if (there == racks.end() || there->second.size() > 1 || !with_machines.contains(member.datacentre))
                 continue;
-            // Without its machine, so that what is measured of such a ring shows how the claims alone would do.
+            // The machine is cleared, so that a measurement shows how well the claims alone separate the replicas.
             const std::uint32_t machine = std::exchange(member.machine, 0);
             member.rack = machine != 0 ? kit::text("machine ", machine) : kit::text("node ", member.node.value);
         }

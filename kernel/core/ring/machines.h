@@ -1,6 +1,6 @@
-// Keeps the replicas of a key on different machines, whatever the plugins know of them (decision 84).
+// Keeps the replicas of a key on different machines, even if the plugins know nothing of machines (decision 84).
 //
-// Rings without machines keep the order that the replicator chose. Pure, any thread.
+// Rings without machines keep the order that the replicator chose. Any thread may use this.
 #pragma once
 
 #include <vector>
@@ -17,9 +17,9 @@ class ReplicaPlacer {
 public:
     ReplicaPlacer(const Replicator& replicator, const Ring& ring);
 
-    /// Each data centre keeps the places that the replicator gave it. They go to the first node met of each machine,
-    /// then to the second of each, and so on, so that nodes share a machine only where no other is left. The list is
-    /// then cut to kit::fallback_nodes fallback nodes in each data centre.
+    /// Builds the preference list of a token. Each data centre keeps the positions that the replicator gave it, and
+    /// fills them with the first node of each machine, then the second of each, and so on. Replicas thus share a
+    /// machine only if no other is left. The list is then cut to kit::fallback_nodes fallback nodes per data centre.
     void place(Token token, const Replication& replication, Walk& walk);
 
 private:
@@ -30,7 +30,7 @@ private:
     const Ring& ring_;
     kit::MemberIndex index_;
     kit::MemberSites sites_;
-    std::vector<std::uint32_t> met_;  ///< by machine; all 0 between calls
+    std::vector<std::uint32_t> met_;  ///< A counter for each machine. All are 0 between calls.
 };
 
 /// Makes a single preference list. Use PreferenceLists for all partitions of a ring.
@@ -39,8 +39,8 @@ inline void place_replicas(const Replicator& replicator, const Ring& ring, Token
     ReplicaPlacer(replicator, ring).place(token, replication, walk);
 }
 
-/// A request as the partitioner gets it. Where all of a data centre is one rack, its machines count as
-/// racks: then neighbours on the ring seldom share one, and place_replicas() has little to shift out of balance.
+/// Rewrites a plan request for the partitioner. If a data centre is a single rack, its machines are presented as racks.
+/// Neighbours on the ring then rarely share a machine, so place_replicas() disturbs the balance very little.
 class MachinesAsRacks {
 public:
     explicit MachinesAsRacks(const PlanRequest& asked);

@@ -9,14 +9,14 @@ namespace {
 
 constexpr Duration half_life = seconds(60);
 constexpr Duration looks = seconds(2);
-/// A partition is hot if it has this part of a node's requests, and so many a second.
+/// A partition is hot if it gets at least 1/hot_part of a node's requests, and at least hot_least per second.
 constexpr std::uint64_t hot_part = 4;
 constexpr std::uint64_t hot_least = 20;
-/// While more than so many come each second, only some of them are looked at.
+/// Above this many requests per second, the search samples only some of them.
 constexpr std::uint64_t looked_at = 100;
 constexpr std::uint64_t stride_max = 64;
 
-/// By how many bits to shift a token for its partition; 0: they are not 2, 4, 8 or more equal ones.
+/// Returns the shift that maps a token to its partition, or 0 unless the partitions are equal and a power of two.
 unsigned shift_of(const std::vector<wire::PartitionLoad>& loads) {
     if (loads.size() < 2 || !std::has_single_bit(loads.size())) return 0;
     const auto shift = static_cast<unsigned>(64 - std::countr_zero(loads.size()));
@@ -29,7 +29,7 @@ unsigned shift_of(const std::vector<wire::PartitionLoad>& loads) {
 
 std::vector<CommonPart> common_parts(const std::vector<Token>& from, const std::vector<Token>& to) {
     std::vector<CommonPart> out;
-    std::size_t first = 0;  ///< of those that the present `from` is cut into
+    std::size_t first = 0;  ///< The index in `out` of the first piece of from[i].
     for (std::size_t i = 0, k = 0; i < from.size() && k < to.size();) {
         out.push_back({i, k, 1});
         const bool to_ends = k + 1 < to.size() && (i + 1 == from.size() || to[k + 1] <= from[i + 1]);
@@ -81,7 +81,7 @@ void PartitionLoads::follow(std::shared_ptr<const Ring> ring) {
 }
 
 std::size_t PartitionLoads::search(Token token) const {
-    // Without a branch that depends on the token: a quarter less instructions than std::upper_bound.
+    // This branch-free search takes a quarter fewer instructions than std::upper_bound.
     std::size_t at = 0;
     for (std::size_t left = loads_.size(); left > 1;) {
         const std::size_t half = left / 2;

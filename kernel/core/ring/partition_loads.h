@@ -1,8 +1,8 @@
-// How many requests this node serves as a replica, for each partition of the wanted ring.
+// Counts the requests that this node serves as a replica, for each partition of the wanted ring.
 //
-// Counting is an addition. The counts are halved every minute, and so is the time that they stand for: what they say of
-// a minute is right at any moment. A partition that the next ring cuts differently takes its counts along. Where one
-// partition has a quarter of all requests or more, the hottest key in it is looked for. Loop only.
+// Every minute the counts are halved, and so is the period that they represent, so their ratio is always a valid rate.
+// If a new ring has other boundaries, the counts are divided among the new partitions. If one partition gets at least a
+// quarter of all requests, it is searched for a hot key. Event loop only.
 #pragma once
 
 #include <memory>
@@ -14,11 +14,11 @@
 
 namespace ashlar::ring {
 
-/// Of the partitions `from` and `to`, given by their first tokens: which have tokens in common.
+/// An overlap between a partition of one ring and a partition of another, given by their indices.
 struct CommonPart {
     std::size_t from = 0;
     std::size_t to = 0;
-    std::uint32_t parts = 1;  ///< into so many is `from` cut; which of them has most of it nobody knows
+    std::uint32_t parts = 1;  ///< The number of pieces into which `from` is split. They are assumed to be equal.
 };
 std::vector<CommonPart> common_parts(const std::vector<Token>& from, const std::vector<Token>& to);
 
@@ -40,17 +40,17 @@ public:
         load.written_bytes += bytes;
     }
 
-    /// Whether hot_key() was looked at.
+    /// Returns true if hot_key() may have changed.
     bool pump(Instant now);
     Instant due() const { return look_at_; }
 
     /// Returns one element for each partition.
     std::vector<wire::PartitionLoad> loads() const { return loads_.empty() ? no_loads() : loads_; }
-    /// So much time the counts stand for.
+    /// Returns the period that the counts represent.
     Duration counted(Instant now) const { return before_ + (now - since_); }
-    /// All requests since the start.
+    /// Returns the number of requests since the start.
     std::uint64_t served() const { return served_; }
-    /// Without a table: there is none.
+    /// The result's table is 0 if there is no hot key.
     const wire::HotKey& hot_key() const { return hot_key_; }
 
 private:
@@ -69,14 +69,14 @@ private:
 
     static constexpr std::size_t nothing = ~std::size_t{0};
 
-    std::shared_ptr<const Ring> ring_;        ///< nullptr before the first ring, when all tokens count as one partition
-    std::vector<wire::PartitionLoad> loads_;  ///< empty until the first request
-    unsigned shift_ = 0;  ///< equal partitions: a token's is found by its first bits; 0: by a search
-    Duration before_{0};  ///< the counts stand for so much time before `since_`
+    std::shared_ptr<const Ring> ring_;  ///< Before the first ring it is nullptr, and all tokens count as one partition.
+    std::vector<wire::PartitionLoad> loads_;  ///< Empty until the first request.
+    unsigned shift_ = 0;  ///< With equal partitions, token >> shift_ is the partition. If 0, a search is needed.
+    Duration before_{0};  ///< The period before `since_` that the counts represent.
     Instant since_{0};
     Instant look_at_{0};
     std::uint64_t served_ = 0;
-    std::size_t watched_ = nothing;  ///< the partition in which a key is looked for
+    std::size_t watched_ = nothing;  ///< The partition that is being searched for a hot key.
     HotKeySearch search_;
     Separators separators_;
     wire::HotKey hot_key_;

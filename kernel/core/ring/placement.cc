@@ -116,7 +116,7 @@ std::vector<NodeId> Placement::holders(Token token, bool with_next) {
             for (const NodeId owner : owners_in(layout, token)) add_once(out, owner);
     }
     std::erase_if(out, [&move](NodeId node) { return std::ranges::binary_search(move.dead, node); });
-    // What others keep for owners that are given up has to go somewhere, also while the move is paused.
+    // If all current replicas were force-removed, their hints go to the next replicas, even while the move is paused.
     return out.empty() && !with_next ? holders(token, true) : out;
 }
 
@@ -147,7 +147,7 @@ const TokenRange& Placement::run(Token token) {
     return runs_[at];
 }
 
-/// In whatever order.
+/// Whether two partitions have the same replicas, in any order.
 bool Placement::same_owners(std::size_t a, std::size_t b) {
     const Token first = ring().claims[a].first;
     const Token second = ring().claims[b].first;
@@ -160,7 +160,7 @@ bool Placement::same_owners(std::size_t a, std::size_t b) {
         return one.owners == other.owners &&
                std::is_permutation(one.nodes.begin(), one.nodes.begin() + one.owners, other.nodes.begin());
     };
-    // While partitions move, the same nodes may write two of them, and others be read.
+    // During rebalancing, two partitions can have the same writers but different readers.
     return same(walk(first), walk(second)) && same(writers(first), writers(second));
 }
 
@@ -190,8 +190,7 @@ Result<std::shared_ptr<const Needs>> Placement::write_needs(const Consistency& c
     if (const auto at = known.find(key); at != known.end()) return at->second;
     auto present = needs_in(span.layout, consistency);
     auto wanted = needs_in(topology_->next_layout(span), consistency);
-    // A level that only one of the rings can serve, since the other has no owners in this data centre, say, counts
-    // there.
+    // If only one ring can serve the level, for example because the other has no local replicas, only that ring counts.
     if (!wanted) return present;
     auto both = present ? std::make_shared<Needs>(**present) : std::make_shared<Needs>();
     both->wanted_from = both->groups.size();

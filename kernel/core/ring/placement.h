@@ -1,11 +1,11 @@
-// Where a table's keys live: who is asked to read and to write a token, what neighbours have the same owners, and the
-// needs per level. A placement belongs to one topology, and is cheap to make because it shares the preference lists
-// of each ring (preference_lists.h).
+// The placement of a table's keys: which nodes serve the reads and writes of a token, which neighbouring partitions
+// have the same replicas, and what each consistency level requires. A placement belongs to one topology, and is cheap
+// to create because it shares each ring's preference lists (preference_lists.h).
 //
-// While a partition moves (port/ring_move.h) its former and its next owners both store writes. An answer then counts
-// for the groups of one ring, of the other, or of both: its `sides`.
+// While a partition moves (port/ring_move.h), both its former and its next replicas store writes. A response then
+// counts towards the quorum of one ring or of both, which are called its `sides`.
 //
-// Paper: DeCandia et al., Dynamo, SOSP 2007, 4.3 (preference list). Loop only.
+// Preference lists follow DeCandia et al., "Dynamo", SOSP 2007, section 4.3. Event loop only.
 #pragma once
 
 #include <cstddef>
@@ -21,21 +21,21 @@
 
 namespace ashlar::ring {
 
-/// Bits: the rings in which a node owns a token.
+/// A bit set of the rings in which a node is a replica of a token.
 using Sides = std::uint8_t;
 inline constexpr Sides present_side = 1;
-inline constexpr Sides wanted_side = 2;  ///< of a partition that moves
+inline constexpr Sides wanted_side = 2;  ///< The ring to which a partition is moving.
 inline constexpr Sides both_sides = present_side | wanted_side;
 
-/// What a level asks of one table's owners. Shared with the requests that count by it.
+/// The responses that a consistency level requires from a table's replicas. Requests share this object.
 struct Needs {
     std::vector<Need> groups;
-    std::uint32_t needed = 0;                   ///< answers in all; of a partition that moves: of the larger side
-    std::size_t wanted_from = ~std::size_t{0};  ///< groups from this index on are of the wanted ring
+    std::uint32_t needed = 0;  ///< The total number of responses. While a partition moves, that of the larger side.
+    std::size_t wanted_from = ~std::size_t{0};  ///< The groups from this index on belong to the wanted side.
     Sides side(std::size_t group) const { return group < wanted_from ? present_side : wanted_side; }
 };
 
-/// Where the coordinator stands.
+/// The identity and data centre of the coordinating node.
 struct Seat {
     NodeId self;
     std::string datacentre;
@@ -43,59 +43,60 @@ struct Seat {
 
 class Placement {
 public:
-    /// Nothing moves.
+    /// Creates the placement for a ring without any rebalancing.
     Placement(std::shared_ptr<const Ring> ring, const Replicator& replicator, Replication replication, Seat seat);
     Placement(const Placement&) = delete;
     Placement& operator=(const Placement&) = delete;
-    /// `replications`: of the table in each layout.
+    /// `replications` has the table's replication for each layout of the topology.
     Placement(std::shared_ptr<const Topology> topology, const Replicators& replicators,
               std::vector<Replication> replications, Seat seat);
 
-    /// The preference list of a token for reads; valid as long as this placement, as are the others.
+    /// Returns a token's preference list for reads. All returned lists are valid for as long as this placement.
     const Walk& walk(Token token);
     /// Returns the owners in walk(), without keeping the whole list.
     std::span<const NodeId> owners(Token token);
-    /// Returns the partitions of ring() that a node owns in any layout, in ascending order. They include all that it
-    /// holds or will hold.
+    /// Returns the partitions of ring() of which a node is a replica in any layout, in ascending order. They include
+    /// all that it holds or will hold.
     std::vector<std::uint32_t> partitions_of(NodeId node) const;
     const std::shared_ptr<const PreferenceLists>& lists(std::size_t layout) const { return layouts_[layout].lists; }
-    /// As walk(), for writes: while a partition moves, its owners in both rings, then the stand-ins.
+    /// Returns the preference list for writes. While a partition moves, it begins with the replicas of both rings.
     const Walk& writers(Token token);
-    /// In which rings a node of writers() is an owner.
+    /// Returns the rings in which a node from writers() is a replica.
     Sides sides(Token token, NodeId owner);
-    /// Who owns the token or will: these compare what they hold. `with_next`: also while the move is paused.
+    /// Returns the current and next replicas of a token, which are those that anti-entropy compares. While rebalancing
+    /// is paused, next replicas that take no writes yet are included only if `with_next` is set.
     std::vector<NodeId> holders(Token token, bool with_next = false);
-    /// Whether anybody who owns the token in this layout was not given up for dead.
+    /// Whether the token has a replica in this layout that has not been force-removed.
     bool has_living_owner(std::size_t layout, Token token);
-    /// Whether the wanted ring gives the token to other owners than it has.
+    /// Whether the wanted ring gives the token different replicas than it has now.
     bool moves(Token token);
-    /// All tokens around this one that the same nodes own: what one question to them can cover.
+    /// Returns the widest range around this token that has the same replicas, and that one request can therefore cover.
     const TokenRange& run(Token token);
-    /// What a level asks of those that are read. Fails as Replicator::needs does.
+    /// Returns the responses that a read at this level requires. Fails as Replicator::needs does.
     Result<std::shared_ptr<const Needs>> needs(const Consistency& consistency, Token token = 0);
-    /// What it asks of those that write.
+    /// Returns the responses that a write at this level requires.
     Result<std::shared_ptr<const Needs>> write_needs(const Consistency& consistency, Token token);
     Epoch term(const TokenRange& tokens) const { return topology_->term(tokens); }
-    /// The ring that is read now (Topology::ring).
+    /// Returns the ring that currently serves reads (Topology::ring).
     const Ring& ring() const { return *topology_->ring(); }
-    /// The data centre of a member; empty for a stranger.
+    /// Returns the data centre of a member, or an empty string for any other node.
     View datacentre_of(NodeId node) const;
 
 private:
     using LevelKey = std::pair<Level, std::uint32_t>;
     using NeedsByLevel = std::map<LevelKey, std::shared_ptr<const Needs>>;
-    /// One ring with the table's replication in it.
+    /// One ring, with the table's preference lists in that ring.
     struct Layout {
         std::shared_ptr<const Ring> ring;
         const Replicator* replicator;
         std::shared_ptr<const PreferenceLists> lists;
         /// The lists that requests have used, by PreferenceLists::number. Empty until the first request.
         std::vector<std::unique_ptr<const Walk>> walks;
-        /// Only what the replicator granted is kept, so the owners bound its size.
+        /// Only levels that the replicator accepts are cached, so the replication factor bounds the size.
         NeedsByLevel needs;
-        // A request asks for the same token several times in a row.
+        // The last token is cached, because a request looks up the same token several times in a row.
         Token latest = 0;
-        std::optional<std::size_t> partition = {};  ///< of `latest`; none: nobody has asked
+        std::optional<std::size_t> partition = {};  ///< The partition of `latest`, once there is one.
         std::size_t partition_of(Token token);
     };
     const Walk& walk_in(std::size_t layout, Token token);
@@ -107,9 +108,9 @@ private:
     std::shared_ptr<const Topology> topology_;
     Seat seat_;
     std::vector<Layout> layouts_;
-    std::vector<TokenRange> runs_;  ///< by partition; one that ends before it begins is not worked out yet
-    std::map<Token, Walk> joint_;   ///< writers() of partitions that move, by first token
-    /// write_needs() of those, by the layout they live by and the next one.
+    std::vector<TokenRange> runs_;  ///< The cached run() of each partition. An inverted range is not computed yet.
+    std::map<Token, Walk> joint_;   ///< The cached writers() of moving partitions, by first token.
+    /// The cached write_needs() of moving partitions, by their current and next layout.
     std::map<std::pair<std::size_t, std::size_t>, NeedsByLevel> joint_needs_;
 };
 

@@ -48,7 +48,7 @@ void PreferenceLists::compute(const Replicator& replicator) {
         if (at == nodes_.size()) nodes_.push_back(node);
         return at;
     };
-    // In a small cluster many partitions have the same list. Stored once, it stays in the processor's cache.
+    // In a small cluster many partitions have the same list. Storing it only once keeps it in the CPU cache.
     constexpr std::uint32_t unused = ~std::uint32_t{0};
     std::vector<std::uint32_t> by_hash(std::bit_ceil(ring_->claims.size() * 2 + 1), unused);
     ReplicaPlacer placer(replicator, *ring_);
@@ -63,7 +63,7 @@ void PreferenceLists::compute(const Replicator& replicator) {
         for (const NodeId node : std::span(walk.nodes).subspan(replicas.size()))
             if (const std::size_t at = index_of(node); at <= std::numeric_limits<std::uint16_t>::max())
                 fallbacks.push_back(static_cast<std::uint16_t>(at));
-        // The table holds the first partition that has each list.
+        // The hash table holds the first partition that has each list.
         const auto has_this_list = [&](std::uint32_t earlier) {
             return std::ranges::equal(owners(earlier), replicas) &&
                    std::ranges::equal(fallbacks_of(list_of_[earlier]), fallbacks);

@@ -52,11 +52,11 @@ private:
 
     std::shared_ptr<const Ring> ring_;
     Replication replication_;
-    std::vector<std::uint32_t> list_of_;  ///< by partition
-    std::vector<Begin> begins_;           ///< by list, and one more for the end of the last list
+    std::vector<std::uint32_t> list_of_;  ///< The number of each partition's list.
+    std::vector<Begin> begins_;           ///< One for each list, and one more for the end of the last list.
     std::vector<NodeId> owners_;
-    std::vector<std::uint16_t> fallbacks_;  ///< indices into `nodes_`
-    std::vector<NodeId> nodes_;             ///< the members, then any other nodes that the replicator listed
+    std::vector<std::uint16_t> fallbacks_;  ///< Indices into `nodes_`.
+    std::vector<NodeId> nodes_;             ///< The members, followed by any other nodes that the replicator listed.
     std::map<NodeId, std::vector<std::uint32_t>> owned_;
     bool has_distinct_owners_ = true;
 };

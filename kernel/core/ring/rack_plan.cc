@@ -11,10 +11,10 @@
 namespace ashlar::ring {
 namespace {
 
-using Rack = std::pair<View, View>;  ///< data centre and rack
+using Rack = std::pair<View, View>;  ///< A data centre and a rack in it.
 
 constexpr std::uint64_t whole_ppm = 1'000'000;
-/// Racks in turn do not divide a power of two: at the end of the circle some walks are crowded anyway.
+/// This much crowding is tolerated, because a number of racks rarely divides the number of partitions evenly.
 constexpr std::uint32_t crowded_least = 10'000;
 constexpr std::uint64_t weight_one = 1u << 20;
 
@@ -44,10 +44,10 @@ struct Racks {
         }
     }
 };
-using Shares = std::map<Rack, std::uint64_t>;  ///< what each rack owns, in parts of weight_one
+using Shares = std::map<Rack, std::uint64_t>;  ///< The share of each rack, as a fraction of weight_one.
 
-/// By capacity, but within the bounds: who is beyond gets the bound, and the others share the rest, which may take more
-/// of them there.
+/// Divides the ring by capacity. A rack beyond the bound of 1/replicas gets the bound and the others share the rest,
+/// which is repeated until no further rack is beyond it.
 Shares bounded_shares(const Racks& racks, std::uint32_t replicas) {
     const std::uint64_t bound = weight_one / replicas;
     const bool many = racks.capacity.size() >= replicas, few = racks.capacity.size() <= replicas;
@@ -76,7 +76,7 @@ Shares equal_shares(const Racks& racks) {
     return out;
 }
 
-/// Members with capacities that make each rack own its share; nothing if one would get more than twice its own.
+/// Returns members whose capacities give each rack its share, or none if a share would be over twice the fair one.
 std::vector<Member> weighed(std::span<const Member> members, const Racks& racks, const Shares& shares) {
     for (const auto& [rack, share] : shares)
         if (share * racks.all > 2 * weight_one * racks.capacity.at(rack) + racks.all) return {};
@@ -86,7 +86,7 @@ std::vector<Member> weighed(std::span<const Member> members, const Racks& racks,
     };
     std::uint64_t most = 1;
     for (const Member& member : members) most = std::max(most, weight_of(member));
-    // Small numbers, of which the usual parts are whole: halves, thirds, quarters, fifths.
+    // Capacities are scaled to this small number, which is divisible by 2, 3, 4 and 5.
     constexpr std::uint64_t largest = 120;
     std::vector<Member> out(members.begin(), members.end());
     for (Member& member : out)
@@ -96,7 +96,7 @@ std::vector<Member> weighed(std::span<const Member> members, const Racks& racks,
     return out;
 }
 
-/// The ring as if its members had as much capacity as they own: then nothing but racks makes a partitioner move claims.
+/// Sets each member's capacity to its number of claims, so that a partitioner moves claims only because of racks.
 Ring as_owned(const Ring& ring) {
     std::map<NodeId, std::uint32_t> owned;
     for (const Claim& claim : ring.claims) ++owned[claim.owner];
@@ -126,7 +126,7 @@ std::uint32_t crowded_ppm(const PreferenceLists& lists, const Ring* before) {
     std::uint64_t crowded = 0;
     for (std::size_t at = 0; at < ring.claims.size(); ++at) {
         const TokenRange tokens = ring.range_of(at);
-        std::map<View, std::pair<std::size_t, std::set<View>>> used;  // owners and racks, by data centre
+        std::map<View, std::pair<std::size_t, std::set<View>>> used;  // Replicas and racks, by data centre.
         for (const NodeId node : lists.owners(at)) {
             const Member* owner = ring.member(node);
             auto& [owners, there] = used[owner->datacentre];
@@ -144,7 +144,7 @@ std::uint32_t crowded_ppm(const PreferenceLists& lists, const Ring* before) {
 
 namespace {
 
-/// Members as given: a module of an earlier release does not copy their machines.
+/// Restores the requested members, because a plugin built for an earlier release does not copy their machines.
 Result<Ring> plan_claims(const Partitioner& partitioner, const PlanRequest& request) {
     Result<Ring> out = partitioner.plan(request);
     if (out) out->members.assign(request.members.begin(), request.members.end());

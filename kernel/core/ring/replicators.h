@@ -1,5 +1,5 @@
-// The replicators that this node has loaded. The agreed state names the one that counts for a ring, once a plan has
-// changed it. Until then it is the one that the node was set up with. Any thread, except for cache().
+// The replicators that this node has loaded. Once a plan has changed the replicator, the cluster metadata names the one
+// for each ring. Until then, the node uses the one that it was set up with. Any thread may use this, except cache().
 #pragma once
 
 #include <map>
@@ -18,41 +18,41 @@ namespace ashlar::ring {
 struct LoadedReplicator {
     const Replicator* replicator = nullptr;
     std::string version;
-    std::string settings;  ///< as wire::RosterEntry::settings; nodes must not differ in them
+    std::string settings;  ///< As in wire::RosterEntry::settings. They must be equal on all nodes.
 };
 
 class Replicators {
 public:
-    using Loaded = std::map<std::string, LoadedReplicator>;  ///< by plugin name
+    using Loaded = std::map<std::string, LoadedReplicator>;  ///< By plugin name.
 
-    /// The only one, whatever it is called.
+    /// Wraps a single replicator whose name is unknown.
     Replicators(const Replicator& only) : usual_(&only) {}  // NOLINT(google-explicit-constructor)
-    /// `usual` must be among them.
+    /// `usual` names the default replicator, which must be in `loaded`.
     Replicators(const std::string& usual, Loaded loaded)
         : usual_(loaded.at(usual).replicator), usual_name_(usual), loaded_(std::move(loaded)) {}
 
-    /// As the agreed state names it. nullptr: it is not loaded.
+    /// Finds a replicator by its name in the cluster metadata. Returns nullptr if it is not loaded.
     const Replicator* find(const std::string& name) const {
         if (name.empty()) return usual_;
         const auto found = loaded_.find(name);
         return found == loaded_.end() ? nullptr : found->second.replicator;
     }
-    /// The same of one that is known to be loaded: no state is served that names another one.
+    /// Returns a replicator that must be loaded. A node never serves metadata that names one it lacks.
     const Replicator& of(const std::string& name) const {
         return kit::existing(find(name), "the ring's replicator is loaded");
     }
-    /// The plugin's name where the agreed state has this; empty: nobody has told it.
+    /// Resolves a name from the cluster metadata, where an empty name means the default replicator.
     const std::string& name_of(const std::string& agreed) const { return agreed.empty() ? usual_name_ : agreed; }
     const Loaded& loaded() const { return loaded_; }
-    /// Holds what was computed with these replicators. Copies share it. Loop only.
+    /// Holds what was computed with these replicators. Copies share it. Event loop only.
     RingCache& cache() const { return *cache_; }
     void share_cache(std::shared_ptr<RingCache> cache) { cache_ = std::move(cache); }
-    /// Returns the preference lists of a ring from the cache, or computes them at once. Loop only.
+    /// Returns the preference lists of a ring from the cache, or computes them at once. Event loop only.
     std::shared_ptr<const PreferenceLists> lists(const std::string& name, const std::shared_ptr<const Ring>& ring,
                                                  const Replication& replication) const {
         return cache_->lists(name_of(name), of(name), ring, replication);
     }
-    /// All that are loaded, each with what nodes must have in common of it: "NAME VERSION SETTINGS".
+    /// Describes each loaded replicator as "NAME VERSION SETTINGS", so that nodes can compare them.
     std::vector<std::string> described() const;
 
 private:
@@ -62,7 +62,7 @@ private:
     std::shared_ptr<RingCache> cache_ = std::make_shared<RingCache>();
 };
 
-/// Whether nodes that describe a replicator so place keys alike: in the format of its version, and its settings.
+/// Whether two results of described() place keys alike, which requires the same name, major version and settings.
 bool agree(std::string_view ours, std::string_view theirs);
 
 }  // namespace ashlar::ring

@@ -39,7 +39,7 @@ std::shared_ptr<const Topology> RingCache::topology(const Ring& wanted, const po
     return out;
 }
 
-/// Prefers lists that are ready.
+/// If several entries match, one whose lists are ready is preferred.
 RingCache::Reserved RingCache::find(const std::string& name, const Ring& ring, const Replication& replication) {
     std::erase_if(lists_, [](const Entry& entry) { return entry.lists.expired(); });
     Reserved out;

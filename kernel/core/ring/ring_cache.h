@@ -1,7 +1,7 @@
 // Finds the topologies and preference lists that are in use, so that each is computed only once.
 //
 // Entries are identified by their contents, and the cache keeps none of them alive. Several nodes that run in one
-// thread may share a cache, provided that their replicators of the same name place keys alike. Loop only.
+// thread may share a cache, provided that their replicators of the same name place keys alike. Event loop only.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ namespace ashlar::ring {
 
 class RingCache {
 public:
-    /// Returns the topology of a ring at rest, with `epoch` in place of the ring's own.
+    /// Returns the topology of a ring without rebalancing, with `epoch` in place of the ring's own.
     std::shared_ptr<const Topology> topology(const Ring& ring, Epoch epoch, const std::string& replicator);
     /// Returns the topology of a rebalancing. `members` is called only if it has to be constructed.
     std::shared_ptr<const Topology> topology(const Ring& wanted, const port::RingMove& move,
@@ -32,8 +32,8 @@ public:
         std::shared_ptr<PreferenceLists> lists;
         bool is_ready = false;
     };
-    /// Returns the lists without computing them. If they are not ready, the caller has them computed on the one thread
-    /// that does so, and then calls mark_ready().
+    /// Returns the lists without computing them. If they are not ready, the caller must compute them on WorkQueue::plan
+    /// and then call mark_ready().
     Reserved reserve(const std::string& name, const std::shared_ptr<const Ring>& ring, const Replication& replication);
     void mark_ready(const PreferenceLists& lists);
 

@@ -11,7 +11,7 @@
 namespace ashlar::ring {
 namespace {
 
-/// The partitions as all layouts and spans cut them.
+/// Returns the union of the partition boundaries of all layouts and spans.
 std::vector<Token> cuts_of(const std::vector<std::shared_ptr<const Ring>>& layouts, const port::RingMove& move) {
     std::vector<Token> out;
     const auto add = [&out](const auto& parts) {

@@ -1,7 +1,7 @@
-// The agreed ring as requests use it, while partitions may be on their way from a former ring to the wanted one.
+// The ring as requests see it, including any partitions that are moving from a former ring to the wanted one.
 //
-// Immutable; shared by the placements of all tables and with what answers for the node. At rest there is one layout,
-// the wanted ring, and everything here answers from it at once.
+// Each of these rings is called a *layout*. Without rebalancing, the wanted ring is the only layout. A topology is
+// immutable, and the placements of all tables share it.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ namespace ashlar::ring {
 /// Returns whether two rings have the same members and claims, whatever their epochs.
 bool same_layout(const Ring& one, const Ring& other);
 
-/// As Ring::partition_of, but without a search if the partitions have equal sizes.
+/// Like Ring::partition_of, but needs no search if the partitions have equal sizes.
 inline std::size_t partition_in(const Ring& ring, Token token) {
     const auto guess = static_cast<std::size_t>((token >> 32) * ring.claims.size() >> 32);
     return ring.range_of(guess).holds(token) ? guess : ring.partition_of(token);
@@ -23,13 +23,13 @@ inline std::size_t partition_in(const Ring& ring, Token token) {
 
 class Topology {
 public:
-    /// Nothing moves.
+    /// Creates the topology of a ring without any rebalancing.
     explicit Topology(std::shared_ptr<const Ring> ring, std::string replicator = {});
-    /// `replicator`: of the wanted ring, as the agreed state names it (ring/replicators.h).
+    /// `replicator` is the wanted ring's, under its name in the cluster metadata (ring/replicators.h).
     Topology(const Ring& wanted, std::vector<Member> members, port::RingMove move, std::string replicator = {});
 
-    /// The ring that is read now: all members, and the partitions as all layouts cut them, each with the owner of its
-    /// claim in the layout that counts. Its epoch is that of the agreed state.
+    /// Returns the ring that currently serves reads. It has the members and the partition boundaries of all layouts,
+    /// and each partition has the owner from the layout that serves its reads. Its epoch is that of the wanted ring.
     const std::shared_ptr<const Ring>& ring() const { return ring_; }
     /// The first token of each partition of ring().
     const std::shared_ptr<const std::vector<Token>>& cuts() const { return cuts_; }
@@ -37,20 +37,20 @@ public:
     /// The former rings, oldest first, then the wanted one.
     const std::vector<std::shared_ptr<const Ring>>& layouts() const { return layouts_; }
     const port::RingMove& move() const { return move_; }
-    /// Which replicator places keys in a layout.
+    /// Returns the name of the replicator that places keys in a layout.
     const std::string& replicator(std::size_t layout) const {
         return layout < move_.former.size() ? move_.former[layout].replicator : replicator_;
     }
-    /// How far the partition of a token is. At rest: settled in the only layout.
+    /// Returns the state of the move for a token's partition. Without rebalancing, it is settled in the only layout.
     const port::RingSpan& span_of(Token token) const;
-    /// The layout whose owners come next.
+    /// Returns the layout to which a span is moving.
     std::size_t next_layout(const port::RingSpan& span) const { return move_.next_of(span); }
-    /// The layout whose owners answer reads.
+    /// Returns the layout whose replicas serve a span's reads.
     std::size_t read_layout(const port::RingSpan& span) const {
         return span.stage == port::MoveStage::switched ? next_layout(span) : span.layout;
     }
-    /// The epoch in which the owners of any of these tokens last changed, or how far they are: what requests for them
-    /// must agree on.
+    /// Returns the latest epoch in which the replicas or the move stage of any of these tokens changed. A coordinator
+    /// and its replicas must agree on it.
     Epoch term(const TokenRange& tokens) const;
 
 private:

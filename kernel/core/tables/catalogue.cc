@@ -11,7 +11,7 @@ namespace ashlar::tables {
 void Catalogue::replace(const ledger::Agreed& agreed) {
     serial_ = SerialState{agreed.has_serial_table(), agreed.epoch(), agreed.owned_since, agreed.purged_before};
     if (agreed.placed.value != 0 && ring_ != nullptr && ring_->epoch == agreed.placed) {
-        // The same tables with other settings: requests under way keep their places.
+        // Only settings have changed, so the tables are updated in place and requests in flight keep their placements.
         std::ranges::copy(agreed.tables, tables_.begin());
         return;
     }

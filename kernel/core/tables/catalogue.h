@@ -1,4 +1,4 @@
-// The tables that are served, each with its resolver and its placement. Rebuilt when tables or ring change. Loop only.
+// The tables that this node currently serves, each with its resolver and placement. Event loop only.
 #pragma once
 
 #include <algorithm>
@@ -37,7 +37,7 @@ struct LoadedResolver {
 
 struct ServedTable {
     const port::Table* table = nullptr;
-    std::size_t position = 0;  ///< among the tables of the agreed state
+    std::size_t position = 0;  ///< The table's index in Agreed::tables.
     LoadedResolver resolver;
     ring::Separator separator;
     // Shared by all tables with the same replication.
@@ -46,17 +46,17 @@ struct ServedTable {
     bool is_serial() const { return table->is_serial(); }
 };
 
-/// What serial tables need of the agreed state (ledger/agreed.h).
+/// The parts of the cluster metadata that serial tables need (ledger/agreed.h).
 struct SerialState {
     bool any = false;
-    Epoch term;  ///< every epoch begins a new one
+    Epoch term;  ///< Every epoch begins a new term.
     Epoch owned_since;
     WallTime purged_before{0};
 };
 
 class Catalogue {
 public:
-    /// `missing`: ranges this node cannot answer for; nullptr: it answers for all it owns.
+    /// `missing` holds the ranges for which this node lacks data. If it is nullptr, the node lacks nothing.
     Catalogue(ring::Replicators replicators, std::map<std::string, LoadedResolver> resolvers, ring::Seat seat,
               const MissingRanges* missing = nullptr)
         : replicators_(std::move(replicators)),
@@ -65,36 +65,34 @@ public:
           missing_(missing) {}
 
     void replace(const ledger::Agreed& agreed);
-    /// Nothing moves.
+    /// Serves these tables on a ring without any rebalancing.
     void replace(std::vector<port::Table> tables, std::shared_ptr<const Ring> ring, std::string replicator = {});
-    /// nullptr: no such table. Valid until replace().
+    /// Returns nullptr if there is no such table. The result is valid until replace().
     ServedTable* find(View name);
     ServedTable* find(TableId id);
     /// Returns a table that the caller has already found in this turn, or that it took from tables().
     [[gnu::always_inline]] ServedTable& at(TableId id, kit::SourceLine where = kit::SourceLine::here()) {
         return kit::existing(find(id), "a table is not used after it was dropped", where);
     }
-    /// Whether reads are asked of this node. Then it holds every version that its present actor has named there: it
-    /// begins another actor whenever more reads are asked of it (tables/ownership_change.h).
+    /// Whether this node serves reads of the token. If so, it holds every version that its current actor has created
+    /// there, because it becomes a new actor whenever it starts to serve more tokens (tables/ownership_change.h).
     bool is_read_here(const ServedTable& table, Token token) const;
-    /// The same of any of these tokens, in the tables named.
+    /// Whether this node serves reads of any token in these gaps, in the tables that each gap concerns.
     bool is_read_here(const std::vector<ledger::Gap>& gaps);
-    /// Whether reads of these tokens are asked of this node and it lacks nothing of them. Only then do its responses
-    /// count towards R. All of `tokens` must have the same owners. Ask before a read begins: the answer holds for this
-    /// moment.
+    /// Whether this node serves reads of these tokens and has all of their data, so that its responses count towards R.
+    /// All of `tokens` must have the same replicas. Call this before the read begins, because the answer can change.
     bool answers_for(const ServedTable& table, const TokenRange& tokens) const;
-    /// Others may hold hints for this node, which has just returned: its answers count only where others do not
-    /// suffice.
+    /// Whether this node was down recently and may still await hints. Its responses then count only if too few other
+    /// replicas respond.
     bool stands_aside() const { return stands_aside_; }
     void stand_aside(bool aside) { stands_aside_ = aside; }
-    /// Whether the partitioner says keeps_key_order.
+    /// Whether the partitioner has the capability keeps_key_order.
     bool keeps_order() const { return keeps_order_; }
     void keep_order(bool keeps) { keeps_order_ = keeps; }
-    /// Who holds the token or will (Placement::holders): the owners in preference order, then those that its data moves
-    /// to; empty: no such table.
+    /// Returns the token's replicas in preference order, followed by its next replicas (Placement::holders). The result
+    /// is empty if there is no such table.
     std::vector<NodeId> owners(TableId table, Token token);
-    /// Whether the node is a member of the ring, and not given up for dead. Before the first ring any node may become
-    /// one.
+    /// Whether the node is a ring member that has not been force-removed. Before the first ring, any node qualifies.
     bool may_own(NodeId node) const {
         return ring_->claims.empty() ||
                (ring_->member(node) != nullptr && !std::ranges::binary_search(topology_->move().dead, node));
@@ -103,44 +101,43 @@ public:
     Token partition_of(Token token) const {
         return ring_->claims.empty() ? Token{0} : ring_->claims[ring_->partition_of(token)].first;
     }
-    /// The epoch that a request for these tokens must agree on (Topology::term).
+    /// Returns the epoch on which both nodes must agree for a request about these tokens (Topology::term).
     Epoch term(const TokenRange& tokens) const { return topology_->term(tokens); }
     const SerialState& serial() const { return serial_; }
-    /// How far tombstones of the table may be purged, if no more than `proven` is permitted. Those of a serial table go
-    /// only as far as the members have agreed.
+    /// Returns the time up to which a table's tombstones may be purged, given the permit `proven`. A serial table is
+    /// also limited by the purge time on which the members have agreed.
     WallTime purge_limit(TableId table, WallTime proven) const;
-    /// Tombstones wait that could go up to then: for a serial table this node will propose that.
+    /// Notes that tombstones up to `proven` could be purged. For a serial table, this node proposes that time.
     void want_purge(TableId table, WallTime proven);
     WallTime wanted_purge() const { return wanted_purge_; }
     void withdraw_purge() { wanted_purge_ = WallTime{0}; }
-    /// This node took part in a proof that may permit a purge up to this time.
+    /// Records that this node took part in a proof that may permit a purge up to `floor`.
     void note_purge_proof(WallTime floor) { tombstones_from_ = std::max(tombstones_from_, floor); }
-    /// A new tombstone with an earlier time could be purged before all owners have it.
+    /// Returns the earliest time for a new tombstone. An earlier one could be purged before all replicas have it.
     WallTime tombstones_from() const { return tombstones_from_; }
     OwnedTokens owned();
-    /// What only this node owns of these tokens, as words for the operator; empty: all that `engine` holds there has
-    /// another owner.
+    /// Describes for the operator what data in these tokens has no other replica, or returns an empty string if none.
     std::string owned_alone(const TokenRange& tokens, const StorageEngine& engine);
-    /// All partitions, as table and first token, of which `engine` may hold entries.
+    /// Returns the table and first token of every partition for which `engine` may hold entries.
     std::vector<std::pair<TableId, Token>> partitions(const StorageEngine& engine) const;
     const LoadedResolver* resolver(const std::string& name) const;
     const std::vector<port::Table>& tables() const { return tables_; }
-    /// The ring that is read now (Topology::ring).
+    /// Returns the ring that currently serves reads (Topology::ring).
     const std::shared_ptr<const Ring>& ring() const { return ring_; }
     const ring::Topology& topology() const { return *topology_; }
-    /// Whether keys of a table with this replication have a place in every ring that `state` knows; fails in words.
+    /// Fails unless every replicator that `state` uses can place a table with this replication.
     Result<void> check_placed(const ledger::Agreed& state, const Replication& replication) const;
     const ring::Replicators& replicators() const { return replicators_; }
-    /// Of the wanted ring.
+    /// Returns the replicator of the wanted ring.
     const Replicator& replicator() const {
         return replicators_.of(topology_->replicator(topology_->layouts().size() - 1));
     }
-    /// What the partitions of the wanted ring cost this node as a replica.
+    /// Returns this replica's request counts for the partitions of the wanted ring.
     ring::PartitionLoads& loads() { return loads_; }
     const ring::PartitionLoads& loads() const { return loads_; }
     TableUsage& usage() { return usage_; }
     const TableUsage& usage() const { return usage_; }
-    /// This node has read a list that begins with this key: a request for its group.
+    /// Counts a listing that begins with this key as one read of the key's group.
     void count_list(EntryKey first);
     NodeId self() const { return seat_.self; }
     const ring::Seat& seat() const { return seat_; }
@@ -153,8 +150,8 @@ private:
     ring::Seat seat_;
     std::shared_ptr<const ring::Topology> topology_;
     std::shared_ptr<const Ring> ring_;
-    std::vector<port::Table> tables_;  ///< sorted by name
-    std::vector<ServedTable> served_;  ///< in the same order
+    std::vector<port::Table> tables_;  ///< Sorted by name.
+    std::vector<ServedTable> served_;  ///< In the order of `tables_`.
     std::map<TableId, std::size_t> by_id_;
     const MissingRanges* missing_;
     bool stands_aside_ = false;

@@ -14,7 +14,7 @@ Error malformed_records() {
     return fail(Code::corrupt, "the entry's request ID records are malformed");
 }
 
-/// `held`: the hashes of the dots of all versions in the entry, sorted.
+/// `held` contains the sorted hashes of the dots of all versions in the entry.
 bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& records,
                   const std::vector<std::uint64_t>& held) {
     if (version.kind != VersionKind::value || !version.request.given()) return false;
@@ -28,7 +28,7 @@ bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& recor
 /// What update() needs to know of the entry that the plugin has made.
 struct MadeEntry {
     std::size_t versions = 0, values = 0;
-    /// Of the change's version. A resolver that counts per key has chosen it, and for a retry there may be none.
+    /// The dot of the new version, which a resolver with per-key counters chooses itself. A retry may have none.
     std::optional<Dot> dot;
 };
 
@@ -49,7 +49,7 @@ void move_view(View& view, View from, View to) {
         view = to.substr(static_cast<std::size_t>(view.data() - from.data()), view.size());
 }
 
-/// Lets a reading of `copy` point into `original`, which has the same versions and lasts longer.
+/// Redirects the views of a reading from `copy` to `original`, which has the same versions and lives longer.
 void move_views(Reading& reading, View copy, View original) {
     kit::EntryWalk copied(copy), lasting(original);
     for (kit::StoredVersion from, to; copied.next(from) && lasting.next(to);) {
@@ -76,10 +76,10 @@ Bytes DeduplicatingResolver::without_duplicates(const RequestRecords& records, V
         version = kit::StoredVersion{version.dot, VersionKind::removed, version.wall, {}, {}, version.extra, {}};
         ++duplicates;
     }
-    // Two overwrites that were both repeated may each have replaced the other. Then the key must not be left empty.
+    // Two overwrites that were both retried may each have replaced the other, which must not leave the key empty.
     if (duplicates == 0 || duplicates == parts->versions.size()) return {};
     Bytes out = kit::write_entry(parts->head, parts->context, parts->versions);
-    // What a plugin keeps in `extra` may not fit a tombstone.
+    // The plugin's `extra` bytes may be invalid in a tombstone, in which case the duplicates stay.
     return plugin_.check(out) ? out : Bytes();
 }
 
@@ -87,7 +87,8 @@ Result<Bytes> DeduplicatingResolver::update(View held, const Change& change,
                                             const Recording& recording) const noexcept {
     if (!recording.adds && !kit::has_records(held)) return plugin_.update(held, change);
     const RequestRecords records(held);
-    // Before, since a value of another kind makes an operation fail; and after, since the change may replace a twin.
+    // Duplicates are removed before the update, because a value of another kind makes a CRDT operation fail, and again
+    // afterwards, because the change may have replaced one of two versions of the same write.
     const Bytes cleared = without_duplicates(records, records.plain());
     Result<Bytes> plain = plugin_.update(cleared.empty() ? records.plain() : View(cleared), change);
     if (!plain) return plain;
@@ -98,7 +99,7 @@ Result<Bytes> DeduplicatingResolver::update(View held, const Change& change,
             made = look_through(*plain, change);
         }
     }
-    // Siblings may be one write, of which a client has seen one version only.
+    // Siblings may be versions of one write, of which a client has seen only one, so their records are kept.
     const WallTime horizon = made.values > 1 ? WallTime{0} : recording.horizon;
     if (!recording.adds || !made.dot) return records.changed_before(nullptr, horizon, *plain);
     const NewRecord record{fingerprint_of(change.request, change.remove, change.value), *made.dot, recording.now,
@@ -118,7 +119,7 @@ Result<Bytes> DeduplicatingResolver::join(View a, View b) const noexcept {
 Result<void> DeduplicatingResolver::read(View entry, WallTime now, Reading& reading) const noexcept {
     if (!kit::has_records(entry)) return plugin_.read(entry, now, reading);
     const RequestRecords records(entry);
-    // Most entries have one version, and are walked once.
+    // Most entries have a single version, and so are decoded only once.
     Result<void> opened = plugin_.read(records.plain(), now, reading);
     if (!opened || reading.versions.size() < 2) return opened;
     const Bytes cleared = without_duplicates(records, records.plain());

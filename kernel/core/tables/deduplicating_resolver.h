@@ -1,14 +1,13 @@
-// A conflict resolver as the kernel uses it: the plugin, and around it the rule that a write that was made twice is
-// one.
+// Wraps a conflict resolver plugin, so that a write that was applied twice counts as one write.
 //
-// A client that gets no answer sends its write to another node, and both may make it, under two dots. Whoever replaces
-// the value has seen one of them. So a value is a *duplicate* if the records of its entry (request_records.h) say that
-// its request also made a version that was replaced. Readers are not shown a duplicate. The next write, and settle(),
-// make a tombstone of it. join() never does: which records it meets depends on the order of joins, and its result may
-// not.
+// A client that gets no reply retries at another node, and both nodes may apply the write, under two dots. A later
+// writer may have seen and replaced only one of them. A value is therefore a *duplicate* if the entry's request records
+// (request_records.h) show that its request also created a version that has been replaced. Reads hide a duplicate, and
+// the next write or settle() turns it into a tombstone. join() never does, because the records that it sees depend on
+// the order of the joins, and its result must not.
 //
-// The plugin gets entries without records, so this holds for every resolver that keeps concurrent versions, whenever it
-// was built. Pure, any thread.
+// The plugin receives entries without records, so this works with every resolver that keeps concurrent versions,
+// including those built earlier. Any thread may call it.
 #pragma once
 
 #include "ashlar/conflict_resolver.h"
@@ -16,18 +15,18 @@
 
 namespace ashlar::tables {
 
-/// What a write does to the records of its key.
+/// How a write changes the request records of its key.
 struct Recording {
-    bool adds = false;      ///< one of its own request
-    bool in_doubt = false;  ///< NewRecord::in_doubt
+    bool adds = false;      ///< The write adds a record of its own request.
+    bool in_doubt = false;  ///< See NewRecord::in_doubt.
     WallTime now{0};
-    /// No duplicate of a write from before is left that the held entry lacks, so their records can go. 0: not known.
+    /// Older records can be dropped, because the stored entry has all duplicates of their writes. 0 if unknown.
     WallTime horizon{0};
 };
 
 class DeduplicatingResolver final : public ConflictResolver {
 public:
-    /// The plugin must outlive this.
+    /// The plugin must outlive this object.
     explicit DeduplicatingResolver(const ConflictResolver& plugin) : plugin_(plugin) {}
 
     bool needs_held(const Change& change) const noexcept override { return plugin_.needs_held(change); }
@@ -39,7 +38,7 @@ public:
     Result<void> check(View entry) const noexcept override;
 
 private:
-    /// `plain` with a tombstone in the place of each duplicate; empty: it has none.
+    /// Returns `plain` with each duplicate replaced by a tombstone, or no bytes if it has no duplicate.
     Bytes without_duplicates(const RequestRecords& records, View plain) const;
 
     const ConflictResolver& plugin_;

@@ -1,5 +1,4 @@
-// Checks whether bytes from another node are an entry of the table, for replica writes, hints and anti-entropy. Loop
-// only.
+// Validates the entries that other nodes send in replica writes, hints and anti-entropy. Event loop only.
 #pragma once
 
 #include "ashlar/conflict_resolver.h"
@@ -13,17 +12,17 @@ class EntryCheck {
 public:
     EntryCheck(Catalogue& catalogue, HybridClock& clock) : catalogue_(catalogue), clock_(clock) {}
 
-    /// Where the latest stamp wins, the entry's stamps advance this node's clock. Fails with corrupt or not_found.
+    /// Fails with corrupt or not_found. Under last-write-wins, the entry's timestamps also advance this node's clock.
     Result<void> check(const port::Turn& turn, const ServedTable& table, View entry);
     Result<void> check(const port::Turn& turn, TableId table, View entry);
 
-    /// What the last check() has read; only where the latest stamp wins.
+    /// Returns the entry that the last check() decoded. It is valid only under last-write-wins.
     Reading& reading() { return reading_; }
 
 private:
     Catalogue& catalogue_;
     HybridClock& clock_;
-    Reading reading_;  ///< keeps its memory
+    Reading reading_;  ///< Reused by every check.
 };
 
 }  // namespace ashlar::tables

@@ -25,8 +25,8 @@ Result<ServedTable*> EpochFence::admit(const port::Turn& turn, NodeId from, Epoc
     const Epoch mine = catalogue_.term(tokens);
     if (auto same = compare(turn, from, asked, mine); !same) return same.error();
     ServedTable* served = catalogue_.find(table);
-    // While partitions move, a table can be younger than the last change of their owners: one of the two nodes has not
-    // heard of it, or has not heard that it was dropped.
+    // During rebalancing, a table can be newer than the term of a partition. One of the two nodes has then missed its
+    // creation or its drop.
     if (served == nullptr && catalogue_.topology().moves()) {
         if (exchange_ != nullptr) exchange_->catch_up(turn, from);
         return fail(Code::conflict,

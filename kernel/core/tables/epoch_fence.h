@@ -1,10 +1,10 @@
-// Admits a request of another node only if both nodes know the same owners of its keys.
+// Admits another node's request only if both nodes agree on the replicas of its keys.
 //
-// Both compare the term of the tokens: the epoch in which their owners last changed (ring/topology.h). While nothing
-// moves that is the epoch of the agreed state. A request of an older term is refused, and its sender gets the newer
-// state. A request of a newer term is refused until this node has caught up, which it begins to do. Both fail with
-// `conflict`, which no other failure between replicas uses, and the sender asks again. So acknowledgements of two terms
-// never form one quorum. Loop only.
+// The nodes compare the *term* of the tokens, which is the epoch in which their replicas last changed
+// (ring/topology.h). Without rebalancing, that is the epoch of the ring. A request from an older term is rejected, and
+// its sender is sent the newer metadata. A request from a newer term is rejected while this node catches up. Both fail
+// with `conflict`, which no other error between replicas uses, and the sender retries. Acknowledgements from two terms
+// therefore never form one quorum. Event loop only.
 #pragma once
 
 #include "port/turn.h"
@@ -13,12 +13,12 @@
 
 namespace ashlar::tables {
 
-/// Sends the agreed state from node to node (implemented by kernel/core/consensus).
+/// Exchanges the cluster metadata between nodes. It is implemented in kernel/core/consensus.
 class StateExchange {
 public:
-    /// Sends this node's state to a node with an older one.
+    /// Sends this node's metadata to a node that is behind.
     virtual void give(const port::Turn& turn, NodeId to) = 0;
-    /// Asks a node with a newer state for it.
+    /// Requests the metadata from a node that is ahead.
     virtual void catch_up(const port::Turn& turn, NodeId from) = 0;
 
 protected:
@@ -28,19 +28,19 @@ protected:
 class EpochFence {
 public:
     explicit EpochFence(Catalogue& catalogue) : catalogue_(catalogue) {}
-    /// `exchange` must outlive this object. Until then no node is told of another epoch.
+    /// `exchange` must outlive this object. Until this is called, a mismatch triggers no exchange of metadata.
     void connect(StateExchange& exchange) { exchange_ = &exchange; }
 
-    /// Also fails with not_found if there is no such table.
+    /// Returns the table if both nodes are in the same term. Fails with not_found if there is no such table.
     Result<ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch asked, TableId table,
                                const TokenRange& tokens) const;
-    /// The same for a request about many partitions and tables: both nodes must be at the same epoch.
+    /// Admits a request about many partitions and tables, for which both nodes must have the same ring epoch.
     Result<void> admit_epoch(const port::Turn& turn, NodeId from, Epoch asked) const;
-    /// The same for serial tables, where an epoch that changes only settings counts too.
+    /// Admits a request for a serial table, where even an epoch that changes only settings begins a new term.
     Result<void> admit_serial_term(const port::Turn& turn, NodeId from, Epoch asked) const {
         return compare(turn, from, asked, catalogue_.serial().term);
     }
-    /// Whether a replica refused because one of the two nodes is at another epoch.
+    /// Whether a replica rejected a request because the two nodes are in different epochs.
     static bool held(const wire::Fault& fault) { return fault.code == static_cast<std::uint8_t>(Code::conflict); }
 
 private:

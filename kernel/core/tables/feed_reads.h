@@ -1,4 +1,4 @@
-// How the change feed (feed/) and the coordinator of requests (request/) use each other. Loop only.
+// The interfaces between the change feed (feed/) and the request coordinator (request/). Event loop only.
 #pragma once
 
 #include <optional>

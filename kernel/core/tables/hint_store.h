@@ -1,6 +1,6 @@
-// Counts the hints of this node and bounds their space (implemented by kernel/core/handoff).
+// Counts this node's hints and limits their space. It is implemented in kernel/core/handoff.
 //
-// Call admit() before a write for an absent owner is applied, and kept() after it. Loop only.
+// Call admit() before applying a write for an absent replica, and kept() afterwards. Event loop only.
 #pragma once
 
 #include "ashlar/result.h"
@@ -11,13 +11,13 @@ namespace ashlar::tables {
 
 class HintStore {
 public:
-    /// Fails with overloaded, and the numbers, if there is no space. Nothing is acknowledged yet, so the next stand-in
-    /// can be asked.
+    /// Fails with overloaded if there is no space. The write has not been acknowledged yet, so the coordinator can ask
+    /// the next fallback node.
     virtual Result<void> admit(const HintWrite& record) = 0;
-    /// The record was applied.
+    /// Counts a record that has been applied.
     virtual void kept(NodeId owner, const HintWrite& record) = 0;
-    /// The owner did not acknowledge this entry: stores a hint, and the entry too unless this node `held` it already.
-    /// The write counted towards no quorum, so without space the hint is dropped, and counted as dropped.
+    /// Stores a hint for a replica that did not acknowledge this entry, and the entry too unless it is already `held`.
+    /// The hint counts towards no quorum, so if there is no space it is dropped, and a metric records that.
     virtual void store(NodeId owner, const EntryKey& key, View entry, bool held) = 0;
 
 protected:

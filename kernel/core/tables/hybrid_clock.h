@@ -1,11 +1,13 @@
-// Hybrid logical clock for tables where the latest stamp wins: wall time, but never behind a stamp it has seen.
+// The hybrid logical clock for last-write-wins tables. It follows the wall clock, but never lags a timestamp it has
+// seen.
 //
-// Each stamp is later than all that this node issued, read, joined or saw in a client's context. So a write beats the
-// one it saw, even if this node's clock is behind. How far a stamp may advance the clock is bounded. A stamp beyond
-// the bound is accepted, since replicas must be able to agree and its key must stay writable. But only writes that
-// build on it get later stamps, and the operator is told that a clock is wrong. Loop only.
+// Each timestamp is later than all that this node has issued, read, joined or seen in a client's context. A write
+// therefore beats the one that it saw, even if this node's clock is behind. A foreign timestamp advances the clock by
+// at most limits.clock_skew. One beyond that bound is still accepted, because the replicas must converge and its key
+// must stay writable. Only writes that build on it get later timestamps, and the operator is told that a clock is
+// wrong. Event loop only.
 //
-// Paper: Kulkarni et al., "Logical Physical Clocks", OPODIS 2014.
+// See Kulkarni et al., "Logical Physical Clocks", OPODIS 2014.
 #pragma once
 
 #include <string>
@@ -16,32 +18,32 @@
 
 namespace ashlar::tables {
 
-/// How far ahead a wrong clock may have been. A time beyond that is taken for bad input.
+/// The most that a wrong clock is assumed to be ahead. A later time is treated as invalid input.
 inline constexpr Duration clock_error_max = seconds(100LL * 366 * 86'400);
 
-/// 0 if nothing was read.
+/// Returns the latest timestamp of the versions, or 0 if there are none.
 WallTime latest_of(const Reading& reading);
 
 class HybridClock {
 public:
     HybridClock(Duration skew_most, Log& log) : skew_most_(skew_most), log_(log) {}
 
-    /// A stamp later than all seen so far, and than `after`, which the write builds on.
+    /// Returns a timestamp later than all seen so far and than `after`, the timestamp on which the write builds.
     WallTime next(WallTime wall, WallTime after);
-    /// Sees the stamps of an entry that a replica holds or joins.
+    /// Advances the clock past the timestamps of an entry that this replica holds or receives.
     void observe(const Reading& reading, WallTime wall);
-    /// Sees a stamp that another coordinator has admitted. Ignored beyond the bound.
+    /// Advances the clock past a timestamp that another coordinator has admitted, unless it is beyond the bound.
     void observe_stamp(WallTime stamp, WallTime wall);
-    /// Sees a stamp from a client's context. Fails with invalid_request if no clock can have issued it.
+    /// Advances the clock past a context's timestamp. Fails with invalid_request if no clock can have issued it.
     Result<void> admit(WallTime stamp, WallTime wall);
-    /// Whether stored stamps are known to lie beyond the bound. A write must then read its key, or it could lose to an
-    /// earlier write.
+    /// Whether stored timestamps are known to lie beyond the bound. A write must then read its key first, or it could
+    /// lose to an earlier write.
     bool knows_stamps_ahead(WallTime wall) const;
-    /// Follows a wall clock that was set back by more than the bound, as the other nodes never followed it ahead.
+    /// Follows a wall clock that was set back by more than the bound, because the other nodes never followed it ahead.
     void fall_back(WallTime wall);
-    /// Logs a wrong clock, once.
+    /// Logs a warning, once, if a clock is wrong.
     void pump(const port::Turn& turn);
-    /// For status, as of the last pump(); empty: all stamps were within the bound.
+    /// Returns the warning for the status as of the last pump(), or an empty string if all clocks seem right.
     const std::string& problem() const { return problem_; }
 
 private:
@@ -49,8 +51,8 @@ private:
     Log& log_;
     WallTime last_{0};
     WallTime fell_from_{0};
-    WallTime farthest_{0};  ///< the latest stamp that was beyond the bound when seen
-    NodeId maker_;          ///< the node that issued it
+    WallTime farthest_{0};  ///< The latest timestamp that was beyond the bound when it was seen.
+    NodeId maker_;          ///< The node that issued `farthest_`.
     std::string problem_;
 };
 

@@ -1,5 +1,5 @@
 // Computes the preference lists of new cluster metadata on a worker thread before the node stores and serves it, so
-// that the event loop finds them in the cache. Loop only.
+// that the event loop finds them in the cache. Event loop only.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,5 @@
-// Which writes other owners lack as far as this node knows: hints not delivered yet, and partitions whose hints found
-// no space or were lost. Implemented by kernel/core/handoff, used by anti-entropy and the repair of bad blocks. Loop
-// only.
+// The writes that other replicas are known to lack: undelivered hints, and partitions whose hints were dropped or lost.
+// It is implemented in kernel/core/handoff, and used by anti-entropy and the repair of bad blocks. Event loop only.
 #pragma once
 
 #include <utility>
@@ -12,16 +11,16 @@ namespace ashlar::tables {
 
 class MissedWrites {
 public:
-    /// All hints were counted since the start, and there are none.
+    /// Whether the stored hints have been counted since the start, and none is left.
     virtual bool all_delivered() const = 0;
-    /// All hints that can be read were delivered.
+    /// Whether all hints that can be read have been delivered.
     virtual bool readable_are_delivered() const = 0;
-    /// A block that may have held hints was discarded. `partitions`: table and first token of all partitions they may
-    /// have been for.
+    /// Reports that a block that may have held hints was discarded. `partitions` lists the table and first token of
+    /// every partition that those hints may have been for.
     virtual void lost(const std::vector<std::pair<TableId, Token>>& partitions) = 0;
-    /// Partitions, as table and first token, in which an owner lacks writes, or may.
+    /// Returns the table and first token of each partition in which a replica may lack writes.
     virtual std::vector<std::pair<TableId, Token>> missed() const = 0;
-    /// All owners of these tokens were proven to hold what any of them held at `then`.
+    /// Reports that all replicas of these tokens now hold whatever any of them held at `then`.
     virtual void forget_missed(TableId table, const TokenRange& tokens, Instant then) = 0;
 
 protected:

@@ -1,15 +1,15 @@
-// Ranges that this node owns without having all of their data: its "not found" would prove nothing.
+// Tracks the ranges of which this node is a replica without having all the data, so that a key it lacks may still
+// exist.
 //
-// The ledger records a range as missing before a read can miss what it held: with the ring that gives it to this node
-// (tables/ownership_change.h), or that takes in a node with a replaced disk (consensus/node_replacement.h), before each
-// start of an engine that keeps nothing (node/first_start.h), before a bad block is discarded
-// (repair/bad_block_repair.h), or when the disk turns out to be an older copy (node/older_copy.h). A range is missing
-// in the tables that lack it: the others go on answering. Meanwhile the node takes writes and hints as usual and
-// answers with what it has, but does not count towards R there.
+// The ledger marks a range as missing before any read can be affected. That happens with a ring that gives the range to
+// this node (tables/ownership_change.h) or admits it with a replaced disk (consensus/node_replacement.h), at each start
+// of a volatile engine (node/first_start.h), before a bad block is discarded (repair/bad_block_repair.h), and when the
+// disk turns out to be an outdated copy (node/older_copy.h). Only the tables that lack the data are affected. The node
+// still accepts writes and hints for the range and responds to reads, but does not count towards R there.
 //
-// A partition is complete again after a comparison that began later has brought all that any owner held. No clock can
-// tell which comparisons of other nodes began later, so only those that this node leads count. It runs them first. The
-// ledger is changed when a range was filled in all tables that lacked it. Loop only.
+// A partition is complete again once an anti-entropy round that began after the mark has brought all that any replica
+// held. Clocks cannot order other nodes' rounds against the mark, so only rounds that this node leads count, and it
+// runs them first. The ledger is updated once a range is filled in all tables that lacked it. Event loop only.
 #pragma once
 
 #include <map>
@@ -22,37 +22,37 @@
 
 namespace ashlar::tables {
 
-/// The tokens that this node owns of each table, or will. Tables with the same replication share them.
+/// For each table, the tokens of which this node is or will be a replica. Tables with equal replication share them.
 using OwnedTokens = std::map<TableId, std::shared_ptr<const base::TokenRanges>>;
 
 class MissingRanges {
 public:
     explicit MissingRanges(ledger::Changes& changes) : changes_(changes), marks_from_(times_marked()) {}
 
-    /// Whether this node has all it ever took of these tokens of a table.
+    /// Whether none of these tokens is marked as missing in this table.
     bool complete(TableId table, const TokenRange& tokens) const;
     bool complete(TableId table, Token token) const { return complete(table, TokenRange{token, token}); }
-    /// Marks ranges as missing in all tables, before this node discards what it held there. That may include versions
-    /// that it named itself, so from then on it is another actor, with an incarnation above `used_up`. `then` is called
-    /// when the mark is durable, or could not be stored.
+    /// Marks ranges as missing in all tables, before this node discards its data there. The data may include versions
+    /// that the node created, so it becomes a new actor, with an incarnation above `used_up`. `then` is called once the
+    /// mark is durable or has failed.
     void forget(const port::Turn& turn, const base::TokenRanges& tokens, ledger::Changes::Then then,
                 std::uint32_t used_up = 0);
-    /// The ledger has marked these ranges, together with a ring in which this node owns more.
+    /// Reports that the ledger has marked these ranges, for example together with a ring in which this node owns more.
     void note_marked(const std::vector<ledger::Gap>& gaps);
-    /// How often ranges were marked, as far as that is durable.
+    /// Returns how often ranges have been durably marked.
     std::uint32_t times_marked() const { return changes_.state().times_marked; }
 
-    /// How often forget() was called since the start.
+    /// Returns how often forget() has been called since the start.
     std::uint64_t losses() const { return losses_; }
-    /// While held, no comparison fills a range.
+    /// While this is set, filled() has no effect and the ranges stay missing.
     void hold(bool is_held) { is_held_ = is_held; }
 
-    /// What a comparison has brought of some tables.
+    /// The ranges that an anti-entropy round has filled, by table.
     using Filled = std::vector<std::pair<TableId, base::TokenRanges>>;
-    /// `times_marked`: when this node began the comparison.
+    /// `times_marked` is the value of times_marked() when this node began the round.
     void filled(const port::Turn& turn, const Filled& filled, std::uint32_t times_marked);
 
-    /// Nothing is missing of what this node does not own: no comparison would fill it.
+    /// Clears the marks outside `owned`, because no anti-entropy round would ever fill those ranges.
     void keep_to(const port::Turn& turn, OwnedTokens owned);
     /// Whether keep_to() must be called: the ring or the marks have changed, or the ledger could not be stored.
     bool needs_owned() const { return any() && !knows_owned_; }
@@ -60,19 +60,19 @@ public:
 
     bool any() const { return !changes_.state().gaps.empty() || !changes_.state().table_gaps.empty(); }
     std::vector<ledger::Gap> gaps() const { return ledger::gaps_of(changes_.state()); }
-    /// What any table lacks.
+    /// Returns the tokens that are missing in any table.
     base::TokenRanges tokens() const;
-    /// Missing share of the ring x 1000, as the mean over all tables; for status and gossip.
+    /// Returns the missing share of the ring in thousandths, averaged over all tables.
     std::uint32_t missing_milli() const;
 
 private:
-    /// Ranges that were marked, and how often any were afterwards.
+    /// Ranges that were marked together, and the value of times_marked() afterwards.
     struct Marks {
         std::uint32_t times_marked = 0;
         base::TokenRanges tokens;
     };
     bool marked_since(std::uint32_t times_marked, const TokenRange& tokens) const;
-    /// As the ledger has it.
+    /// Returns the ranges that the ledger marks as missing in this table.
     base::TokenRanges marked_in(TableId table) const;
     base::TokenRanges& missing_in(TableId table);
     void close_filled(const port::Turn& turn, const base::TokenRanges& tokens);
@@ -82,12 +82,12 @@ private:
     bool knows_owned_ = false;
     bool is_held_ = false;
     std::uint64_t losses_ = 0;
-    std::map<TableId, base::TokenRanges> missing_;  ///< now; a table that is not here: as marked
+    std::map<TableId, base::TokenRanges> missing_;  ///< What is still missing. Other tables lack all that is marked.
     mutable std::uint32_t missing_milli_ = 0;
-    mutable bool is_counted_ = false;  ///< missing_milli_ is up to date
-    std::size_t opening_ = 0;          ///< marks that are neither durable nor refused yet
-    std::vector<Marks> marks_;         ///< the latest ones of this start, oldest first
-    std::uint32_t marks_from_;         ///< marks_ has all after so many
+    mutable bool is_counted_ = false;  ///< `missing_milli_` is up to date.
+    std::size_t opening_ = 0;          ///< The number of marks that are still being stored.
+    std::vector<Marks> marks_;         ///< The latest marks of this run, oldest first.
+    std::uint32_t marks_from_;         ///< `marks_` has every mark after this value of times_marked().
 };
 
 }  // namespace ashlar::tables

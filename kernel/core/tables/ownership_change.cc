@@ -18,10 +18,10 @@ OwnershipChange ownership_change(const ring::Replicators& replicators, const rin
     Catalogue is(replicators, {}, seat);
     was.replace(before);
     is.replace(now);
-    std::map<std::pair<const ring::Placement*, const ring::Placement*>, std::size_t> compared;  // index in to_fill
+    std::map<std::pair<const ring::Placement*, const ring::Placement*>, std::size_t> compared;  // Index in to_fill.
     for (const port::Table& table : now.tables) {
         ServedTable* old_table = was.find(table.id);
-        if (old_table == nullptr) continue;  // a new table has no data yet
+        if (old_table == nullptr) continue;  // A new table has no data yet.
         ring::Placement& old_placement = *old_table->placement;
         ring::Placement& new_placement = *is.at(table.id).placement;
         const auto [known, is_new] = compared.emplace(std::pair{&old_placement, &new_placement}, out.to_fill.size());
@@ -29,7 +29,7 @@ OwnershipChange ownership_change(const ring::Replicators& replicators, const rin
         ledger::Gap& gap = out.to_fill[known->second];
         gap.tables.push_back(table.id);
         if (!is_new) continue;
-        // The rings may be cut differently. Each stretch between two cuts of either has the same owners throughout.
+        // The two rings may have different boundaries, so each overlap of two partitions is compared separately.
         const Ring& old_ring = *was.ring();
         for (const std::uint32_t partition : new_placement.partitions_of(seat.self)) {
             const TokenRange whole = is.ring()->range_of(partition);

@@ -1,4 +1,4 @@
-// What a newer agreed state asks of this node. Known before the state is stored, and stored with it. Pure.
+// Computes how new cluster metadata changes this node's data. The result is stored together with that metadata.
 #pragma once
 
 #include "base/token_ranges.h"
@@ -8,10 +8,10 @@
 namespace ashlar::tables {
 
 struct OwnershipChange {
-    /// It owns these tokens from now on, or will, in tables where it neither did nor would before: it lacks their data.
+    /// The tokens of which the node newly is or will be a replica, and whose data it therefore lacks.
     std::vector<ledger::Gap> to_fill;
-    /// Reads are asked of it that were not before. Versions that it once named there may be held by others only, so it
-    /// goes on as another actor (Change::complete_through).
+    /// The node serves reads of additional tokens. Versions that it once created there may now be held only by others,
+    /// so it becomes a new actor (Change::complete_through).
     bool reads_more = false;
 };
 

@@ -9,9 +9,9 @@ namespace ashlar::tables {
 namespace {
 
 constexpr Duration look_pause = seconds(1);
-/// A new epoch asks all nodes to look at their requests again, so it comes seldom.
+/// A new epoch makes all nodes recheck their requests in flight, so one is proposed only rarely.
 constexpr std::int64_t graces_between_cuts = 4;
-/// Each asks all members, so not all partitions are compared at once.
+/// Each comparison polls all members, so only this many partitions are started at once.
 constexpr std::size_t due_most = 64;
 
 }  // namespace
@@ -19,13 +19,13 @@ constexpr std::size_t due_most = 64;
 std::uint64_t PastActors::proven(Instant now, const Place& partition) const {
     const ledger::Agreed& agreed = changes_.state().agreed;
     if (named_from_.value == 0 || agreed.ring_epoch() != epoch_) return 0;
-    // A node that is alone has everything.
+    // The only node of a cluster holds every version, so it needs no comparison.
     if (agreed.ring.members.size() == 1 && !agreed.move.any()) return ended_before(now) ? named_from_.value : 0;
     const auto known = wanted_.find(partition);
     return known != wanted_.end() && known->second.is_proven ? named_from_.value : 0;
 }
 
-bool PastActors::names_many(const Place& partition, View entry) {
+bool PastActors::has_many_actors(const Place& partition, View entry) {
     const std::uint64_t most = limits_.context_actors;
     if (kit::actors_in(entry) <= most || changes_.state().agreed.ring_epoch() != epoch_) return false;
     const std::uint64_t from = named_from_.value;
@@ -59,12 +59,12 @@ void PastActors::note_proof(const Place& partition, Instant began) {
     if (known != wanted_.end() && ended_before(began)) known->second.is_proven = true;
 }
 
-/// Whether the writes of earlier epochs had ended then.
+/// Whether all writes of the earlier actors had ended at `moment`.
 bool PastActors::ended_before(Instant moment) const {
     return followed_ != port::never && followed_ + limits_.tombstone_grace <= moment;
 }
 
-bool PastActors::takes_cut(const port::Turn& turn) {
+bool PastActors::should_propose_epoch(const port::Turn& turn) {
     if (!wants_cut_ || turn.now.steady < cut_at_ || changes_.state().agreed.move.any()) return false;
     if (named_from_.value != 0 && followed_ == port::never) return false;
     wants_cut_ = false;
@@ -72,7 +72,7 @@ bool PastActors::takes_cut(const port::Turn& turn) {
     return true;
 }
 
-/// Also those that leave: they may still coordinate writes.
+/// Whether all members know Agreed::named_from. Leaving members count too, because they may still coordinate writes.
 bool PastActors::all_follow() const {
     const ledger::Agreed& agreed = changes_.state().agreed;
     return std::ranges::all_of(agreed.members(), [&](const Member& member) {
@@ -84,7 +84,7 @@ bool PastActors::all_follow() const {
 
 void PastActors::pump(const port::Turn& turn) {
     const ledger::Agreed& agreed = changes_.state().agreed;
-    // Partitions may have other borders now.
+    // A new ring may have different partition boundaries.
     if (std::exchange(epoch_, agreed.ring_epoch()) != agreed.ring_epoch()) wanted_.clear();
     if (agreed.named_from != named_from_) {
         named_from_ = agreed.named_from;
@@ -93,7 +93,7 @@ void PastActors::pump(const port::Turn& turn) {
     }
     if (named_from_.value == 0 || followed_ != port::never || turn.now.steady < look_at_) return;
     look_at_ = turn.now.steady + look_pause;
-    // While partitions move, more nodes than the members of one ring take part.
+    // During rebalancing, nodes outside the wanted ring still take part, so the check waits until it has ended.
     if (!agreed.move.any() && all_follow()) followed_ = turn.now.steady;
 }
 

@@ -1,20 +1,16 @@
-// Which actors are over for good, so that contexts need not name them
+// Determines which actors will never write again, so that causal contexts can drop them
 // (docs/internals/decisions/039-contexts-forget-past-actors.md).
 //
-// Each node that comes or goes, and each crash, leaves actors that name no version any more. A context that names many
-// has to lose them:
+// Every crash, join and removal leaves behind actors that create no more versions. They are dropped in four steps:
 //
-//   1. The nodes agree on an epoch (ledger::Agreed::named_from) from which on all name versions with it.
-//   2. Once every member has learned of it, actors of earlier epochs are over. A grace period later their last writes
-//   have
-//      ended, too.
-//   3. This node compares the partition with all its owners, and asks all other members. If nobody can bring anything
-//   that
-//      an owner lacks, the owners have every version that those actors ever made there.
-//   4. Then the next write of a key may say in one number that it has seen them all (Change::past).
+// 1. The nodes agree on an epoch (ledger::Agreed::named_from) from which all of them use new actors.
+// 2. Once every member knows that epoch, the earlier actors have ended, and a grace period later so have their writes.
+// 3. This node compares the partition with all its replicas and polls the other members. If no member has anything
+//    that a replica lacks, the replicas hold every version that those actors ever created there.
+// 4. The next write of a key can then say with one number that it has seen all of them (Change::past).
 //
-// No clock takes part, and nothing has to be remembered: after a restart the last two steps are repeated. Only keys
-// that are written are looked at. Loop only.
+// No wall clock is involved and nothing is stored, so the last two steps are repeated after a restart. Only keys that
+// are written are examined. Event loop only.
 #pragma once
 
 #include <map>
@@ -31,39 +27,39 @@ namespace ashlar::tables {
 
 class PastActors {
 public:
-    /// A partition by its first token.
+    /// Identifies a partition by its table and first token.
     using Place = std::pair<TableId, Token>;
 
     PastActors(const ledger::Changes& changes, const member::Members& members, const port::Limits& limits)
         : changes_(changes), members_(members), limits_(limits) {}
 
-    /// What a write may give as Change::past if it reads what this node holds from now on, and the node lacks nothing
-    /// of the partition; 0: nothing yet.
+    /// Returns the value for Change::past, or 0 if there is no proof yet. It is valid for a write that reads this
+    /// node's entry after this call, provided that the node has all data of the partition.
     std::uint64_t proven(Instant now, const Place& partition) const;
-    /// Whether the entry names so many actors that this is worth it. If so, and nothing is proven yet, that is seen to.
-    bool names_many(const Place& partition, View entry);
+    /// Whether the entry has enough actors for dropping them to be worthwhile. If so, any missing proof is requested.
+    bool has_many_actors(const Place& partition, View entry);
 
-    /// Partitions to compare now, for step 3.
+    /// Returns the partitions to compare now, for step 3.
     std::vector<Place> take_due(Instant now);
-    /// Whether the comparison that begins now shall ask the members that own nothing there.
+    /// Whether a comparison of this partition should also poll the members that are not its replicas.
     bool wants_proof(const Place& partition) const {
         const auto wanted = wanted_.find(partition);
         return wanted != wanted_.end() && !wanted->second.is_proven;
     }
-    /// A comparison that began then has found that no member can bring anything that an owner lacks.
+    /// Records that the comparison that started at `began` found no member with anything that a replica lacks.
     void note_proof(const Place& partition, Instant began);
 
-    /// Whether the nodes should agree on a later epoch now, for step 1. True once, then not for a while.
-    bool takes_cut(const port::Turn& turn);
-    /// Steps 1 and 2. Call at the end of a turn.
+    /// Whether to propose a new epoch for step 1 now. After returning true, it returns false for several grace periods.
+    bool should_propose_epoch(const port::Turn& turn);
+    /// Checks the progress of step 2. Call this at the end of a turn.
     void pump(const port::Turn& turn);
 
 private:
     struct Wanted {
-        Instant next{0};  ///< when it may be compared again
+        Instant next{0};  ///< When the partition may be compared again.
         bool is_proven = false;
     };
-    /// Each takes some 80 bytes.
+    /// Each wanted partition takes about 80 bytes.
     static constexpr std::size_t wanted_most = 65'536;
 
     bool ended_before(Instant moment) const;
@@ -72,9 +68,9 @@ private:
     const ledger::Changes& changes_;
     const member::Members& members_;
     const port::Limits& limits_;
-    Epoch epoch_;                    ///< of the ring whose partitions are wanted
-    Epoch named_from_;               ///< that the rest is about
-    Instant followed_{port::never};  ///< when every member was seen to have learned of it
+    Epoch epoch_;                    ///< The epoch of the ring to which `wanted_` refers.
+    Epoch named_from_;               ///< The Agreed::named_from to which the following fields refer.
+    Instant followed_{port::never};  ///< When every member was first seen to know `named_from_`.
     Instant look_at_{0};
     Instant cut_at_{0};
     bool wants_cut_ = false;

@@ -1,4 +1,4 @@
-// Whom to ask for each partition, best first, kept until the health of a node changes. Loop only.
+// Caches the order in which to ask each partition's replicas, until a node's health changes. Event loop only.
 #pragma once
 
 #include <array>
@@ -10,21 +10,21 @@
 
 namespace ashlar::tables {
 
-/// For preference lists of one placement, which outlives it.
+/// The cache serves the preference lists of one placement, which must outlive it.
 class ReplicaOrders {
 public:
-    /// Another number means that the state or the data centre of a node may have changed (Members::changes).
+    /// Clears the cache if Members::changes() differs, because a node's state or data centre may have changed.
     void as_of(std::uint64_t changes) {
         if (changes != changes_) orders_.clear();
         changes_ = changes;
     }
-    /// As choose_readers(). Valid until as_of() sees a change, as is the other.
+    /// Returns the result of choose_readers(). It is valid until as_of() sees a change.
     const std::vector<Target>& readers(const Walk& walk, NodeId self, const Health& health, bool sloppy) {
         std::vector<Target>& out = orders_[&walk][sloppy ? 1 : 0];
         if (out.empty()) choose_readers(walk, self, health, sloppy, out);
         return out;
     }
-    /// As choose_writers().
+    /// Returns the result of choose_writers(). It is valid until as_of() sees a change.
     const std::vector<Target>& writers(const Walk& walk, NodeId self, const Health& health) {
         std::vector<Target>& out = orders_[&walk][2];
         if (out.empty()) choose_writers(walk, self, health, out);

@@ -12,11 +12,11 @@ namespace ashlar::tables {
 namespace {
 
 constexpr std::size_t record_size = kit::request_record_bytes;
-/// Each side of a cut network fills its own list of those in doubt. Their join must have room for all, since it would
-/// drop the oldest, which are the very ones with duplicates.
+/// Each side of a network partition fills its own list of writes in doubt. The join needs room for all of them, because
+/// it would otherwise drop the oldest, which are the ones with duplicates.
 constexpr std::size_t sides_most = 3;
 constexpr std::array<std::size_t, 2> list_most{RequestRecords::latest_most, sides_most* RequestRecords::in_doubt_most};
-/// Behind the format stand the lengths of both lists, then the horizon.
+/// The format byte is followed by the lengths of both lists, and then by the horizon.
 constexpr std::size_t counts_at = 1, horizon_at = 3;
 
 RequestRecord first_record(View list) {
@@ -31,10 +31,10 @@ std::uint64_t record_time_ms(WallTime time) {
     return std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(time.us, 0)) / 1000, RequestRecord::time_max_ms);
 }
 
-/// Appends the newest `most` of both lists that are not before the horizon; returns how many.
+/// Appends the newest `most` records of both lists that are not before the horizon, and returns their number.
 std::size_t append_union(View a, View b, std::size_t most, std::uint64_t horizon_ms, Bytes& out) {
     const std::size_t begin = out.size();
-    // The usual lists differ in their newest record only, and the rest is compared in one piece.
+    // The lists usually differ only in their newest record, so the rest is compared in one piece.
     while (!a.starts_with(b) && !b.starts_with(a)) {
         const auto order = first_record(a) <=> first_record(b);
         out.append((order >= 0 ? a : b).substr(0, record_size));
@@ -56,7 +56,7 @@ std::uint64_t fingerprint_of(const RequestId& request, bool remove, View value) 
 }
 
 std::uint64_t RequestRecord::hash_of(const Dot& dot) {
-    // Odd multipliers, so that each field moves the highest bits, which are the ones kept.
+    // The multipliers are odd, so that every field affects the highest bits, which are the ones that are kept.
     const std::uint64_t life = std::uint64_t{dot.actor.incarnation} << 32 | dot.actor.slice;
     const std::uint64_t actor = (dot.actor.node.value * 0xff51afd7ed558ccd + life) * 0xc4ceb9fe1a85ec53;
     return (((actor ^ (actor >> 32)) + dot.counter) * 0x9e3779b97f4a7c15) >> (64 - dot_bits);
@@ -65,7 +65,7 @@ std::uint64_t RequestRecord::hash_of(const Dot& dot) {
 RequestRecords::RequestRecords(View entry) : plain_(kit::without_records(entry)) {
     static_assert(record_bytes == record_size);
     if (plain_.size() == entry.size()) return;
-    stand_there_ = true;
+    are_present_ = true;
     horizon_ms_ = kit::load<std::uint64_t>(entry.data() + horizon_at);
     const View both = entry.substr(0, entry.size() - plain_.size()).substr(kit::request_records_head_bytes);
     const std::size_t latest = static_cast<std::uint8_t>(entry[counts_at]) * record_size;
@@ -73,7 +73,7 @@ RequestRecords::RequestRecords(View entry) : plain_(kit::without_records(entry))
 }
 
 bool RequestRecords::is_canonical() const {
-    if (!stand_there_) return true;
+    if (!are_present_) return true;
     if (horizon_ms_ > RequestRecord::time_max_ms || (horizon_ms_ == 0 && size() == 0)) return false;
     for (std::size_t i = 0; i < lists_.size(); ++i) {
         View list = lists_[i];
@@ -102,7 +102,7 @@ Bytes RequestRecords::before(View plain) const {
 }
 
 Bytes RequestRecords::joined_before(const RequestRecords& other, View plain) const {
-    if (!stand_there_ && !other.stand_there_) return Bytes(plain);
+    if (!are_present_ && !other.are_present_) return Bytes(plain);
     const std::uint64_t horizon_ms = std::max(horizon_ms_, other.horizon_ms_);
     Bytes out;
     out.reserve(kit::request_records_head_bytes + (std::max(size(), other.size()) + 1) * record_size + plain.size());
@@ -122,13 +122,13 @@ Bytes RequestRecords::changed_before(const NewRecord* record, WallTime horizon, 
     change.horizon_ms_ = record_time_ms(horizon);
     if (record == nullptr) return joined_before(change, plain);
     const std::size_t list = record->in_doubt && lists_[1].size() < in_doubt_most * record_size ? 1 : 0;
-    // It must be the newest of its list, whatever the clocks of those who wrote before.
+    // The new record must be the newest in its list, even if earlier writers had faster clocks.
     std::uint64_t time_ms = std::max({record_time_ms(record->now), horizon_ms_, change.horizon_ms_});
     if (!lists_[list].empty()) time_ms = std::max(time_ms, first_record(lists_[list]).time_ms() + 1);
     time_ms = std::min(time_ms, RequestRecord::time_max_ms);
     const std::array<std::uint64_t, 2> words{time_ms << RequestRecord::dot_bits | RequestRecord::hash_of(record->dot),
                                              record->fingerprint};
-    change.stand_there_ = true;
+    change.are_present_ = true;
     change.lists_[list] = View(reinterpret_cast<const char*>(words.data()), record_size);
     return joined_before(change, plain);
 }

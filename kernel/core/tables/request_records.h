@@ -1,10 +1,9 @@
-// The records of recent requests that stand in front of an entry, by which a write that was made twice is known as one
-// (docs/internals/decisions/066-a-repeated-write-is-one-write.md; the bytes are in docs/internals/disk.md, "Request
-// records").
+// The records of recent requests that precede an entry, by which a write that was applied twice is recognised. See
+// docs/internals/decisions/066-a-repeated-write-is-one-write.md, and "Request records" in docs/internals/disk.md.
 //
-// A record says which request made which version, and stays when the version is replaced. The records of two entries
-// are joined apart from their versions: the later horizon, and the newest of each list's union that are not before it.
-// That is commutative, associative and idempotent whatever the lists hold. Plain values, any thread.
+// A record says which request created which version, and remains when that version is replaced. The records of two
+// entries are joined independently of their versions. The result has the later horizon and, for each list, the newest
+// records of the union that are not before it. This join is commutative, associative and idempotent.
 #pragma once
 
 #include <array>
@@ -14,11 +13,11 @@
 
 namespace ashlar::tables {
 
-/// Stands for a request id with what it writes. Another write with the same id is no repeat, and has another one.
+/// Hashes a request ID with the value written, so that a different write with the same ID is not seen as a retry.
 std::uint64_t fingerprint_of(const RequestId& request, bool remove, View value);
 
 struct RequestRecord {
-    std::uint64_t order = 0;  ///< 44 bits of milliseconds since 1970, then 20 bits of a hash of the version's dot
+    std::uint64_t order = 0;  ///< 44 bits of milliseconds since 1970, followed by a 20-bit hash of the version's dot.
     std::uint64_t fingerprint = 0;
     auto operator<=>(const RequestRecord&) const = default;
 
@@ -34,42 +33,42 @@ struct NewRecord {
     std::uint64_t fingerprint = 0;
     Dot dot;
     WallTime now;
-    /// An owner of the key has just fallen silent. Clients then repeat what they had sent to it, so these writes are
-    /// the likeliest to have a duplicate, and the later ones of a busy key must not push them out.
+    /// A replica of the key has just fallen silent. Clients then retry what they had sent to it, so these writes are
+    /// the most likely to have duplicates. They get their own list, from which later writes cannot evict them.
     bool in_doubt = false;
 };
 
-/// Borrows the entry.
+/// A view of an entry's records. The entry must outlive it.
 class RequestRecords {
 public:
-    /// How many of the latest writes an entry remembers, and how many of the first in doubt.
+    /// An entry remembers this many of its latest writes, and this many of its earliest writes that are in doubt.
     static constexpr std::size_t latest_most = 32, in_doubt_most = 64;
 
-    /// Any bytes: those that do not begin with records have none.
+    /// Accepts any bytes. An entry that does not begin with records has none.
     explicit RequestRecords(View entry);
 
-    /// The entry as its resolver made it.
+    /// Returns the entry without its records, as the resolver created it.
     View plain() const { return plain_; }
-    bool stand_there() const { return stand_there_; }
+    bool are_present() const { return are_present_; }
     bool is_canonical() const;
     bool has(std::uint64_t fingerprint) const;
     std::size_t size() const { return (lists_[0].size() + lists_[1].size()) / record_bytes; }
     RequestRecord operator[](std::size_t index) const;
 
-    /// These records in front of another plain entry.
+    /// Returns `plain` prefixed with these records.
     Bytes before(View plain) const;
-    /// The same with those of `other`.
+    /// Returns `plain` prefixed with the join of these records and `other`.
     Bytes joined_before(const RequestRecords& other, View plain) const;
-    /// The same with one more, if given, and without those from before `horizon`.
+    /// Returns `plain` prefixed with these records, plus `record` if given, minus those from before `horizon`.
     Bytes changed_before(const NewRecord* record, WallTime horizon, View plain) const;
 
 private:
     static constexpr std::size_t record_bytes = 16;
     RequestRecords() = default;
 
-    bool stand_there_ = false;
-    std::uint64_t horizon_ms_ = 0;  ///< records from before are forgotten
-    std::array<View, 2> lists_;     ///< the latest, and those in doubt; each has the newest first
+    bool are_present_ = false;
+    std::uint64_t horizon_ms_ = 0;  ///< Records from before this time are dropped.
+    std::array<View, 2> lists_;     ///< The latest writes and those in doubt, each newest first.
     View plain_;
 };
 

@@ -1,4 +1,4 @@
-// Which protocol a member speaks, also one that has been down since before this node started.
+// Finds the protocol of a member, even one that has been down since before this node started.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 
 namespace ashlar::tables {
 
-/// The newest that the node speaks, or spoke when it was heard last; 0: not known.
+/// Returns the newest protocol that the node spoke when it was last heard from, or 0 if that is unknown.
 inline std::uint8_t spoken_protocol(NodeId node, const member::Members& members,
                                     const std::vector<ledger::Address>& noted) {
     if (const wire::RosterEntry* entry = members.entry(node)) return entry->protocol_max;

@@ -2,7 +2,7 @@
 //
 // A table's usage is the size of one copy of its live data in the whole cluster. A module measures it (server/quota).
 // The node that creates a version rejects it if the table is full and the version would make its key larger. Replicas,
-// hints, repair and rebalancing only copy versions, so no quota applies to them. Loop only.
+// hints, repair and rebalancing only copy versions, so no quota applies to them. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +14,14 @@
 
 namespace ashlar::tables {
 
-/// Stands for the metadata that is stored with each value.
+/// The fixed charge for the metadata that is stored with each value.
 inline constexpr std::uint64_t value_overhead_bytes = 64;
 
-/// What one live value counts for, apart from its key.
+/// Returns the bytes that one live value counts towards the quota, excluding its key.
 inline std::uint64_t counted_bytes(View value) {
     return value.size() + value_overhead_bytes;
 }
-/// What the values of an entry count for at this time. Tombstones and expired values count for nothing.
+/// Returns the bytes that an entry's values count towards the quota. Tombstones and expired values count as 0.
 std::uint64_t counted_bytes_in(View entry, WallTime now);
 
 class TableUsage {

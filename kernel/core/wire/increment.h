@@ -19,10 +19,10 @@ struct Increment {
 };
 
 struct IncrementResult {
-    /// The numbers are those of the Thrift API, and request records store them. `none`: the request was no increment.
+    /// The numbers are those of the Thrift API, and request records store them. Other requests have the outcome `none`.
     enum class Outcome : std::uint8_t { none, applied, out_of_bounds, overflow, not_a_number, missing };
     Outcome outcome = Outcome::none;
-    std::int64_t value = 0;  ///< the key's value after the request; 0 if it holds no number
+    std::int64_t value = 0;  ///< The key's value after the request, or 0 if it holds no number.
     bool operator==(const IncrementResult&) const = default;
 };
 

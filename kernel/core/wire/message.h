@@ -1,8 +1,8 @@
-// What one node says to another, as values.
+// The messages between nodes, as plain values.
 //
-// Views borrow from the frame they were read from (or from whoever sends); a module copies what must last. Numbers
-// that stand in bytes are fixed in codec.h. A request has a Ref of its sender; the answer brings it back.
-// Two transports: the peer link (framed TCP on the loop) for what a client waits for, ZeroMQ for the rest.
+// Views point into the frame that was decoded, or into the sender's memory, so a receiver copies what it needs for
+// longer. codec.h defines the encoding. A request carries a Ref chosen by its sender, and the response repeats it.
+// Messages for which a client waits use the peer link (framed TCP on the event loop), and all others use ZeroMQ.
 #pragma once
 
 #include <cstdint>
@@ -24,31 +24,31 @@
 
 namespace ashlar::wire {
 
-/// The first message on a link, in both directions: what frames do not say. Nothing else is read before it.
+/// The first message in each direction of a link. It carries what frame headers lack, and must precede all others.
 struct Greeting {
-    std::string cluster;  ///< cluster.name, for a message that names both
-    std::string name;     ///< node.name
+    std::string cluster;  ///< The setting cluster.name, so that an error can name both clusters.
+    std::string name;     ///< The setting node.name.
     std::uint8_t protocol_min = wire::protocol_min;
     std::uint8_t protocol_max = wire::protocol_max;
-    std::string parts;  ///< as RosterEntry::parts
+    std::string parts;  ///< See RosterEntry::parts.
 };
 
-// ---- replica requests (link) ----
+// Requests to replicas, on the peer link.
 
 struct ReadRequest {
     Ref ref;
     Epoch epoch;
     EntryKey key;
-    bool digest = false;  ///< only the hash of the entry is wanted
-    Duration left{0};     ///< until the asker's deadline: later work is for nobody
+    bool digest = false;  ///< Only the hash of the entry is wanted.
+    Duration left{0};     ///< The time until the sender's deadline, after which the work is skipped.
 };
 struct ReadResponse {
     Ref ref;
     Fault fault;
-    View entry;                ///< empty: nothing is held, or a digest was asked
-    std::uint64_t digest = 0;  ///< kit::hash64 of the entry; 0 when nothing is held
-    bool complete = true;      ///< an owner that holds all of the range: its "nothing" counts
-    bool returned = false;     ///< but others may still hold hints for it (handoff/awaited_hints.h)
+    View entry;                ///< Empty if the key has no entry, or if only a digest was requested.
+    std::uint64_t digest = 0;  ///< The hash of the entry, or 0 if there is none.
+    bool complete = true;      ///< The sender is a replica with the whole range, so even an empty response counts.
+    bool returned = false;     ///< The sender was down recently, and may await hints (handoff/awaited_hints.h).
     Waited waited = {};
 };
 struct WriteRequest {
@@ -56,8 +56,8 @@ struct WriteRequest {
     Epoch epoch;
     EntryKey key;
     View entry;
-    Sync sync = Sync::always;  ///< never table_default
-    NodeId absent;             ///< given: keep it as a hint for this owner
+    Sync sync = Sync::always;  ///< Never Sync::table_default.
+    NodeId absent;             ///< If set, the receiver stores the entry as a hint for this replica.
     Duration left{0};
 };
 struct WriteResponse {
@@ -66,65 +66,65 @@ struct WriteResponse {
     bool synced = false;
     Waited waited = {};
 };
-/// Entries of one partition, in the engine's order.
+/// Asks for the entries of a token range, in the engine's order.
 struct ScanRequest {
     Ref ref;
     Epoch epoch;
     TableId table;
     TokenRange tokens;
     bool reverse = false;
-    bool resume = false;  ///< strictly behind (after_token, after_key)
+    bool resume = false;  ///< The scan starts strictly after (after_token, after_key).
     Token after_token = 0;
     View after_key;
     std::uint32_t entries_max = 0;
     std::uint32_t bytes_max = 0;
     Duration left{0};
     // Since protocol 11.
-    bool list = false;    ///< the keys of these tokens are in order, and few may be wanted
-    View stop = {};       ///< of a list: it ends at this key, in reverse below it; empty: with the tokens
-    bool digest = false;  ///< of a list: only the hash of the lines is wanted
+    bool list = false;  ///< The scan is a list of contiguous keys, which is usually short (request/scan/key_window.h).
+    View stop = {};     ///< If not empty, a list ends before this key or, in reverse, after it.
+    bool digest = false;  ///< Only the hash of a list's lines is wanted.
 };
 struct ScanResponse {
     Ref ref;
     Fault fault;
     std::vector<ScanLine> lines;
-    bool more = false;      ///< the bounds ended it, not the range
-    bool complete = true;   ///< as ReadResponse::complete
-    bool returned = false;  ///< as ReadResponse::returned
+    bool more = false;      ///< A limit ended the scan before the end of the range.
+    bool complete = true;   ///< See ReadResponse::complete.
+    bool returned = false;  ///< See ReadResponse::returned.
     // Since protocol 11.
-    std::uint64_t digest = 0;  ///< given: in the place of the lines (request/scan/range_read.h)
+    std::uint64_t digest = 0;  ///< If not 0, it is sent instead of the lines (request/scan/range_read.h).
     Waited waited = {};
 };
-/// What is known of a write that failed.
+/// Whether a failed write may have been applied.
 enum class Landed : std::uint8_t {
-    unsaid,  ///< it did not fail, or was refused before it began
-    no,      ///< nothing was written, nor will be
-    maybe,   ///< it may be there, or come yet
+    unsaid,  ///< The write did not fail, or was rejected before it began.
+    no,      ///< The write was not applied and never will be.
+    maybe,   ///< The write may have been applied, or may still be.
 };
-/// One key of a client's order, passed on by a node that is no replica of it.
+/// A client's request for one key, forwarded by a node that cannot coordinate it.
 struct ForwardRequest {
     Ref ref;
     Epoch epoch;
-    std::uint8_t call = 0;  ///< port::Call of a single key
+    std::uint8_t call = 0;  ///< A single-key port::Call.
     EntryKey key;
     View value;
-    View seen;           ///< causal context, admitted as far as a stranger to the key can
-    WallTime stamp{0};   ///< where stamps decide: later than all it has seen; it gets this one or a later
-    bool again = false;  ///< another was told to make it: what is held of it is seen through, and nothing is made
+    View seen;           ///< The causal context, validated as far as is possible without the stored entry.
+    WallTime stamp{0};   ///< Under last-write-wins, the minimum timestamp of the write.
+    bool again = false;  ///< Another node was told to apply the write, so the receiver may only replicate its copy.
     bool has_context = false;
     bool overwrite = false;
     bool strict = false;
     Duration ttl{0};
     Sync sync = Sync::always;
     RequestId request;
-    bool drawn = false;  ///< the client gave no request id: this one is the sender's, should it pass it on again
+    bool drawn = false;  ///< The client gave no request ID, and the sender generated `request`.
     Consistency read;
     Consistency write;
     Duration left{0};
-    WallTime unused{0};   ///< always 0
-    bool waits = false;   ///< answer with ForwardReady, and make nothing before ForwardStart
-    WallTime expires{0};  ///< given: exactly then, whatever is left of `ttl`
-    WallTime written{0};  ///< given: the value is as old as that
+    WallTime unused{0};   ///< Always 0.
+    bool waits = false;   ///< The receiver responds with ForwardReady, and waits for ForwardStart.
+    WallTime expires{0};  ///< If set, the exact expiry time, which overrides `ttl`.
+    WallTime written{0};  ///< If set, the original write time of a restored value.
 };
 struct OrderValue {
     View value;
@@ -139,8 +139,8 @@ struct ForwardResponse {
     bool found = false;
     bool stored = false;
     std::vector<OrderValue> values;
-    View context;  ///< as the client shall give it back
-    // port::Achieved
+    View context;  ///< The causal context, in the form in which the client passes it back.
+    // The fields of port::Achieved.
     std::uint32_t answered = 0;
     std::uint32_t owners = 0;
     std::uint32_t synced = 0;
@@ -149,37 +149,37 @@ struct ForwardResponse {
     std::uint32_t replicas = 0;
     Epoch epoch;
     bool merged = false;
-    Landed landed = Landed::unsaid;  ///< of a write with a fault
+    Landed landed = Landed::unsaid;  ///< Set for a write that has failed.
     Waited waited = {};
 };
 
-/// A write for several nodes of one data centre, sent there once: whoever gets it takes it too and hands it onward.
-/// Each answers the coordinator with a WriteResponse.
+/// A RelayRequest carries one write for several nodes of a remote data centre. Its receiver stores the write and passes
+/// it to each Onward node. Every node sends its WriteResponse directly to the coordinator.
 struct Onward {
     NodeId node;
-    NodeId absent;  ///< as WriteRequest::absent
+    NodeId absent;  ///< See WriteRequest::absent.
 };
 struct RelayRequest {
     WriteRequest write;
-    NodeId origin;  ///< given: it was handed onward, and this is the coordinator
+    NodeId origin;  ///< If set, the write has been relayed, and this node is its coordinator.
     std::vector<Onward> onward;
 };
 
-// ---- liveness (background) ----
+// Gossip and probes, on the background channel.
 
 struct GossipDigest {
     std::vector<RosterMark> marks;
-    std::vector<HeartbeatMark> heartbeats{};  ///< in large clusters, instead of `marks`; sorted by node
+    std::vector<HeartbeatMark> heartbeats{};  ///< Replaces `marks` in large clusters. Sorted by node.
 };
 struct GossipDelta {
-    std::vector<RosterEntry> entries;         ///< newer than the digest said
-    std::vector<RosterMark> wanted;           ///< the digest knew newer: send these
-    std::vector<HeartbeatMark> heartbeats{};  ///< higher than those of the digest; sorted by node
+    std::vector<RosterEntry> entries;         ///< The entries that are newer than the digest's.
+    std::vector<RosterMark> wanted;           ///< The entries to send back, because the digest's were newer.
+    std::vector<HeartbeatMark> heartbeats{};  ///< Those that exceed the digest's, sorted by node.
 };
 struct Probe {
     Ref ref;
-    NodeId target;     ///< whoever gets it, or somebody to be probed for the asker
-    Duration wait{0};  ///< the asker's; a helper says "no answer" at three quarters of it
+    NodeId target;     ///< The receiver itself, or a node that the receiver probes on the sender's behalf.
+    Duration wait{0};  ///< The sender's timeout. An indirect probe reports failure after three quarters of it.
 };
 struct ProbeResponse {
     Ref ref;
@@ -187,7 +187,7 @@ struct ProbeResponse {
     bool alive = true;
 };
 
-// ---- agreement on the next epoch (background; kernel/core/consensus) ----
+// Paxos for the next epoch, on the background channel (kernel/core/consensus).
 
 struct Ballot {
     std::uint64_t round = 0;
@@ -195,20 +195,20 @@ struct Ballot {
     auto operator<=>(const Ballot&) const = default;
 };
 struct Prepare {
-    Epoch epoch;  ///< the one to be decided
+    Epoch epoch;  ///< The epoch to be decided.
     Ballot ballot;
-    std::uint64_t voters = 0;  ///< hash of who votes: another list is refused
+    std::uint64_t voters = 0;  ///< A hash of the voters. An acceptor with a different list refuses.
     // Since protocol 13.
-    Ballot known{};              ///< the proposer has the value of this ballot, and needs none that is not newer
-    std::vector<NodeId> lost{};  ///< of a recovery: the nodes that it force-removes, sorted
+    Ballot known{};              ///< The proposer has this ballot's value, so it needs only a newer one.
+    std::vector<NodeId> lost{};  ///< For a recovery, the nodes that it force-removes, sorted.
 };
 struct Promise {
     Epoch epoch;
     Ballot ballot;
     bool granted = false;
-    Ballot promised;  ///< when refused: by what
-    Ballot accepted;  ///< round 0: nothing accepted yet
-    View value;       ///< empty unless `accepted` is above Prepare::known
+    Ballot promised;  ///< If not granted, the ballot that the acceptor has promised instead.
+    Ballot accepted;  ///< The last accepted ballot. Its round is 0 if there is none.
+    View value;       ///< Empty unless `accepted` is above Prepare::known.
 };
 struct Accept {
     Epoch epoch;
@@ -228,7 +228,7 @@ struct Decided {
     Epoch epoch;
     Ballot ballot;
 };
-/// Who holds an older state asks; who learns or is asked gives the decided one.
+/// Asks for cluster metadata that is newer than the epoch `have`. The response is a PushState.
 struct StateRequest {
     Epoch have;
 };
@@ -237,7 +237,7 @@ struct PushState {
     View state;
 };
 
-// ---- hints (background) ----
+// Hinted handoff, on the background channel.
 
 struct PushHint {
     Ref ref;
@@ -247,26 +247,26 @@ struct PushHint {
 struct HintAck {
     Ref ref;
     Fault fault;
-    std::uint32_t load_milli = 0;  ///< of the owner, which paces what comes next
+    std::uint32_t load_milli = 0;  ///< The replica's load, by which the sender paces further hints.
 };
 
-// ---- a write that is passed on in two steps (link) ----
+// The two steps that start a forwarded write, on the peer link.
 
-/// Whoever was asked to coordinate would, and has made nothing yet.
+/// Says that the receiver of a ForwardRequest is ready to coordinate the write, and has not applied it yet.
 struct ForwardReady {
-    Ref ref;    ///< of the ForwardRequest
-    Ref there;  ///< names the order to the one that is ready
+    Ref ref;    ///< The reference of the ForwardRequest.
+    Ref there;  ///< The write's reference on the node that is ready.
     Waited waited = {};
 };
-/// Said to one node only, once.
+/// Tells a ready node to apply the write. It is sent once, and to only one node.
 struct ForwardStart {
     Ref ref;
     Ref there;
 };
 
-// ---- an operator's question (link) ----
+// Queries for operators, on the peer link.
 
-/// All that a node holds of a key, whatever its epoch, and for which of these owners it keeps a hint of it.
+/// Asks for a node's entry for a key, whatever its epoch, and for which of `owners` the node has a hint of that key.
 struct ExplainRequest {
     Ref ref;
     EntryKey key;
@@ -276,16 +276,16 @@ struct ExplainRequest {
 struct ExplainResponse {
     Ref ref;
     Fault fault;
-    Epoch epoch;               ///< of the ring it serves by
-    View entry;                ///< empty: nothing is held
-    std::vector<NodeId> owes;  ///< of the owners asked about
+    Epoch epoch;               ///< The epoch of the sender's ring.
+    View entry;                ///< Empty if the key has no entry.
+    std::vector<NodeId> owes;  ///< The requested replicas for which the sender has a hint.
 };
 
-/// What the partitions cost this node, for a plan that moves load.
+/// Asks for the load of each partition on the receiver, for a balancing plan.
 struct LoadRequest {
     Ref ref;
 };
-/// Requests that a node has served as a replica, and data that it has, in the partition that begins with this token.
+/// The requests that a replica has served, and the data that it holds, in the partition that begins at `first`.
 struct PartitionLoad {
     Token first = 0;
     std::uint32_t reads = 0;
@@ -293,48 +293,48 @@ struct PartitionLoad {
     std::uint64_t written_bytes = 0;
     std::uint64_t held_bytes = 0;
 };
-/// Of one table, everything that a node has: about as much as it would send.
+/// The size of a table. In a LoadResponse, it is about what the node would send if it handed over the whole table.
 struct TableBytes {
     TableId table;
     std::uint64_t bytes = 0;
 };
 struct LoadResponse {
     Ref ref;
-    Duration counted{0};  ///< in so much time
+    Duration counted{0};  ///< The period over which the requests were counted.
     std::vector<PartitionLoad> partitions;
-    std::vector<TableBytes> tables;        ///< none: its storage engine cannot tell
-    std::vector<std::string> replicators;  ///< all that it has loaded (ring/replicators.h)
+    std::vector<TableBytes> tables;        ///< Empty if the storage engine cannot report table sizes.
+    std::vector<std::string> replicators;  ///< All replicators that the node has loaded (ring/replicators.h).
 };
 
-// ---- rights (link); since protocol 10 ----
+// Permissions, on the peer link, since protocol 10.
 
-/// Asks who uses the receiver, or only which state it obeys.
+/// Asks which epoch's permissions the receiver enforces and, with `with_users`, which users it has seen.
 struct RightsRequest {
     Ref ref;
-    Epoch epoch;  ///< of the sender: a receiver that is behind catches up
+    Epoch epoch;  ///< The sender's epoch. A receiver that is behind catches up first.
     bool with_users = false;
 };
-/// What a user has done at one node without having been granted it.
+/// The requests that one user has made at one node without a grant.
 struct CountedUse {
     std::string user;
-    TableId table;           ///< 0: the cluster
-    std::uint8_t right = 0;  ///< kit::Rights
+    TableId table;           ///< 0 for a cluster permission.
+    std::uint8_t right = 0;  ///< A kit::Rights value.
     std::uint64_t times = 0;
-    Duration ago{0};      ///< the last time,
-    std::string address;  ///< and from where
+    Duration ago{0};      ///< The time since the last such request.
+    std::string address;  ///< The client address of the last such request.
 };
-/// Most uses, and most users, that a node remembers.
+/// The maximum number of ungranted uses, and of users, that a node remembers.
 inline constexpr std::size_t counted_uses_max = 1024;
 struct RightsResponse {
     Ref ref;
-    Epoch epoch;  ///< whose rights and revocations it obeys
+    Epoch epoch;  ///< The epoch whose permissions and revocations the sender enforces.
     bool requires_tls = false;
-    std::string name, serial, issuer;  ///< of its certificate
+    std::string name, serial, issuer;  ///< These identify the sender's certificate.
     std::vector<CountedUse> uses;
-    std::vector<std::string> users;  ///< who have connected since it started
+    std::vector<std::string> users;  ///< The users that have connected since the sender started.
 };
 
-// ---- a node that has returned (background) ----
+// The messages of a node that is back after being down, on the background channel.
 
 /// Asks whether the receiver still holds hints for the sender.
 struct HintsRequest {
@@ -342,10 +342,10 @@ struct HintsRequest {
 };
 struct HintsResponse {
     Ref ref;
-    bool none = false;  ///< and the sender finds the other one up, so it takes no more for it
+    bool none = false;  ///< The responder has no hints for the asker, and stores no more because it sees it as up.
 };
 
-// ---- quotas (background); since protocol 13 ----
+// Quotas, on the background channel, since protocol 13.
 
 /// The size of a table on some nodes.
 struct MeasuredTable {
@@ -363,7 +363,7 @@ struct UsageTotals {
     std::vector<TableBytes> tables;
 };
 
-// ---- safe restarts (link); since protocol 13 ----
+// Safe restarts, on the peer link, since protocol 13.
 
 /// Asks a member whether it can be relied on while another node is stopped.
 struct ConditionRequest {
@@ -377,14 +377,14 @@ struct ConditionResponse {
     bool rejects_writes = false;
     bool awaits_hints = false;
     bool stores_hints = false;
-    bool damaged = false;               ///< it has a corrupt block that it cannot repair
-    bool is_volatile = false;           ///< its storage engine loses all data when the node stops
-    std::vector<NodeId> behind = {};    ///< nodes that it knows to have missed writes
-    std::vector<NodeId> suspects = {};  ///< members that it considers suspect or down
-    bool disk_hangs = false;            ///< a sync that it made for this check has not completed; since protocol 15
+    bool damaged = false;               ///< The node has a corrupt block that it cannot repair.
+    bool is_volatile = false;           ///< The node's storage engine loses all data when it stops.
+    std::vector<NodeId> behind = {};    ///< The nodes that it knows to have missed writes.
+    std::vector<NodeId> suspects = {};  ///< The members that it considers suspect or down.
+    bool disk_hangs = false;            ///< The sync for this check has not completed. Since protocol 15.
 };
 
-/// The order is the number on the wire (codec.h): only ever append.
+/// A message's index in this list is its number on the wire (codec.h), so new messages must be appended.
 using Message =
     std::variant<Greeting, ReadRequest, ReadResponse, WriteRequest, WriteResponse, ScanRequest, ScanResponse,
                  ForwardRequest, ForwardResponse, GossipDigest, GossipDelta, Probe, ProbeResponse, Prepare, Promise,
@@ -396,7 +396,7 @@ using Message =
                  ConditionResponse, ClearRequest, ClearResponse, SlowLogRequest, SlowLogResponse, LogRequest,
                  LogResponse, WatchRequest, WatchResponse, WriteNotice>;
 
-/// Whose words a frame carries.
+/// The node that sent a frame.
 struct Sender {
     NodeId node;
     std::uint32_t incarnation = 0;

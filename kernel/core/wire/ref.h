@@ -1,4 +1,4 @@
-// What requests and responses between nodes have in common: the name of a question, and why it was not done.
+// The fields that requests and responses between nodes share: a reference, and an error.
 #pragma once
 
 #include <cstdint>
@@ -9,15 +9,15 @@
 
 namespace ashlar::wire {
 
-/// Names a question; means something to the asker only.
+/// Identifies a request, so that its response can be matched. Only the requesting node interprets the value.
 struct Ref {
     std::uint64_t value = 0;
     auto operator<=>(const Ref&) const = default;
 };
 
-/// Why an ask was not done. Default: it was done.
+/// The error of a request that failed. The default value means success.
 struct Fault {
-    std::uint8_t code = 0;  ///< 0: none; else a Code
+    std::uint8_t code = 0;  ///< A Code, or 0 for success.
     View detail;
     bool none() const { return code == 0; }
     Error error() const { return fail(static_cast<Code>(code), std::string(detail)); }

@@ -1,4 +1,4 @@
-// The fields of the messages of anti-entropy, as message_fields.h has the others. Private to codec.cc.
+// The fields of the messages of anti-entropy, as message_fields.h describes the others. Private to codec.cc.
 #pragma once
 
 #include "wire/message_fields.h"

@@ -1,4 +1,4 @@
-// What nodes say in anti-entropy (kernel/core/repair), in the background. Included by message.h.
+// The messages of anti-entropy (kernel/core/repair). They use the background channel.
 #pragma once
 
 #include <cstdint>
@@ -11,31 +11,31 @@
 
 namespace ashlar::wire {
 
-/// Some of the keys of one token: those whose kit::hash64 begins with one of these numbers of so many bits.
+/// A subset of the keys of one token. A key belongs to it if the top `bits` bits of its kit::hash64 are in `slices`.
 struct KeySlices {
-    std::uint8_t bits = 0;              ///< 0: all keys
-    std::vector<std::uint32_t> slices;  ///< sorted
+    std::uint8_t bits = 0;              ///< If 0, all keys are included.
+    std::vector<std::uint32_t> slices;  ///< Sorted.
 };
 inline constexpr std::uint8_t slice_bits_max = 32;
-/// Slices that a message names, and that an answer has sums of.
+/// The maximum number of slices in a request, and of their hashes in a response.
 inline constexpr std::size_t slices_max = 16'384;
-/// The first in which keys of one token are compared.
+/// From this protocol on, the keys within one token can be compared.
 inline constexpr std::uint8_t protocol_of_slices = 11;
 
-/// What pieces of a table hold, as sums (repair/hash_tree/set_hash.h): how replicas find where they differ without
-/// showing what they hold. Entries are summed in the form they settle to as of (as_of, forget_before), so that replicas
-/// which expire and forget at different moments agree.
+/// Asks for the hashes of some token ranges of a table (repair/hash_tree/set_hash.h), so that replicas can find their
+/// differences without exchanging entries. Each entry is hashed as it would be compacted at (as_of, forget_before), so
+/// that replicas agree even if they expire values and purge tombstones at different times.
 struct HashRequest {
     Ref ref;
     Epoch epoch;
     TableId table;
     WallTime as_of{0};
-    WallTime forget_before{0};  ///< the permit the asker knows of; 0: none
-    bool by_token = false;      ///< the sums of each token of the one piece, not of the pieces
-    bool proof = false;         ///< answered only once all that was summed is synced
+    WallTime forget_before{0};  ///< The sender's purge permit, or 0 if it has none.
+    bool by_token = false;      ///< Asks for a hash per token of a single piece, instead of one per piece.
+    bool proof = false;         ///< The receiver responds only once all hashed entries are synced.
     std::vector<TokenRange> pieces;
     // Since protocol 11.
-    /// Given: the one piece is one token, and the sums are those of the slices of so many bits in `within`.
+    /// If not 0, the only piece is a single token, and its keys in `within` are hashed in slices of this many bits.
     std::uint8_t slice_bits = 0;
     KeySlices within = {};
 };
@@ -50,41 +50,41 @@ struct TokenSum {
 struct HashResponse {
     Ref ref;
     Fault fault;
-    std::vector<PieceSum> pieces;  ///< one for each that was asked; by token: none
-    std::vector<TokenSum> tokens;  ///< by token: sorted; tokens that hold nothing are left out
-    Token through = 0;             ///< by token: so far the answer goes
-    WallTime forget_before{0};  ///< the newest permit this node knows of; above the asked one, the sums are not given
-    bool clear = false;         ///< it keeps no hint, for anybody, that could bring something older
-    WallTime wall{0};           ///< its clock: no version it names from here on has an earlier one
+    std::vector<PieceSum> pieces;  ///< One for each requested piece. Empty with `by_token`.
+    std::vector<TokenSum> tokens;  ///< With `by_token`, the tokens that have entries, sorted.
+    Token through = 0;             ///< With `by_token`, the last token that the response covers.
+    WallTime forget_before{0};     ///< The sender's purge permit. If it exceeds the request's, no hashes are sent.
+    bool clear = false;            ///< The sender has no hint, for any node, that could bring back an older version.
+    WallTime wall{0};              ///< The sender's clock. No version that it creates from now on is older.
     std::uint32_t load_milli = 0;
     // Since protocol 11.
-    std::uint8_t slice_bits = 0;  ///< as it was asked; given: `tokens` has slices in the place of tokens
+    std::uint8_t slice_bits = 0;  ///< As requested. If not 0, `tokens` holds slices instead of tokens.
 };
-/// The entries of these pieces, in the engine's order, as far as one message goes.
+/// Asks for the entries of these pieces in the engine's order, as many as fit into one message.
 struct FetchRequest {
     Ref ref;
     Epoch epoch;
     TableId table;
     WallTime as_of{0};
     WallTime forget_before{0};
-    std::vector<TokenRange> pieces;  ///< sorted
-    bool resume = false;             ///< strictly behind (after_token, after_key)
+    std::vector<TokenRange> pieces;  ///< Sorted.
+    bool resume = false;             ///< The fetch starts strictly after (after_token, after_key).
     Token after_token = 0;
     View after_key;
     std::uint32_t entries_max = 0;
-    KeySlices only = {};  ///< since protocol 11
+    KeySlices only = {};  ///< Since protocol 11.
 };
 struct FetchResponse {
     Ref ref;
     Fault fault;
     std::vector<ScanLine> lines;
-    bool more = false;  ///< the bounds ended it: resume behind (through, through_key)
+    bool more = false;  ///< A limit was reached, and the next fetch resumes after (through, through_key).
     Token through = 0;
     View through_key;
-    std::uint32_t too_large = 0;  ///< entries that fit no frame: left out
+    std::uint32_t too_large = 0;  ///< The number of entries that were left out because they exceed a frame.
     std::uint32_t load_milli = 0;
 };
-/// Entries to be joined with what is held; acknowledged once they are synced.
+/// Entries that the receiver joins with its own. It acknowledges them once they are synced.
 struct PushEntries {
     Ref ref;
     Epoch epoch;
@@ -96,50 +96,51 @@ struct EntriesAck {
     Fault fault;
     std::uint32_t load_milli = 0;
 };
-/// A round is over. Proven: all that any owner of these tokens held when it began, all of them hold now.
+/// Reports the end of an anti-entropy round. If `proven` is set, every replica of these tokens now holds everything
+/// that any of them held when the round began.
 struct SyncResult {
     Epoch epoch;
     TableId table;
     TokenRange tokens;
-    Duration age{0};            ///< since the round began
-    WallTime forget_before{0};  ///< tombstones written before may be purged; 0: none
-    bool proven = true;         ///< else it says only that the sender looks after this partition
+    Duration age{0};            ///< The time since the round began.
+    WallTime forget_before{0};  ///< Tombstones from before this time may be purged. 0 permits no purge.
+    bool proven = true;         ///< If false, the message says only that the sender repairs this partition.
 };
 
-// ---- partitions that the same nodes hold, of all tables, compared together ----
+// Comparisons of partition groups, which consist of the partitions of all tables that have the same replicas.
 
-/// Some partitions of a group (repair/scheduler/partition_groups.h) in one table, counted in the order of their tokens.
+/// A run of a group's partitions in one table, numbered in token order (repair/scheduler/partition_groups.h).
 struct GroupCells {
     TableId table;
     std::uint32_t first = 0, last = 0;
     bool operator==(const GroupCells&) const = default;
 };
-/// Asks an owner for its hashes of a group. Table and token name one partition of it.
+/// Asks a replica for its hashes of a group. `table` and `token` identify the group by one of its partitions.
 struct GroupRequest {
     Ref ref;
     Epoch epoch;
     TableId table;
     Token token = 0;
     WallTime as_of{0};
-    bool by_partition = false;         ///< the hash of each partition of this table, instead of each table's
-    std::uint64_t low = 0, high = 0;   ///< by table: what all of them add up to at the sender
-    std::vector<GroupCells> left_out;  ///< by table: not counted
+    bool by_partition = false;         ///< Asks for a hash per partition of `table`, instead of one per table.
+    std::uint64_t low = 0, high = 0;   ///< Without `by_partition`, the sender's combined hash of all tables.
+    std::vector<GroupCells> left_out;  ///< Without `by_partition`, the partitions to exclude from the hashes.
 };
-/// Of a table, or of a partition of the table asked about. What holds nothing is left out.
+/// The hash of the table or partition `of`. Those without entries are omitted from a response.
 struct GroupSum {
     std::uint32_t of = 0;
-    bool known = true;  ///< else something in it would have to be read first
+    bool known = true;  ///< False if some entries would have to be read to compute the hash.
     std::uint64_t low = 0, high = 0;
     std::uint32_t keys = 0;
 };
 struct GroupResponse {
     Ref ref;
     Fault fault;
-    bool equal = false;  ///< all tables add up to the same here: there are no sums
+    bool equal = false;  ///< The combined hash equals the requester's, so `sums` is empty.
     std::vector<GroupSum> sums;
     std::uint32_t load_milli = 0;
 };
-/// As SyncResult, for all partitions of the group in all tables, without those left out.
+/// Like SyncResult, for all partitions of a group in all tables, except those in `left_out`.
 struct GroupResult {
     Epoch epoch;
     TableId table;
@@ -153,15 +154,15 @@ inline constexpr std::uint8_t protocol_of_clear_surveys = 13;
 /// Asks whether a member is clear: it has no hints, and holds nothing outside its own partitions.
 struct ClearRequest {
     Ref ref;
-    Epoch epoch;          ///< of the ring
-    WallTime as_of{0};    ///< the sender's clock
-    bool of_all = false;  ///< asks the surveyor to put the question to all members
+    Epoch epoch;          ///< The epoch of the sender's ring.
+    WallTime as_of{0};    ///< The sender's clock.
+    bool of_all = false;  ///< The receiver asks all members on the sender's behalf.
 };
 struct ClearResponse {
     Ref ref;
     Fault fault;
-    WallTime wall{0};                 ///< the lowest clock of the members that were asked
-    std::vector<NodeId> withheld_by;  ///< those of them that are not clear, or did not respond
+    WallTime wall{0};                 ///< The earliest clock among the members that were asked.
+    std::vector<NodeId> withheld_by;  ///< The members that are not clear, or did not respond.
 };
 
 }  // namespace ashlar::wire

@@ -1,4 +1,4 @@
-// What nodes say about the keys of serial tables, on the peer link, since protocol 11. Included by message.h.
+// The messages of serial tables. They use the peer link, and exist from protocol 11 on.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +13,12 @@ namespace ashlar::wire {
 /// A client's request, for the leader of its key.
 struct SerialRequest {
     enum class Kind : std::uint8_t { get, put, remove, settle, increment };
-    /// What must be there for a write to be made.
+    /// The condition that the key must meet for a write to be applied.
     enum class Expects : std::uint8_t {
         anything,
         nothing,
-        version,  ///< the value that `writer` and `time` name
-        gap,      ///< nothing, and no tombstone later than `written`
+        version,  ///< The key has the version that `writer` and `time` identify.
+        gap,      ///< The key has no value, and no tombstone later than `written`.
     };
     Ref ref;
     Epoch term;
@@ -29,54 +29,54 @@ struct SerialRequest {
     std::uint64_t writer = 0;
     WallTime time{0};
     RequestId request;
-    bool repeated = false;  ///< an earlier try may have reached a leader, or may yet
+    bool repeated = false;  ///< An earlier attempt may have reached a leader, or may still.
     bool without_value = false;
     Duration ttl{0};
-    WallTime expires{0};  ///< given: exactly then, whatever `ttl` says
-    WallTime written{0};  ///< given: the value is stored again, and its time is at least that
+    WallTime expires{0};  ///< If set, the exact expiry time, which overrides `ttl`.
+    WallTime written{0};  ///< If set, the value is being restored, and gets at least this timestamp.
     Duration left{0};
-    Increment increment = {};  ///< only sent with Kind::increment
+    Increment increment = {};  ///< Sent only with Kind::increment.
 };
 struct SerialResponse {
     enum class Outcome : std::uint8_t {
         done,
-        refused,    ///< what it expects is not there, or it was settled: it is not made
-        failed,     ///< for the fault, which the client is told
-        again,      ///< terms or ballots differed: ask again in a moment
-        elsewhere,  ///< this node cannot lead now: ask the next owner
-        working,    ///< no outcome yet, but the leader is there
+        refused,    ///< The write is not applied, because its condition failed or `settle` has ruled it out.
+        failed,     ///< The request has failed with `fault`, which goes to the client.
+        again,      ///< The terms or ballots differed, so the sender should retry shortly.
+        elsewhere,  ///< This node cannot lead now, so the sender should ask the next replica.
+        working,    ///< The leader is alive, but has no outcome yet.
     };
     Ref ref;
     Outcome outcome = Outcome::done;
     Fault fault;
     bool may_have_landed = false;
-    bool found = false;  ///< the key has a value; of a write that is done: had one
-    // The value that is there, or the one that a put has stored. Time 0: none.
+    bool found = false;  ///< The key has a value or, for a write that was applied, had one before.
+    // The key's current version, or the one that a put has stored. `time` is 0 if there is none.
     View value;
     std::uint64_t writer = 0;
     WallTime time{0};
     WallTime expires{0};
     std::uint32_t answered = 0, synced = 0, replicas = 0;
-    IncrementResult result = {};  ///< of an increment, or of the increment that a settle has found
+    IncrementResult result = {};  ///< The result of an increment, also when `settle` finds one.
     Waited waited = {};
 };
 
-/// A leader asks an owner for its promise, and for what it holds. The sender is the node of the ballot.
+/// Asks a replica to promise the sender's ballot, and optionally to return its entry.
 struct SerialRead {
     enum class Wants : std::uint8_t {
-        promise,  ///< only that
+        promise,  ///< Only the promise is wanted.
         entry,
-        synced_entry,  ///< answered once what it holds is on its disk
+        synced_entry,  ///< The replica responds once its entry is on disk.
     };
     Ref ref;
     Epoch term;
     std::uint64_t round = 0;
     EntryKey key;
     Wants wants = Wants::promise;
-    std::uint64_t digest = 0;  ///< kit::hash64 of what the leader holds; 0: nothing
+    std::uint64_t digest = 0;  ///< The kit::hash64 of the leader's entry, or 0 if it has none.
     Duration left{0};
 };
-/// Answered once it is on the disk.
+/// Asks a replica to store an entry. The replica responds once the entry is on disk.
 struct SerialWrite {
     Ref ref;
     Epoch term;
@@ -84,14 +84,14 @@ struct SerialWrite {
     EntryKey key;
     View entry;
 };
-/// An owner's answer to both.
+/// A replica's response to a SerialRead or a SerialWrite.
 struct SerialVote {
     Ref ref;
     Fault fault;
-    std::uint64_t promised = 0;  ///< given: it was refused for a promise with this round
-    bool same = false;           ///< of a read: it holds what the leader does
-    View entry;                  ///< else this; empty: nothing
-    bool complete = false;       ///< reads are asked of it, and it lacks nothing of the partition
+    std::uint64_t promised = 0;  ///< If not 0, the replica refused because it has promised this round.
+    bool same = false;           ///< For a read, the replica holds the same entry as the leader.
+    View entry;                  ///< The replica's entry if it differs from the leader's, or empty if it has none.
+    bool complete = false;       ///< The replica serves reads of the partition, and has all of its data.
     bool synced = false;
     Waited waited = {};
 };

@@ -36,14 +36,14 @@ struct Wait {
     NodeId from = {};  ///< For WaitCause::network, the other end of the link.
     Duration time{0};
 
-    /// Replaces the IDs that are 0.
+    /// Returns a copy in which the node IDs that are 0 are replaced by `holder`.
     Wait seen_at(NodeId holder) const {
         const bool lacks_from = cause == WaitCause::network && from.value == 0;
         return {cause, node.value == 0 ? holder : node, lacks_from ? holder : from, time};
     }
 };
 
-/// How a node accounts for the time that it took to respond. It is empty if that was a millisecond or less.
+/// The waits that a node reports with a response. It is empty if the node took a millisecond or less.
 struct Waited {
     Wait longest = {};
     Duration total{0};

@@ -1,12 +1,12 @@
-// How a table becomes a mirror target, and how it is promoted (docs/disaster_recovery.md). Pure.
+// The rules by which a table becomes a mirror target and is promoted (docs/disaster_recovery.md).
 #pragma once
 
 #include "port/request.h"
 
 namespace ashlar::request {
 
-/// Completes a change of a table's settings that is made in the state of `epoch`. A promotion ends the role of a target
-/// and begins a new term, in which the records and the writes of all earlier mirrors are void.
+/// Validates and completes the mirror settings of a table that is changed in `epoch`. A promotion ends the table's role
+/// as a target and begins a new term, in which the records and the writes of all earlier mirrors are void.
 Result<void> settle_mirror_role(const kit::TableSettings& before, Epoch epoch, port::Table& table);
 
 }  // namespace ashlar::request

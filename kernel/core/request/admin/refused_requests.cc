@@ -11,7 +11,7 @@
 namespace ashlar::request {
 namespace {
 
-/// A node without space for a write counts as down: a stand-in takes it.
+/// Treats a node whose disk is full as down, because a fallback node takes its writes.
 class WithRoom final : public tables::Health {
 public:
     explicit WithRoom(const tables::Health& health) : health_(health) {}
@@ -24,8 +24,8 @@ private:
     const tables::Health& health_;
 };
 
-/// Returns the first token of each partition that has to be checked. These are the partitions of the nodes that are in
-/// trouble, and one for each stage of a rebalancing, which stands for all whose owners are healthy.
+/// Returns the first token of each partition that has to be checked. These are the partitions of unhealthy nodes, and
+/// one for each stage of a rebalancing, which represents all partitions in that stage whose replicas are healthy.
 std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring::Topology& topology,
                                    const tables::Health& health) {
     const Ring& ring = placement.ring();
@@ -47,14 +47,14 @@ std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring:
 
 class Look {
 public:
-    /// `moves`: nodes may be sent partitions that they are not read for yet, which is no reason to refuse a request.
+    /// `moves` says that rebalancing is in progress, when a node may lack partitions for which it serves no reads yet.
     Look(const tables::Health& health, bool writes, bool moves) : health_(health), writes_(writes), moves_(moves) {}
 
     /// Whether every key with this placement can be served at this level.
     bool reaches(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level) {
         for (const Token token : tokens) {
             auto needs = writes_ ? placement.write_needs(level, token) : placement.needs(level, token);
-            if (!needs) return true;  // requests of this level are always refused, whichever nodes are up
+            if (!needs) return true;  // This level is invalid for the table, whichever nodes are up.
             if (!reaches(placement, *needs, token)) return false;
         }
         return true;
@@ -70,7 +70,7 @@ private:
         quorum_.init(needs, walk.owners, placement.ring().epoch, true);
         for (const tables::Target& target : targets_) {
             const View datacentre = placement.datacentre_of(target.node);
-            // Only writes need owners of both rings while a partition moves. Whoever is read counts as it is.
+            // While a partition moves, only writes need a quorum in both rings.
             if (writes_)
                 quorum_.ask(datacentre, !target.owner(),
                             placement.sides(token, target.owner() ? target.node : target.absent));
@@ -87,7 +87,7 @@ private:
     Quorum quorum_;
 };
 
-/// Whether every key of a serial table can be read and written: stand-ins do not count there.
+/// Whether every key of a serial table can be read and written. Fallback nodes do not count in such a table.
 bool has_majorities(ring::Placement& placement, const std::vector<Token>& tokens, const tables::Health& health,
                     bool moves) {
     SerialVotes votes;

@@ -1,6 +1,6 @@
-// Finds out at which consistency levels requests are refused now, because too few nodes are up.
+// Determines which consistency levels are unavailable because too few nodes are up.
 //
-// Makes the same check as a coordinator before a request, for each partition with an owner in trouble. Loop only.
+// It makes a coordinator's quorum check for each partition that has an unhealthy replica. Event loop only.
 #pragma once
 
 #include <string>
@@ -11,11 +11,11 @@
 
 namespace ashlar::request {
 
-/// Each level or table is refused for at least some keys. Empty: none is refused for lack of nodes.
+/// The consistency levels and tables that are unavailable for at least some keys.
 struct RefusedRequests {
-    std::vector<Level> reads;         ///< some of one, quorum, all
-    std::vector<Level> writes;        ///< some of one, quorum, all
-    std::vector<std::string> tables;  ///< tables whose default level for reads or writes is not reached
+    std::vector<Level> reads;         ///< A subset of one, quorum and all.
+    std::vector<Level> writes;        ///< A subset of one, quorum and all.
+    std::vector<std::string> tables;  ///< The tables whose default read or write level is unavailable.
     bool operator==(const RefusedRequests&) const = default;
 };
 

@@ -7,7 +7,7 @@
 namespace ashlar::request {
 namespace {
 
-/// "a, b, c, and 7 more"
+/// Returns text such as "a, b, c, and 7 more".
 std::string some_of(const std::vector<std::string>& items) {
     constexpr std::size_t most = 10;
     std::string out;
@@ -23,7 +23,7 @@ port::User user_called(const std::string& name) {
     return port::User{{name, {}, {}}};
 }
 
-/// Whether the change closes what is in use now.
+/// Whether the change restricts the cluster or an existing table that is unrestricted now.
 bool closes_any(const RightsChange& change) {
     if (change.next.settings.named_only && !change.before.settings.named_only) return true;
     if (change.next.settings.tables_named_only && !change.before.settings.tables_named_only) return true;
@@ -33,7 +33,7 @@ bool closes_any(const RightsChange& change) {
     });
 }
 
-/// Tables that say so themselves from now on, new ones too.
+/// Returns the tables, including new ones, whose own `restricted` setting the change turns on.
 std::vector<const port::Table*> newly_named_only(const RightsChange& change) {
     std::vector<const port::Table*> out;
     for (const port::Table& table : change.next.tables) {
@@ -113,7 +113,7 @@ Result<void> check_revoked_members(const RightsChange& change) {
     }
     if (leaving.empty()) return {};
     const bool has_majority = 2 * (change.members.members() - lost) > change.members.members();
-    if (has_majority && change.anyway) return {};
+    if (has_majority && change.force) return {};
     const std::string remedy =
         revoked_ca.empty()
             ? kit::text("If only the node's private key was stolen, first run `ashlar cert renew ", leaving.front(),
@@ -161,11 +161,11 @@ Result<std::vector<std::string>> check_rights(const RightsChange& change) {
         return would_harm(
             "security.mode is off or both on " + some_of(open) +
             ", so any client that connects without TLS could impersonate a node: set it to required there first");
-    if (!change.anyway && access::allows(change.before, change.by, kit::right::admin, nullptr) &&
+    if (!change.force && access::allows(change.before, change.by, kit::right::admin, nullptr) &&
         !access::allows(change.next, change.by, kit::right::admin, nullptr))
         return would_harm(kit::text("you (", change.by.name(), ") would no longer be an administrator: first run `",
                                     kit::grant_command(change.by.name(), kit::right::admin, {}), "`, or add --force"));
-    if (closes && !change.anyway)
+    if (closes && !change.force)
         if (auto known = check_users(change); !known) return known.error();
     if (auto stay = check_revoked_members(change); !stay) return stay.error();
     return notes_on(change);

@@ -1,4 +1,4 @@
-// Whether a change of rights would shut out somebody by surprise, and what else its operator should hear. Pure.
+// Checks whether a change of permissions would lock out a client or a node by surprise.
 #pragma once
 
 #include <string>
@@ -11,13 +11,13 @@ namespace ashlar::request {
 struct RightsChange {
     const ledger::Agreed& before;
     const ledger::Agreed& next;
-    const Survey& members;  ///< asked in the state before
+    const Survey& members;  ///< What the members reported before the change.
     const access::OwnSecurity& own;
     const port::User& by;
-    bool anyway;  ///< the operator takes what can be taken knowingly
+    bool force;  ///< Skips the checks that --force may override.
 };
 
-/// Notes for the operator; or fails with conflict, and says who would be refused and what helps.
+/// Returns notes for the operator, or fails with conflict and a message that says who would lose access.
 Result<std::vector<std::string>> check_rights(const RightsChange& change);
 
 }  // namespace ashlar::request

@@ -9,9 +9,9 @@ namespace ashlar::request {
 namespace {
 
 constexpr Duration survey_patience = seconds(2);
-/// Before a member is asked again; it doubles each time.
+/// The pause before a member is asked again. It doubles each time.
 constexpr Duration survey_pause = milliseconds(25);
-/// The references of unasked reports. Those of questions are larger.
+/// The references that mark unsolicited reports. Those of requests are larger.
 constexpr std::uint64_t report_ref = 1, report_of_failing_audit_ref = 2;
 
 }  // namespace
@@ -71,10 +71,10 @@ wire::RightsResponse RightsSurvey::own(Instant now, const wire::RightsRequest& a
 
 void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline, Then then) {
     const Instant now = turn.now.steady;
-    // Start with the time, so that no answer to a question from before a restart matches.
+    // References start at the current time, so that no response from before a restart matches.
     ref_ = std::max({ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us), report_of_failing_audit_ref + 1});
     const ledger::State& state = changes_.state();
-    // Half of the time is left for what follows.
+    // The other half of the time is left for the change that follows the survey.
     const Duration half{deadline.us == 0 ? survey_patience.us : (deadline - now).us / 2};
     Question& question = questions_.emplace_back(Question{{wire::Ref{ref_}, state.agreed.epoch(), with_users},
                                                           now + std::min(survey_patience, half),
@@ -109,7 +109,7 @@ void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsR
     for (Question& question : questions_) {
         if (question.request.ref.value != answer.ref.value || answer.epoch < question.request.epoch) continue;
         if (question.awaited.erase(from) == 0) return;
-        // While a node takes the place of another one, both have one name.
+        // While a node replaces another one, both have the same name.
         if (!question.found.answers.emplace(name_of(from), answer).second)
             question.found.answers.emplace(kit::hex16(from.value), answer);
         return go_on(turn);
@@ -161,7 +161,7 @@ void RightsSurvey::go_on(const port::Turn& turn) {
         }
         due_ = std::min({due_, at->again, at->until});
     }
-    // Last, since whoever hears the outcome may ask again.
+    // The callbacks run last, because they may start another survey.
     for (Question& question : ended) {
         for (const NodeId node : question.awaited) question.found.silent.push_back(name_of(node));
         std::ranges::sort(question.found.silent);

@@ -1,10 +1,10 @@
-// Asks all members which rights they obey and who uses them, and answers when others ask.
+// Asks all members which permissions they enforce and who uses them, and answers the same question from other nodes.
 //
-// A member that is behind catches up, and is asked again. Who is down, runs an older version or does not answer in time
-// is named as silent.
+// A member with older metadata catches up and is asked again. Members that are down or do not respond in time are
+// reported as silent, and those that run a release without permissions as older.
 //
-// A member with a weakness (access/security_warnings.h) also tells the others unasked, by a response whose reference no
-// question has. Earlier releases ignore such a response. Loop only.
+// A member with a security weakness (access/security_warnings.h) also reports it unasked, in a response whose reference
+// matches no request. Earlier releases ignore such a response. Event loop only.
 #pragma once
 
 #include <algorithm>
@@ -21,12 +21,12 @@
 namespace ashlar::request {
 
 struct Survey {
-    std::map<std::string, wire::RightsResponse> answers;  ///< by the member's name; with this node
+    std::map<std::string, wire::RightsResponse> answers;  ///< By member name, including this node.
     std::vector<std::string> silent;
-    std::vector<std::string> older;  ///< run a version without rights
+    std::vector<std::string> older;  ///< The members that run a release without permissions.
 
     std::size_t members() const { return answers.size() + silent.size() + older.size(); }
-    /// Of all members together, by user and table; without those of tables that `state` does not have.
+    /// Sums the ungranted requests of all members by user and table. Tables that `state` lacks are left out.
     std::vector<port::UnnamedUse> uses(const ledger::Agreed& state) const;
     std::set<std::string> users() const;
 };
@@ -36,13 +36,13 @@ public:
     using Then = std::function<void(const port::Turn&, const Survey&)>;
     static constexpr std::size_t surveys_max = 32;
 
-    /// `states` is used only once messages come.
+    /// `states` is not used before the first message, so it may be constructed later.
     RightsSurvey(const ledger::Changes& changes, access::Guard& guard, const member::Members& members,
                  tables::StateExchange& states)
         : changes_(changes), guard_(guard), members_(members), states_(states) {}
 
-    /// Calls `then` now or later: when all members obey the state that this node has now, after two seconds, or before
-    /// `deadline` ({0}: none).
+    /// Calls `then`, possibly at once, when all members have applied this node's current metadata. It waits at most two
+    /// seconds, or half of the time until `deadline` if that is not 0.
     void ask(const port::Turn& turn, bool with_users, Instant deadline, Then then);
     bool is_full() const { return questions_.size() >= surveys_max; }
     /// The earliest of `own` and the times that the members last reported, which one fast clock cannot advance.
@@ -54,7 +54,7 @@ public:
         if (report_at_ <= turn.now.steady || guard_.weakness() != reported_) report_weakness(turn);
     }
     Instant due() const { return std::min(due_, report_at_); }
-    /// This node stops: who has not answered is silent.
+    /// Ends all surveys because this node is stopping. Members that have not responded are reported as silent.
     void close(const port::Turn& turn);
 
 private:

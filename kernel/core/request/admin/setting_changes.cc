@@ -47,7 +47,7 @@ void SettingChanges::change(const port::Turn& turn, const port::AdminRequest& re
     propose_(turn, std::move(edit), request.deadline, std::move(then));
 }
 
-void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequest& request, bool anyway, Edit edit,
+void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequest& request, bool force, Edit edit,
                                    Done done) {
     if (guard_.agreed().epoch().value == 0)
         return port::refuse(
@@ -61,12 +61,12 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
                                                             " runs 0.6.0 or older, which does not support this "
                                                             "setting and would allow all access: upgrade it first"));
         const auto notes = std::make_shared<std::vector<std::string>>();
-        // Judged on the state that it is made of, which another operator may have changed meanwhile.
+        // The check runs within the edit, because another operator may have changed the metadata meanwhile.
         Edit checked = [=, this, now = survey_.slowest_clock(asked.now.wall)](ledger::Agreed& state) -> Result<void> {
             const ledger::Agreed before = state;
             if (auto edited = edit(state); !edited) return edited;
             if (auto tidy = access::tidy_names(state, now); !tidy) return tidy;
-            auto found = check_rights({before, state, members, guard_.own(), request.user, anyway});
+            auto found = check_rights({before, state, members, guard_.own(), request.user, force});
             if (!found) return found.error();
             *notes = std::move(*found);
             return {};
@@ -99,7 +99,7 @@ void SettingChanges::alter_cluster(const port::Turn& turn, const port::AdminRequ
         });
 }
 
-void SettingChanges::tell_unnamed(const port::Turn& turn, const port::AdminRequest& request) {
+void SettingChanges::report_ungranted_uses(const port::Turn& turn, const port::AdminRequest& request) {
     if (!has_room(turn, request.ticket)) return;
     survey_.ask(turn, true, request.deadline,
                 [this, ticket = request.ticket](const port::Turn& later, const Survey& members) {

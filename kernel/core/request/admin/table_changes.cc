@@ -27,13 +27,13 @@ Result<void> add_table(ledger::Agreed& state, port::Table& table) {
     }
     if (auto settled = settle_mirror_role({}, state.epoch(), table); !settled) return settled;
     table.id = TableId{++state.last_table};
-    // Already here, so that members who could not read that are named.
+    // This is set within the edit, so that the format check sees it and names the members that could not read it.
     if (table.is_serial() && !state.has_serial_table()) state.owned_since = Epoch{state.epoch().value + 1};
     state.tables.insert(at, table);
     return {};
 }
 
-Result<void> take_table(ledger::Agreed& state, port::Table& table) {
+Result<void> remove_table(ledger::Agreed& state, port::Table& table) {
     auto at = position_of(state.tables, table.name);
     if (at == state.tables.end() || at->name != table.name) {
         return fail(Code::not_found, kit::text("there is no table '", table.name, "'"));
@@ -49,8 +49,8 @@ Result<void> take_table(ledger::Agreed& state, port::Table& table) {
     return {};
 }
 
-/// What kit::unsaid_table() leaves open.
-void fill_unsaid(kit::TableSettings& table, const kit::TableSettings& model) {
+/// Copies from `model` the settings that still have the placeholders of kit::unsaid_table().
+void fill_in_defaults(kit::TableSettings& table, const kit::TableSettings& model) {
     if (table.replication.per_datacentre.empty() && table.replication.replicas == 0)
         table.replication = model.replication;
     if (table.read.level == Level::table_default) table.read = model.read;
@@ -67,8 +67,8 @@ Result<void> check_ttl(const tables::Catalogue& catalogue, const port::Table& ta
                           "with --resolver serial"));
 }
 
-/// Where one failure takes the majority of a serial table's owners, and so stops it.
-void note_what_stops(const port::Table& table, const Ring& ring, std::vector<std::string>& notes) {
+/// Adds a warning if a single failure can take down a majority of a serial table's replicas.
+void warn_of_fragile_majority(const port::Table& table, const Ring& ring, std::vector<std::string>& notes) {
     std::set<View> datacentres;
     std::size_t owners = 0;
     for (const auto& [datacentre, replicas] : table.replication.per_datacentre) {
@@ -96,7 +96,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     port::Table table = asked;
     const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
-    table.engine = defaults_.engine;  // Only earlier releases read it.
+    table.engine = defaults_.engine;  // Only earlier releases read this field.
     if (table.is_serial()) {
         for (Consistency* level : {&table.read, &table.write})
             if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
@@ -105,7 +105,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
                 Code::invalid_request,
                 kit::text("a serial table needs a durable storage engine, but this node uses ", defaults_.engine));
     }
-    fill_unsaid(table, model != nullptr ? *model->table : defaults_);
+    fill_in_defaults(table, model != nullptr ? *model->table : defaults_);
     std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
     if (auto good = ring::check_table(table); !good) return good.error();
     if (const ring::Separator separator = ring::separator_of(table.group_by)) {
@@ -125,7 +125,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     return table;
 }
 
-/// Refuses a table if all of its requests would be refused.
+/// Rejects a table that could serve no request on the current ring.
 Result<void> TableChanges::check_against_ring(const port::Table& table) const {
     const auto& members = catalogue_.ring()->members;
     if (members.empty()) return {};
@@ -169,7 +169,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
             known.notes.push_back(kit::text("no user has access to '", table->name,
                                             "' yet. To grant it: ashlar table grant ", table->name,
                                             " USER read,write"));
-        if (table->is_serial()) note_what_stops(*table, *catalogue_.ring(), known.notes);
+        if (table->is_serial()) warn_of_fragile_majority(*table, *catalogue_.ring(), known.notes);
         if (!engine.empty() && engine != defaults_.engine)
             known.notes.push_back(
                 kit::text("the table's engine setting was ignored: each node stores all tables in its own storage "
@@ -177,7 +177,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
                           defaults_.engine, " on this node"));
         later.effects.answer(ticket, changed(*table, std::move(known)));
     };
-    // Groups are no matter of rights. A member that could not read them is named when the change is put to the vote.
+    // `group_by` is no permission, so it needs no survey. The proposal itself checks that all members can read it.
     kit::TableSettings rights = *table;
     rights.group_by.clear();
     if (kit::newest_setting(kit::table_settings, rights) > kit::last_with_fields)
@@ -192,7 +192,7 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
     altered = *table;
     if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
     if (auto settled = settle_mirror_role(*table, state.epoch(), altered); !settled) return settled;
-    fill_unsaid(altered, *table);
+    fill_in_defaults(altered, *table);
     if (auto good = ring::check_table(altered); !good) return good;
     // A CRDT table that an earlier release created with a TTL can still be altered in other ways.
     if (altered.ttl != table->ttl)
@@ -247,7 +247,7 @@ void TableChanges::drop(const port::Turn& turn, const port::AdminRequest& reques
     const auto table = std::make_shared<port::Table>();
     table->name = call.name;
     settings_.change(
-        turn, request, [table](ledger::Agreed& state) { return take_table(state, *table); },
+        turn, request, [table](ledger::Agreed& state) { return remove_table(state, *table); },
         [this, table, ticket = request.ticket](const port::Turn& later, const port::Confirmation&) {
             log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' dropped, id ", table->id.value),
                               {{"table", table->name}});
@@ -269,7 +269,7 @@ void TableChanges::retire(const port::Turn& turn, TableId table) {
     all.table = table;
     all.whole = true;
     if (auto retired = engine_.retire(all); !retired) {
-        // It stays in the ledger's list, so the next start tries again.
+        // The table stays in the ledger's `dropped` list, so the next start tries again.
         log_.write(LogLevel::warn, kit::text("cannot yet delete the data of dropped table ", table.value, ": ",
                                              retired.error().detail));
         return;

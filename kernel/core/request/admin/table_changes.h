@@ -1,9 +1,9 @@
-// Creates, alters, renames and drops tables for operators. The members agree on a change (setting_changes.h), and it is
-// durable here before it is used.
+// Creates, alters, renames and drops tables. The members agree on each change (setting_changes.h), and this node stores
+// it durably before using it.
 //
-// A table's id is used once. The same store of the ledger removes a dropped table's name and adds it to `dropped`. Then
-// the engine drops its entries. When that is durable, the table leaves the ledger. After a crash in between, the next
-// start continues. Loop only.
+// Table IDs are never reused. One write of the ledger removes a dropped table's name and adds the table to `dropped`.
+// The engine then deletes its entries, and once that is durable, the table leaves the ledger. After a crash in between,
+// the next start resumes the drop. Event loop only.
 #pragma once
 
 #include <functional>
@@ -18,9 +18,9 @@ namespace ashlar::request {
 
 class TableChanges {
 public:
-    /// Gives a table of the state other replicas, which begins a move.
+    /// Changes a table's replication in the given metadata, which starts a rebalancing.
     using MoveReplicas = std::function<Result<void>(ledger::Agreed&, TableId, const Replication&)>;
-    /// `defaults`: of a cluster without a table called default.
+    /// `defaults` applies to new tables if the cluster has no table called `default`.
     TableChanges(tables::Catalogue& catalogue, ledger::Changes& changes, StorageEngine& engine,
                  tables::GroupCommit& syncs, Log& log, kit::TableSettings defaults, bool engine_is_persistent,
                  SettingChanges& settings, MoveReplicas move_replicas)
@@ -38,7 +38,7 @@ public:
     void alter(const port::Turn& turn, const port::AdminRequest& request, const port::AlterTable& call);
     void rename(const port::Turn& turn, const port::AdminRequest& request, const port::RenameTable& call);
     void drop(const port::Turn& turn, const port::AdminRequest& request, const port::DropTable& call);
-    /// A newer state is durable here, whoever proposed it. From now on it is used.
+    /// Starts using new cluster metadata that has become durable here, whichever node proposed it.
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now);
     /// Continues drops that a crash interrupted. Call once, with the first event.
     void resume(const port::Turn& turn);

@@ -1,5 +1,5 @@
 // Renames a table in the cluster metadata. Entries, hints, Merkle trees and requests in flight refer to a table by its
-// ID, so nothing else has to change. Pure.
+// ID, so nothing else has to change.
 #pragma once
 
 #include "ledger/agreed.h"

@@ -9,7 +9,7 @@
 namespace ashlar::request {
 namespace {
 
-/// 1,000 years: farther off, wall time plus it could overflow.
+/// With a TTL beyond 1,000 years, the expiry time could overflow.
 constexpr Duration ttl_max = seconds(1000LL * 366 * 86'400);
 
 Result<void> admit_expiry(WallTime expires, WallTime now) {
@@ -21,9 +21,9 @@ Result<void> admit_expiry(WallTime expires, WallTime now) {
                 kit::text("expires_us is ", expires.us, ", in microseconds since 1970; ", what, now.us));
 }
 
-/// Returns the time with which a value is stored again. It may be ahead of the clock, if it was written under a wrong
-/// one. A serial table keeps it as the fencing token. Where the latest write wins its true time is unknown, so the
-/// value gets the earliest one: it fills a gap, and replaces nothing.
+/// Returns the timestamp for a restored value. The original one may be in the future, if it came from a wrong clock. A
+/// serial table keeps it as the fencing token. Under last-write-wins the true time is then unknown, so the value gets
+/// the earliest timestamp and replaces nothing.
 Result<WallTime> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
                                WallTime now) {
     const bool has_order = table.resolver.stamps_decide() || table.is_serial();
@@ -56,7 +56,7 @@ Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
             "does not support touch: to extend a TTL, put the value again with the context of the read and a new TTL");
 }
 
-/// The call an item of a multi_* is.
+/// Returns the single-key call that corresponds to an item of a batch.
 port::Call call_of_item(port::Call call) {
     if (call == port::Call::multi_get) return port::Call::get;
     if (call == port::Call::multi_put) return port::Call::put;
@@ -72,22 +72,22 @@ Result<void> admit_sizes(const port::Limits& limits, const port::Item& item) {
                           size, " bytes, over the limit of ", limits.entry_bytes, " (limits.entry_bytes)"));
 }
 
-/// Whether it is a put that says nothing of what is stored. The context of a read that found nothing says something,
-/// and so does the time at which a value that is stored again was written.
+/// Whether this is a blind put, which has no context, no `overwrite` and no original write time. The context of a read
+/// that found nothing counts as a context.
 bool is_blind(port::Call call, const port::Item& item) {
     return call == port::Call::put && !item.overwrite && !item.written && (!item.has_context || item.context.empty());
 }
 
-/// Whether the table's resolver applies such a value to what is held, rather than keep it.
+/// Whether the table's resolver applies this value to the stored one, as a CRDT operation, instead of storing it.
 bool is_applied(const tables::ServedTable& table, View value) {
     Change blind;
     blind.value = value;
     return table.resolver.has_operations() && table.resolver.resolver->needs_held(blind);
 }
 
-/// Of the highest version that a context claims to have seen of an actor. `held`: as for admit_counters().
+/// Checks `seen`, the highest version of one actor that a context claims. admit_counters() describes `held`.
 Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View held) {
-    // A context may not have seen the end of an epoch that has not begun: that would hide all writes.
+    // A context must not cover the actors of an epoch that has not begun, because it would hide all new writes.
     if (seen.actor == kit::past_actor) {
         if (seen.counter <= gate.dots.named_from().value) return {};
         return fail(Code::unavailable, kit::text("the context refers to epoch ", seen.counter,
@@ -103,7 +103,7 @@ Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View h
     const std::string claim = kit::text("the context refers to version ", seen.counter, " from node ",
                                         kit::hex16(node.value), ", which has issued at most ", given);
     if (own) return fail(Code::invalid_request, claim + "; pass the context from a read unchanged");
-    // A node that has just begun a new life may have given more than this one has heard of.
+    // A node that has just restarted may have issued more counters than this node has heard of.
     return fail(Code::unavailable, claim + " as far as this node knows; try again in a second");
 }
 
@@ -204,7 +204,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     const Consistency& asked = request.consistency;
     const bool by_table = asked.level == Level::table_default;
     op.write_level = by_table ? table.table->write : asked;
-    // A write that reads first does so at its own level. put_if compares with what its own quorum holds.
+    // A write that reads first uses its own level if the client gave one. A put_if always reads at its write level.
     op.read_level = by_table && op.call != port::Call::put_if ? table.table->read : op.write_level;
     if (op.writes()) {
         if (table.table->read_only)
@@ -224,7 +224,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         op.write_needs = std::move(*needs);
         op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
         op.value.assign(item.value);
-        // The sum of a counter is for those who may read it.
+        // Only clients with read permission may learn a counter's value from a write.
         if ((table.resolver.has_operations() || op.call == port::Call::settle) && request.user != nullptr)
             op.without_values = !access::allows(gate.guard.agreed(), *request.user, kit::right::read, table.table);
         op.ttl = item.has_ttl ? item.ttl : table.table->ttl;

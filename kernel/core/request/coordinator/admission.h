@@ -1,7 +1,7 @@
-// Checks a request before anything is done: deadline, table, key, sizes, context, consistency level.
+// Validates a request before any work is done: its deadline, table, key, sizes, context and consistency level.
 //
-// Only the coordinator enforces limits on content. Replicas, hints and repair accept every well-formed entry, else the
-// replicas could never agree. Every refusal names the numbers. Loop only.
+// Only the coordinator enforces limits on content. Replicas, hints and repair accept every well-formed entry, because
+// the replicas could otherwise never converge. Event loop only.
 #pragma once
 
 #include "access/guard.h"
@@ -20,7 +20,7 @@
 
 namespace ashlar::request {
 
-/// What this node knows when it judges a request.
+/// The node's state against which requests are validated.
 struct AdmissionContext {
     const Partitioner& partitioner;
     const port::Limits& limits;
@@ -29,7 +29,7 @@ struct AdmissionContext {
     const tables::Health& health;
     tables::HybridClock& stamps;
     const tables::EpochFence& fence;
-    const RecentRequests& taken;  ///< writes that this node stored as a replica
+    const RecentRequests& taken;  ///< The writes that this node has stored as a replica.
     tables::PastActors& past;
     access::Guard& guard;
 };
@@ -38,23 +38,22 @@ struct AdmissionContext {
 Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const port::Turn& turn,
                                            const port::Request& request);
 
-/// Checks one key of an admitted request, and copies what the client asked into `op`.
+/// Checks one key of an admitted request, and copies the client's arguments into `op`.
 Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
                         const port::Request& request, const port::Item& item, Operation& op);
 
-/// Opens a client's context. Refuses one that is too large, or whose stamp is further ahead than clocks may differ.
+/// Decodes a client's context. Rejects one that is too large, or whose timestamp is ahead by more than the clock skew.
 Result<Given> admit_context(const AdmissionContext& gate, const port::Turn& turn, const tables::ServedTable& table,
                             View key, View bytes);
-/// A context may not claim versions that were never made: it would hide future writes. This node knows its own counters
-/// exactly, and those of others by gossip or from `held`, the context of the entry that the replicas store.
+/// Rejects a context that claims versions that were never created, because it would hide future writes. This node knows
+/// its own counters exactly, and those of others from gossip or from `held`, the context of the stored entry.
 Result<void> admit_counters(const AdmissionContext& gate, View causal, View held);
-/// Whether the context claims versions that this node has not heard of. The replicas must then be read first: a node
-/// that has just restarted makes versions before its gossip has reached all others. Fails for claims that cannot be
-/// true.
+/// Whether the context claims versions that this node has not heard of. The replicas must then be read first, because a
+/// restarted node creates versions before its gossip has reached everyone. Fails if the claim cannot be true.
 Result<bool> doubts_counters(const AdmissionContext& gate, View causal);
 
-/// Whether the resolver applies the write to the stored value, like an increment. It could count twice if two
-/// coordinators made it.
+/// Whether the resolver applies the write to the stored value, like an increment. Such a write could count twice if two
+/// coordinators applied it.
 bool is_operation(const tables::ServedTable& table, const Operation& op);
 
 }  // namespace ashlar::request

@@ -33,15 +33,15 @@ Error increments_not_spoken(std::uint8_t common_protocol) {
 Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works,
                          tables::GroupCommit& syncs, DotCounters& dots, const ledger::Changes& changes,
                          member::Members& members, tables::HintStore& hints, SerialLeader& leader, SilentNodes& silent,
-                         Meter& meter, std::uint64_t life)
+                         Meter& meter, std::uint64_t run_id)
     : context_(context),
       members_(members),
       requests_(meter.status_only("request_orders")),
       replica_(engine, works, syncs, hints, *this),
-      ops_(context_, members, meter, life),
+      ops_(context_, members, meter, run_id),
       common_protocol_(changes, members),
       quorum_write_(context_, ops_, replica_, syncs, hints, recent_, meter),
-      forwarder_(context_, members, ops_, *this, meter, life),
+      forwarder_(context_, members, ops_, *this, meter, run_id),
       replies_(context_, ops_, quorum_write_, forwarder_, meter),
       touch_(context_, common_protocol_, replies_, meter),
       writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_, touch_),
@@ -50,7 +50,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
                 retries_, writes_, meter),
       reads_(context_, ops_, *this, replica_, replies_, touch_, retries_, versions_, writes_, meter),
       scans_(context_, engine, works, ops_, *this),
-      serial_(context_, ops_, *this, leader, silent, life),
+      serial_(context_, ops_, *this, leader, silent, run_id),
       supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_, serial_}, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
@@ -100,7 +100,7 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (const std::size_t slots = batch ? request.items.size() : 1; !ops_.has_room(settings.id, slots))
         return replies_.refuse(turn, request.ticket, ops_.no_room(settings, slots));
     if (batch) return begin_batch(turn, **table, request);
-    Operation& op = ops_.take(settings.id);
+    Operation& op = ops_.allocate(settings.id);
     const base::SlotId id = op.id;
     const auto admitted = request.call == port::Call::scan
                               ? scans_.admit(turn, **table, request, op)
@@ -118,7 +118,7 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
     const base::SlotId batch = replies_.begin_batch(turn, *table.table, request);
     std::set<View> named;  // The batch's request ID can identify only one write per key.
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
-        Operation& op = ops_.take(table.table->id);
+        Operation& op = ops_.allocate(table.table->id);
         const base::SlotId id = op.id;
         auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
         if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
@@ -165,7 +165,7 @@ void Coordinator::begin_feed_read(const port::Turn& turn, const Read& read, port
     request.consistency.level = read.level;
     request.strict = true;
     request.deadline = read.deadline;
-    Operation& op = ops_.take(settings.id);
+    Operation& op = ops_.allocate(settings.id);
     const base::SlotId id = op.id;
     op.feed = &read.listener;
     op.waits.begin(turn.now.steady, Duration{0});
@@ -211,10 +211,10 @@ void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const Local
     // lookup has recorded, so a version that was built on it could replace a write that arrived in between.
     if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending)) {
         op->waits.note(turn, answer.began, wire::WaitCause::disk);
-        versions_.take_held(turn, *op, answer);
+        versions_.continue_after_lookup(turn, *op, answer);
     } else if (!answer.is_lookup && op->stage() == Stage::reading) {
         op->waits.note(turn, answer.began, wire::WaitCause::disk);
-        reads_.take(turn, *op, context_.catalogue.self(), answer);
+        reads_.count_response(turn, *op, context_.catalogue.self(), answer);
     }
     ops_.park(id);
 }
@@ -224,7 +224,7 @@ void Coordinator::write_done(const port::Turn& turn, base::SlotId id, const Loca
     if (op == nullptr) return;
     const NodeId self = context_.catalogue.self();
     if (const ReplicaRequest* own = op->awaited(self)) op->waits.note(turn, own->sent, wire::WaitCause::disk);
-    writes_.take(turn, *op, self, answer);
+    writes_.count_response(turn, *op, self, answer);
 }
 
 void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) {

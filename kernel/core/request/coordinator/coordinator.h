@@ -26,7 +26,7 @@ class Coordinator final : public tables::FeedReads, private LocalReplica::Listen
 public:
     Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, tables::GroupCommit& syncs,
                 DotCounters& dots, const ledger::Changes& changes, member::Members& members, tables::HintStore& hints,
-                SerialLeader& leader, SilentNodes& silent, Meter& meter, std::uint64_t life);
+                SerialLeader& leader, SilentNodes& silent, Meter& meter, std::uint64_t run_id);
 
     void connect(tables::WaitingCalls& calls) { waiting_calls_ = &calls; }
     void connect(MirrorRecordWrites& writes) { record_writes_ = &writes; }

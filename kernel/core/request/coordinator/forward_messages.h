@@ -1,4 +1,4 @@
-// A write as one node passes it on to another, and the response. Each conversion names all fields that travel. Pure.
+// Converts a write and its result to and from the messages with which one node forwards the write to another.
 #pragma once
 
 #include <vector>
@@ -9,18 +9,18 @@
 
 namespace ashlar::request {
 
-/// What is the same for every node that is asked. Views into `op`.
+/// Fills in the fields that are the same for every receiver. The result has views into `op`.
 wire::ForwardRequest to_message(const Operation& op);
-/// The other way round.
+/// Copies a forwarded write into `op`.
 void from_message(const wire::ForwardRequest& ask, Operation& op);
 
 wire::ForwardResponse to_message(const port::Reply& reply);
 wire::ForwardResponse to_message(const port::Failure& failure);
-/// Views into `answer` and `values`, which it replaces.
+/// Overwrites `values`. The result has views into `values` and `answer`.
 port::Reply reply_of(const wire::ForwardResponse& answer, std::vector<port::ReplyVersion>& values);
 port::Achieved achieved_of(const wire::ForwardResponse& answer);
 
-/// The fault as this node's own refusal, which adds `may_still_land` again.
+/// Returns the response's error without the suffix `may_still_land`, which this node's reply appends again.
 Error error_of(const wire::ForwardResponse& answer);
 
 }  // namespace ashlar::request

@@ -8,7 +8,7 @@
 namespace ashlar::request {
 namespace {
 
-/// The longest deadline that is taken from another node.
+/// The cap on the remaining time that another node can request.
 constexpr Duration left_most = seconds(3600);
 
 bool single_key(std::uint8_t call) {
@@ -37,7 +37,7 @@ wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
     auto admitted = admit(turn, from, ask);
     if (!admitted) return (void)ops_.send(turn, from, declined(ask.ref, admitted.error()));
-    Operation& op = ops_.take(ask.key.table);
+    Operation& op = ops_.allocate(ask.key.table);
     const base::SlotId id = op.id;
     from_message(ask, op);
     op.doubted = admitted->doubted;

@@ -99,11 +99,11 @@ bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::Serve
 }
 
 /// If the chosen coordinator dies, another replica uses this ID to find what it has written. The ID is unique because
-/// `life_` is random. CRDT operations get none, since the value would store every ID.
+/// `run_id_` is random. CRDT operations get none, since the value would store every ID.
 void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op) {
     if (op.request.given() || is_operation(table, op)) return;
     const std::uint64_t number = ++ids_drawn_;
-    for (std::size_t i = 0; i < 8; ++i) op.request.bytes[i] = static_cast<std::uint8_t>(life_ >> (8 * i));
+    for (std::size_t i = 0; i < 8; ++i) op.request.bytes[i] = static_cast<std::uint8_t>(run_id_ >> (8 * i));
     for (std::size_t i = 0; i < 5; ++i) op.request.bytes[8 + i] = static_cast<std::uint8_t>(number >> (8 * i));
     std::ranges::copy(drawn_mark, op.request.bytes.end() - drawn_mark.size());
     op.drawn = true;
@@ -124,7 +124,7 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
         if (target.node == context_.catalogue.self() || !ops_.send(turn, target.node, ask)) continue;
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.asks.back().finishes = ask.again;
-        op.quorum.settle();  // The chosen coordinator counts the replicas' responses.
+        op.quorum.drop_requirements();  // The chosen coordinator counts the replicas' responses.
         forwards_.add();
         return true;
     }
@@ -167,7 +167,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
         ask->sent = turn.now.steady;
-        ask->settled = false;
+        ask->is_covered = false;
         choose(*op, from);
         return ops_.park(id);
     }
@@ -193,11 +193,11 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
     if (ask == nullptr) return;
     ops_.note_wait(turn, *op, *ask, answer.waited);
-    // The time it took says little about the node, unless it was reported as silent before.
-    if (ask->settled) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
+    // The round trip includes the whole write, so it is reported only to clear an earlier report of silence.
+    if (ask->is_covered) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
     if (!answer.fault.none()) {
-        // A node that could not finish the write says nothing about the one that was told to make it.
+        // If another replica fails to finish the write, the chosen coordinator may still succeed.
         const NodeId coordinator = coordinator_of(*op);
         if (coordinator.value != 0 && coordinator != from) {
             if (ask_next(turn, *op) || op->awaits_replicas()) return ops_.park(id);

@@ -16,14 +16,14 @@ namespace ashlar::request {
 class Forwarder {
 public:
     Forwarder(const AdmissionContext& context, member::Members& members, Operations& ops, RequestLifecycle& lifecycle,
-              Meter& meter, std::uint64_t life)
+              Meter& meter, std::uint64_t run_id)
         : context_(context),
           members_(members),
           ops_(ops),
           lifecycle_(lifecycle),
           forwards_(meter.metric("ashlar_forwarded_writes_total",
                                  "Writes that this node forwarded to a replica of their key.", "request_forwards")),
-          life_(life) {}
+          run_id_(run_id) {}
 
     /// Whether another node forwarded this write, and must therefore get the reply.
     bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
@@ -54,7 +54,7 @@ private:
     struct State {
         NodeId coordinator;  ///< If set, the only node that this one has told to make the write.
         NodeId origin;       ///< If set, the node that forwarded the write to this one.
-        wire::Ref ref;       ///< The origin's name for the write.
+        wire::Ref ref;       ///< The origin's reference for the write.
         void clear() { *this = State{}; }
     };
     struct Admitted {
@@ -63,7 +63,7 @@ private:
         bool doubted = false;
     };
 
-    // forwarder.cc
+    // Defined in forwarder.cc.
     NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding.state).coordinator; }
     bool begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void draw_request_id(const tables::ServedTable& table, Operation& op);
@@ -71,7 +71,7 @@ private:
     void choose(Operation& op, NodeId node);
     void unchoose(Operation& op);
 
-    // forwarded_writes.cc
+    // Defined in forwarded_writes.cc.
     NodeId origin_of(const Operation& op);
     Result<Admitted> admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
 
@@ -81,7 +81,7 @@ private:
     RequestLifecycle& lifecycle_;
     Meter::Counter& forwards_;
     base::Slab<State> states_;
-    std::uint64_t life_;  ///< A random number drawn at this start.
+    std::uint64_t run_id_;  ///< A random number drawn at this start.
     std::uint64_t ids_drawn_ = 0;
     std::vector<port::ReplyVersion> values_;  ///< Reused by every reply.
 };

@@ -1,7 +1,7 @@
 // Decides who may write to a mirror's target and to its record (docs/disaster_recovery.md).
 //
 // A mirror target accepts only mirrors, and a promoted table accepts everyone else. A mirror of version 0.11.0 does not
-// mark its writes, but it must keep rewriting its record, so it is refused there. Loop only.
+// mark its writes, but it must keep rewriting its record, so it is refused there. Event loop only.
 #pragma once
 
 #include "ledger/agreed.h"

@@ -43,13 +43,13 @@ struct ReplicaRequest {
     tables::Target target;
     Instant sent;
     State state = State::waiting;
-    bool digest = false;     ///< The read asked only for the hash of the entry.
-    bool settled = false;    ///< Another replica was asked in place of this one, or none is left to ask.
-    std::uint64_t hash = 0;  ///< The hash of the replica's entry, or 0 if it has none.
-    NodeId relay = {};       ///< If set, the write was sent through this node and not yet directly.
-    bool returned = false;   ///< The replica was down until recently, so it counts only if too few others respond.
-    bool finishes = false;   ///< The node may only complete its copy of a forwarded write, and not make the write.
-    Instant heard{0};        ///< When the replica last responded, since a hash may be followed by the entry.
+    bool digest = false;      ///< The read asked only for the hash of the entry.
+    bool is_covered = false;  ///< Another replica was asked in place of this one, or none is left to ask.
+    std::uint64_t hash = 0;   ///< The hash of the replica's entry, or 0 if it has none.
+    NodeId relay = {};        ///< If set, the write was sent through this node and not yet directly.
+    bool returned = false;    ///< The replica was down until recently, so it counts only if too few others respond.
+    bool finishes = false;    ///< The node may only complete its copy of a forwarded write, and not make the write.
+    Instant heard{0};         ///< When the replica last responded, since a hash may be followed by the entry.
     ring::Sides sides = ring::both_sides;  ///< For a feed's read of a moving partition, the rings in which it counts.
 };
 
@@ -212,7 +212,7 @@ struct Operation : Buffers, OperationHead, WriteOptions, StageParts, RequestTrac
         return call == port::Call::remove || call == port::Call::put_if || (overwrite && writes());
     }
     /// Whether a write may continue when too few replicas answer its read. At worst it then leaves a sibling.
-    bool makes_do() const {
+    bool tolerates_partial_read() const {
         return replaces_found() && call != port::Call::put_if && (!strict || write_level.level == Level::any);
     }
     /// Whether a write with the same request ID may already have been applied.

@@ -20,9 +20,9 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
         case Stage::completing:
             return ask.relay.value != 0;
         case Stage::forwarded:
-            return !ask.settled;
+            return !ask.is_covered;
         case Stage::reading:
-            return op.candidates.empty() && (op.makes_do() || (!op.strict && !ask.settled));
+            return op.candidates.empty() && (op.tolerates_partial_read() || (!op.strict && !ask.is_covered));
         default:
             return false;
     }
@@ -30,7 +30,7 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
 
 }  // namespace
 
-Operation& Operations::take(TableId table) {
+Operation& Operations::allocate(TableId table) {
     const base::SlotId id = slots_.take();
     Operation& op = at(id);
     op.id = id;
@@ -49,7 +49,7 @@ void Operations::end(base::SlotId id) {
 }
 
 base::SlotId Operations::rename(base::SlotId id) {
-    Operation& op = take(at(id).table);
+    Operation& op = allocate(at(id).table);
     const base::SlotId fresh = op.id;
     std::swap(op, at(id));
     op.id = fresh;
@@ -80,7 +80,7 @@ void Operations::park(base::SlotId id) {
     if (may_speculate(*op)) {
         const Duration after = timings_.speculative_read_after(op->table, read_kind(*op));
         for (const ReplicaRequest& ask : op->asks) {
-            if (ask.state == ReplicaRequest::State::waiting && !ask.settled) look = std::min(look, ask.sent + after);
+            if (ask.state == ReplicaRequest::State::waiting && !ask.is_covered) look = std::min(look, ask.sent + after);
         }
     }
     if (const ReplicaRequest* silent = next_silent(*op)) look = std::min(look, silent->sent + silent_after);
@@ -123,11 +123,11 @@ std::optional<base::SlotId> Operations::take_ready() {
 }
 
 wire::Ref Operations::ref_of(base::SlotId id) const {
-    return wire::Ref{(std::uint64_t{id.generation} << 32 | id.index) ^ life_};
+    return wire::Ref{(std::uint64_t{id.generation} << 32 | id.index) ^ run_id_};
 }
 
 base::SlotId Operations::id_of(wire::Ref ref) const {
-    const std::uint64_t value = ref.value ^ life_;
+    const std::uint64_t value = ref.value ^ run_id_;
     return base::SlotId{static_cast<std::uint32_t>(value), static_cast<std::uint32_t>(value >> 32)};
 }
 
@@ -195,7 +195,7 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
     ask.state = state;
     // The replica that failed may have been covering a slow one, which may now be covered again.
     if (!counts) {
-        for (ReplicaRequest& other : op.asks) other.settled = false;
+        for (ReplicaRequest& other : op.asks) other.is_covered = false;
     }
     op.quorum.add(Quorum::Answer{counts, ask.target.owner(), false, false,
                                  table.placement->datacentre_of(ask.target.node), ask.sides});
@@ -259,7 +259,7 @@ void Operations::note_pending(const port::Turn& turn, Operation& op) {
         if (ask.state == ReplicaRequest::State::waiting) note_unanswered(turn, op, ask);
 }
 
-Error Operations::told_by(NodeId node, Error error) const {
+Error Operations::with_node_name(NodeId node, Error error) const {
     if (const wire::RosterEntry* entry = members_.entry(node))
         error.detail = kit::text(entry->name, " (", entry->clients_at, "): ", error.detail);
     return error;

@@ -21,16 +21,16 @@ namespace ashlar::request {
 
 class Operations {
 public:
-    /// `life` is a random number drawn at this start. `context` must outlive this object.
-    Operations(const AdmissionContext& context, member::Members& members, Meter& meter, std::uint64_t life)
+    /// `run_id` is a random number drawn at this start. `context` must outlive this object.
+    Operations(const AdmissionContext& context, member::Members& members, Meter& meter, std::uint64_t run_id)
         : context_(context),
           members_(members),
           timings_(context.limits, meter),
           slow_(context.catalogue, members),
-          life_(life) {}
+          run_id_(run_id) {}
 
     /// Begins an operation, which counts towards the share of this table until its client has a reply.
-    Operation& take(TableId table);
+    Operation& allocate(TableId table);
     /// Returns nullptr if the operation has ended. Use this for IDs from responses, callbacks and queues.
     Operation* find(base::SlotId id) { return slots_.find(id); }
     /// Returns an operation that cannot have ended.
@@ -114,7 +114,7 @@ public:
     /// Records what the operation is waiting for when it times out or starts its stage over.
     void note_pending(const port::Turn& turn, Operation& op);
     /// Adds a node's name and address to an error that it reported.
-    Error told_by(NodeId node, Error error) const;
+    Error with_node_name(NodeId node, Error error) const;
     /// Schedules a repeat of the stage after a replica reported another epoch. Returns false if it is too late for
     /// that.
     bool wait_for_epoch(const port::Turn& turn, Operation& op);
@@ -140,7 +140,7 @@ private:
     base::Deadlines deadlines_;
     KeyLocks key_locks_;
     std::deque<base::SlotId> ready_;
-    std::uint64_t life_;
+    std::uint64_t run_id_;
     bool closed_ = false;
     Instant away_until_{0};
 };

@@ -20,7 +20,7 @@ public:
         bool ok = false;
         bool owner = true;
         bool synced = false;  ///< The write was on disk when it was acknowledged.
-        bool hint = false;    ///< A fallback node stored it for a replica that is down.
+        bool hint = false;    ///< A fallback node stored the write for a replica that is down.
         View datacentre;
         ring::Sides sides = ring::both_sides;  ///< During rebalancing, the rings in which the node is a replica.
     };
@@ -53,7 +53,7 @@ public:
     void admit(const Answer& answer);
     void mark_merged() { achieved_.merged = true; }
     /// Drops the requirements, and keeps what has been achieved.
-    void settle() { tallies_.clear(); }
+    void drop_requirements() { tallies_.clear(); }
     /// Adopts the result that another coordinator has achieved for this request.
     void report(const port::Achieved& achieved) { achieved_ = achieved; }
 

@@ -28,7 +28,7 @@ std::optional<View> QuorumRead::read_alone(const port::Turn& turn, Operation& op
     achieved.replicas = table.placement->walk(op.token).owners;
     achieved.epoch = table.placement->ring().epoch;
     op.asks.clear();
-    op.quorum.settle();
+    op.quorum.drop_requirements();
     op.quorum.report(achieved);
     return held->entry;
 }
@@ -47,7 +47,7 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
     }
     if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return not_yet;
     if (ops_.count_returned(op)) return advance(turn, op);
-    if (op.makes_do()) {
+    if (op.tolerates_partial_read()) {
         if (op.awaits_replicas()) return not_yet;
         const bool heard = std::any_of(op.asks.begin(), op.asks.end(), [](const ReplicaRequest& ask) {
             return ask.state != ReplicaRequest::State::no;
@@ -133,7 +133,8 @@ Result<void> QuorumRead::keep(Operation& op, const tables::ServedTable& table, c
     return {};
 }
 
-Result<bool> QuorumRead::take(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer) {
+Result<bool> QuorumRead::count_response(const port::Turn& turn, Operation& op, NodeId from,
+                                        const LocalReadResult& answer) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return table_dropped();
     ReplicaRequest* ask = op.awaited(from);

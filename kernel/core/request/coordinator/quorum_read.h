@@ -29,7 +29,7 @@ public:
     /// Asks one replica, and returns its response if that is available at once.
     std::optional<LocalReadResult> ask(const port::Turn& turn, Operation& op, const tables::Target& target);
     /// Returns true if the response was counted, in which case the caller must call advance().
-    Result<bool> take(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
+    Result<bool> count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
     /// Adds a fallback node for `absent` to the candidates of a sloppy read. Returns false if there is none.
     bool add_stand_in(Operation& op, const tables::Target& absent);
     /// Sends the joined entry to every replica whose response was stale.

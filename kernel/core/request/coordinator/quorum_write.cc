@@ -121,7 +121,7 @@ void QuorumWrite::count(Operation& op, ReplicaRequest& ask, const LocalWriteResu
     op.quorum.add(Quorum::Answer{answer.ok, ask.target.owner(), answer.synced, !ask.target.owner(), datacentre, sides});
 }
 
-bool QuorumWrite::take(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
+bool QuorumWrite::count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
     ReplicaRequest* ask = op.awaited(from);
     if (ask == nullptr) return false;
     tables::Target target = ask->target;

@@ -52,7 +52,7 @@ public:
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, Operation& op, tables::ServedTable& table,
                                             Sequence sequence);
     /// Counts a response. Returns false if none was expected from this node.
-    bool take(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
+    bool count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
     /// Writes directly to the replicas behind a relay that has failed, or behind all late relays if `relay` is not set.
     void write_directly(const port::Turn& turn, Operation& op, NodeId relay);
     /// Returns the replicas whose copy no node has stored. Pending requests count as stored unless the write has
@@ -68,7 +68,7 @@ private:
     void ask_stand_in(const port::Turn& turn, Operation& op, const tables::Target& failed);
     void count(Operation& op, ReplicaRequest& ask, const LocalWriteResult& answer);
 
-    // datacentre_relay.cc
+    // Defined in datacentre_relay.cc.
     View datacentre_of(const tables::ServedTable& table, const tables::Target& target) const;
     static ring::Sides sides_of(const tables::ServedTable& table, const Operation& op, const tables::Target& target);
     bool write_by_relay(const port::Turn& turn, Operation& op, const std::vector<std::size_t>& places);

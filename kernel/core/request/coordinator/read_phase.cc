@@ -52,27 +52,28 @@ void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadRespon
     ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     LocalReadResult read{answer.fault.none(), {}, answer.entry, answer.complete, answer.digest, answer.returned};
-    if (!read.ok) read.error = ops_.told_by(from, answer.fault.error());
-    take(turn, *op, from, read);
+    if (!read.ok) read.error = ops_.with_node_name(from, answer.fault.error());
+    count_response(turn, *op, from, read);
     ops_.park(id);
 }
 
-void ReadPhase::take(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer) {
-    auto counted = replicas_.take(turn, op, from, answer);
+void ReadPhase::count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer) {
+    auto counted = replicas_.count_response(turn, op, from, answer);
     if (!counted) return lifecycle_.refuse(turn, op.id, counted.error());
     if (*counted) advance(turn, op);
 }
 
 void ReadPhase::speculate(const port::Turn& turn, Operation& op, const tables::Target& target) {
-    if (auto answer = replicas_.ask(turn, op, target)) take(turn, op, target.node, *answer);
+    if (auto answer = replicas_.ask(turn, op, target)) count_response(turn, op, target.node, *answer);
 }
 
 void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& silent) {
-    if (op.makes_do() || context_.catalogue.find(op.table) == nullptr)
-        return take(turn, op, silent.target.node,
-                    LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
+    if (op.tolerates_partial_read() || context_.catalogue.find(op.table) == nullptr)
+        return count_response(
+            turn, op, silent.target.node,
+            LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
     // With a new candidate, the operation is due for a speculative read at once. A late response still counts.
-    silent.settled = !replicas_.add_stand_in(op, silent.target);
+    silent.is_covered = !replicas_.add_stand_in(op, silent.target);
 }
 
 /// `entry` is the join of what the quorum holds. `is_own` says that it is exactly this node's entry.
@@ -108,7 +109,7 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
         return;
     if (!is_conditional) {
         op.writing.found = has_value;
-        op.quorum.settle();
+        op.quorum.drop_requirements();
     } else if (!condition_holds(op.seen, reading)) {
         replies_.send_not_stored(turn, op, reading);
         return lifecycle_.answered(turn, op.id);

@@ -26,7 +26,7 @@ public:
     void advance(const port::Turn& turn, Operation& op);
     void hear(const port::Turn& turn, NodeId from, const wire::ReadResponse& answer);
     /// Counts a replica's response, unless none is expected from that replica.
-    void take(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
+    void count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
     /// Asks one more replica because another one is slow.
     void speculate(const port::Turn& turn, Operation& op, const tables::Target& target);
     /// Stops depending on a replica that has been silent for too long.

@@ -49,7 +49,7 @@ bool Replies::retry_safe(const Operation& op) const {
            !table->resolver.stamps_decide();
 }
 
-/// Adds how many replicas answered, and whether the write may have been made.
+/// Extends the error with the number of replicas that responded, and with whether the write may have been applied.
 port::Failure Replies::failure_of(const Operation& op, const Error& error) const {
     port::Failure failure = plain_failure(error);
     failure.retry_safe = retry_safe(op);
@@ -63,7 +63,7 @@ port::Failure Replies::failure_of(const Operation& op, const Error& error) const
     return failure;
 }
 
-/// Includes the hints that this node will keep when the write ends.
+/// Returns the quorum's counts, including the hints that this node will store when the write ends.
 port::Achieved Replies::achieved(const Operation& op) const {
     port::Achieved out = op.quorum.achieved();
     out.hints += static_cast<std::uint32_t>(writes_.without_write(op, false).size());

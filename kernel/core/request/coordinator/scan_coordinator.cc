@@ -37,7 +37,7 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
 
     op.call = port::Call::scan;
     op.ticket = request.ticket;
-    op.key.assign(request.prefix.empty() ? request.from_key : request.prefix);  // Only the slow log uses it.
+    op.key.assign(request.prefix.empty() ? request.from_key : request.prefix);  // Only the slow log uses the key.
     op.began = turn.now.steady;
     op.deadline = request.deadline;
     op.strict = request.strict.value_or(table.table->owners_only);
@@ -60,7 +60,7 @@ void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
     if (!plan.room.given() && !reserve_memory(turn, op)) return;
     if (auto renewed = ops_.renew_needs(op); !renewed) return lifecycle_.refuse(turn, op.id, renewed.error());
     op.enter(Stage::filling_page);
-    plan.take_over();
+    plan.add_finished_segments();
     if (!plan.ended(turn.now.steady)) {
         ring::Placement& placement = *context_.catalogue.at(op.table).placement;
         while (ScanPlan::Segment* next = plan.next_segment(placement)) begin_segment(turn, op, *next);
@@ -121,7 +121,7 @@ void ScanCoordinator::admit_queued_pages() {
 }
 
 void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment) {
-    Operation& op = ops_.take(whole.table);
+    Operation& op = ops_.allocate(whole.table);
     const base::SlotId id = op.id;
     const ScanPlan& plan = plan_of(whole);
     op.call = port::Call::scan;

@@ -59,7 +59,8 @@ public:
     void go_on_with_returned(const port::Turn& turn, Operation& op);
     void hear(const port::Turn& turn, NodeId from, const wire::ScanResponse& answer);
     /// Counts a replica's entries for the segment, their hash, or its failure.
-    void take_part(const port::Turn& turn, Operation& op, NodeId from, RangePart part, const LocalReadResult& answer);
+    void receive_part(const port::Turn& turn, Operation& op, NodeId from, RangePart part,
+                      const LocalReadResult& answer);
 
 private:
     struct PageState {
@@ -82,7 +83,7 @@ private:
     ScanPlan& plan_of(const SegmentState& segment) { return plan_of(ops_.at(segment.page)); }
     SegmentState& segment_of(const Operation& op) { return segments_.at(op.scanning.segment); }
 
-    // scan_coordinator.cc
+    // Defined in scan_coordinator.cc.
     bool try_to_reserve(const Operation& op);
     bool reserve_memory(const port::Turn& turn, Operation& op);
     /// Returns the first waiting page of the table that uses the least memory, or nullptr if no page is waiting. Tables
@@ -93,7 +94,7 @@ private:
     void send_keys_to_feed(const port::Turn& turn, Operation& op);
     void send_page(const port::Turn& turn, Operation& op);
 
-    // scan_segment.cc
+    // Defined in scan_segment.cc.
     void advance_segment(const port::Turn& turn, Operation& op, const Error& last);
     bool ask_replica(const port::Turn& turn, Operation& op, const tables::Target& target, bool can_compare);
     bool send_request(const port::Turn& turn, Operation& op, const ReplicaRequest& ask);

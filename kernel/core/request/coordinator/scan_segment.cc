@@ -1,4 +1,4 @@
-// ScanCoordinator: reads one segment of a page from as many of its owners as the consistency level needs.
+// The part of ScanCoordinator that reads one segment of a page from as many replicas as the consistency level needs.
 #include <algorithm>
 #include <utility>
 
@@ -136,7 +136,7 @@ bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
                      // A bad block on this node does not stop the other replicas.
                      LocalReadResult answer{outcome.has_value(), {}, {}, complete, 0, returned};
                      if (!outcome) answer.error = outcome.error();
-                     take_part(later, *waiting, context_.catalogue.self(), std::move(range->part), answer);
+                     receive_part(later, *waiting, context_.catalogue.self(), std::move(range->part), answer);
                      ops_.park(id);
                  });
     return true;
@@ -180,13 +180,13 @@ void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
     }
 }
 
-void ScanCoordinator::take_part(const port::Turn& turn, Operation& op, NodeId from, RangePart part,
-                                const LocalReadResult& answer) {
+void ScanCoordinator::receive_part(const port::Turn& turn, Operation& op, NodeId from, RangePart part,
+                                   const LocalReadResult& answer) {
     ReplicaRequest* ask = op.awaited(from);
     if (ask == nullptr || context_.catalogue.find(op.table) == nullptr) return;
     SegmentState& state = segment_of(op);
     if (answer.ok && answer.complete && answer.hash != 0) {
-        ask->settled = true;  // The replica has responded, so it needs no speculative read.
+        ask->is_covered = true;  // The replica has responded, so it needs no speculative read.
         state.digests.emplace_back(from, answer);
     } else {
         count_part(op, *ask, std::move(part), answer);
@@ -240,8 +240,8 @@ void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::Scan
     part.lines.reserve(answer.lines.size());
     for (const wire::ScanLine& line : answer.lines) part.keep(line);
     LocalReadResult outcome{answer.fault.none(), {}, {}, answer.complete, answer.digest, answer.returned};
-    if (!outcome.ok) outcome.error = ops_.told_by(from, answer.fault.error());
-    take_part(turn, *op, from, std::move(part), outcome);
+    if (!outcome.ok) outcome.error = ops_.with_node_name(from, answer.fault.error());
+    receive_part(turn, *op, from, std::move(part), outcome);
     ops_.park(id);
 }
 

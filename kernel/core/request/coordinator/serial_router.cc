@@ -28,7 +28,7 @@ void write_causal(std::uint64_t written_by, WallTime time, Bytes& out) {
     kit::Writer writer(out);
     writer.varint(1);
     writer.u64(written_by);
-    for (const unsigned number : {0u, 0u, 0u, 1u}) writer.varint(number);  // incarnation, slice, base; one dot
+    for (const unsigned number : {0u, 0u, 0u, 1u}) writer.varint(number);  // Incarnation, slice, base and dot count.
     writer.varint(static_cast<std::uint64_t>(time.us));
 }
 
@@ -64,7 +64,7 @@ Result<void> admit_serial(const tables::ServedTable& table, const port::Request&
 
 std::uint64_t SerialRouter::draw() {
     ++draws_;
-    return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), life_);
+    return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), run_id_);
 }
 
 /// Among the replicas not asked since the last pause, returns the first that can write, or else one that may still

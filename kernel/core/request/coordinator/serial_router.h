@@ -16,8 +16,8 @@ Result<void> admit_serial(const tables::ServedTable& table, const port::Request&
 class SerialRouter {
 public:
     SerialRouter(const AdmissionContext& context, Operations& ops, RequestLifecycle& lifecycle, SerialLeader& leader,
-                 SilentNodes& silent, std::uint64_t life)
-        : context_(context), ops_(ops), lifecycle_(lifecycle), leader_(leader), silent_(silent), life_(life) {}
+                 SilentNodes& silent, std::uint64_t run_id)
+        : context_(context), ops_(ops), lifecycle_(lifecycle), leader_(leader), silent_(silent), run_id_(run_id) {}
 
     // Each of the following functions may end the operation (request_lifecycle.h).
 
@@ -39,7 +39,7 @@ private:
     RequestLifecycle& lifecycle_;
     SerialLeader& leader_;
     SilentNodes& silent_;
-    std::uint64_t life_;  ///< A random number drawn at this start.
+    std::uint64_t run_id_;  ///< A random number drawn at this start.
     std::uint64_t draws_ = 0;
     Bytes causal_, context_bytes_;  ///< Reused by every reply.
 };

@@ -40,7 +40,8 @@ public:
         if (request.user != nullptr) requester.client = clients_.number_of(*request.user);
     }
 
-    // These return the timing for the reply, or nullptr if it needs none. It is valid until the next call.
+    // Records the end of a request. Returns the timing for its reply, or nullptr if the reply needs none. The result is
+    // valid until the next call.
 
     [[gnu::always_inline]] const port::Timing* answered(const port::Turn& turn, const Operation& op, bool failed) {
         const Instant now = turn.now.steady;
@@ -55,7 +56,7 @@ public:
         }
         return explain(now, op.table, op.key, op, failed);
     }
-    /// For a request that is answered in the step in which it arrived, and has no operation left.
+    /// Like answered(), for a request that is answered in the step in which it arrived and has no operation left.
     const port::Timing* answered_at_once(const port::Turn& turn, const port::Request& request, bool failed);
 
     /// Replies leave at the end of a turn, so a turn that becomes long delays requests that were answered in time. Only
@@ -63,7 +64,7 @@ public:
     void stalled(const port::Stall& stall);
 
     LateResponses& late() { return late_; }
-    /// Offers a replica's response, whose request may have ended.
+    /// Passes on a replica's response, which may explain the wait of a request that has already ended.
     void hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs) {
         if (!late_.empty() && late_.hear(turn, from, ref, theirs, members_)) release(turn.now.steady, false);
     }
@@ -96,7 +97,7 @@ private:
         std::size_t key_bytes = 0;
         char key[wire::slow_key_bytes_max + 1];  ///< One more byte shows that the key was cut.
     } latest_;
-    // These are reused by every request.
+    // These buffers are reused by every request.
     port::Timing timing_;
     wire::SlowEntry entry_;
 };

@@ -12,7 +12,7 @@ namespace ashlar::request {
 
 enum class Stage : std::uint8_t {
     admitted,         ///< The request is valid, and nothing has been done for it yet.
-    queued,           ///< It waits for its key's lock, for the first gossip, or for the memory of a scan page.
+    queued,           ///< The request waits for its key's lock, for the first gossip, or for scan memory.
     reading,          ///< ReadPhase waits for a quorum of replicas.
     deciding,         ///< ReadPhase has its quorum. The operation leaves this stage within the same step.
     looking_up,       ///< VersionMaker waits for this node's entry, on which the new version builds.

@@ -53,10 +53,11 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
 void Supervisor::speculate(const port::Turn& turn, Operation& op) {
     // An operation that stayed unchanged would be due again at once, and for ever.
     if (context_.catalogue.find(op.table) == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
-    const auto slow = std::ranges::find_if(
-        op.asks, [](const ReplicaRequest& ask) { return ask.state == ReplicaRequest::State::waiting && !ask.settled; });
+    const auto slow = std::ranges::find_if(op.asks, [](const ReplicaRequest& ask) {
+        return ask.state == ReplicaRequest::State::waiting && !ask.is_covered;
+    });
     if (slow == op.asks.end()) return;
-    slow->settled = true;
+    slow->is_covered = true;
     ops_.note_unanswered(turn, op, *slow);
     speculations_.add();
     // A replica in the same data centre is preferred, because the consistency level may not count others.
@@ -81,7 +82,7 @@ void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op) {
     ops_.note_unanswered(turn, op, *ask);
     members_.data_path(ask->target.node, false, Duration{0}, turn.now);
     if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, *ask);
-    ask->settled = true;
+    ask->is_covered = true;
     parts_.forwarder.ask_next_owner(turn, op);
 }
 
@@ -95,13 +96,13 @@ void Supervisor::lost(const port::Turn& turn, NodeId peer) {
         if (op == nullptr || op->awaited(peer) == nullptr) continue;
         ops_.note_unanswered(turn, *op, *op->awaited(peer));
         if (op->stage() == Stage::reading) {
-            parts_.reads.take(turn, *op, peer, unread);
+            parts_.reads.count_response(turn, *op, peer, unread);
             ops_.park(id);
         } else if (op->stage() == Stage::reading_segment) {
-            parts_.scans.take_part(turn, *op, peer, {}, unread);
+            parts_.scans.receive_part(turn, *op, peer, {}, unread);
             ops_.park(id);
         } else if (op->is_writing()) {
-            parts_.writes.take(turn, *op, peer, LocalWriteResult{false, error, false});
+            parts_.writes.count_response(turn, *op, peer, LocalWriteResult{false, error, false});
         } else if (op->stage() == Stage::forwarded) {
             parts_.forwarder.lost(turn, *op, peer);
         } else if (op->stage() == Stage::with_leader) {
@@ -137,7 +138,7 @@ void Supervisor::repeat_stage(const port::Turn& turn, base::SlotId was) {
     if (op.is_touching()) {
         parts_.writes.begin(turn, op, op.value);
     } else if (op.stage() == Stage::writing) {
-        // A node that was the only member kept no second copy of the entry.
+        // A single-node cluster keeps no copy of the entry in the operation, so the entry is looked up again.
         const Bytes entry = std::move(op.entry);
         entry.empty() ? parts_.versions.resend(turn, op) : parts_.writes.begin(turn, op, entry);
     } else if (op.stage() == Stage::reading) {

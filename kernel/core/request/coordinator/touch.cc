@@ -51,7 +51,7 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
     const tables::RequestRecords records(entry);
     const Bytes later =
         is_due ? kit::with_expiry(records.plain(), turn.now.wall, least + Duration{op.touch.us / 4}) : Bytes();
-    op.value = later.empty() ? Bytes(entry) : records.stand_there() ? records.before(later) : later;
+    op.value = later.empty() ? Bytes(entry) : records.are_present() ? records.before(later) : later;
     if (entry.data() != op.gathered.data()) op.gathered.assign(entry);
     op.write_level = table.table->write;
     op.write_needs = std::move(*needs);

@@ -137,7 +137,7 @@ void VersionMaker::look_up(const port::Turn& turn, Operation& op, Lookup lookup)
     if (may_wait) unseen_puts_ = 0;
     LocalRead read{op.id, EntryKey{op.token, op.table, op.key}, may_wait, true, op.deadline};
     read.is_lookup = true;
-    if (auto answer = replica_.read(turn, read)) return take_held(turn, op, *answer);
+    if (auto answer = replica_.read(turn, read)) return continue_after_lookup(turn, op, *answer);
     if (may_wait) return;
     ++unseen_puts_;
     op.lookup.seen_at = 0;
@@ -145,7 +145,7 @@ void VersionMaker::look_up(const port::Turn& turn, Operation& op, Lookup lookup)
     make(turn, op, nullptr);
 }
 
-void VersionMaker::take_held(const port::Turn& turn, Operation& op, const LocalReadResult& answer) {
+void VersionMaker::continue_after_lookup(const port::Turn& turn, Operation& op, const LocalReadResult& answer) {
     if (!answer.ok) return lifecycle_.refuse(turn, op.id, answer.error);
     if (op.stage() == Stage::resending && retries_.resend(turn, op, answer.entry)) return;
     if (op.forwarding.only_finishes) return retries_.finish_forwarded(turn, op, answer.entry);
@@ -259,7 +259,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
     Change change = stamped_change(turn, op, *table);
     change.dot = dot;
     const bool may_forget = held != nullptr && op.lookup.past && !per_key;
-    if (may_forget && context_.past.names_many({op.table, context_.catalogue.partition_of(op.token)}, stored))
+    if (may_forget && context_.past.has_many_actors({op.table, context_.catalogue.partition_of(op.token)}, stored))
         change.past = *op.lookup.past;
     auto entry = resolver.update(stored, change, recording_of(turn, op, *table, held));
     if (!entry) return refuse(entry.error());

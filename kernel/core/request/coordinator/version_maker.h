@@ -26,7 +26,7 @@ public:
     /// Replicates the stored entry again, for a write that this node has already applied.
     void resend(const port::Turn& turn, Operation& op);
     /// Continues an operation in Stage::looking_up or Stage::resending with the result of its lookup.
-    void take_held(const port::Turn& turn, Operation& op, const LocalReadResult& answer);
+    void continue_after_lookup(const port::Turn& turn, Operation& op, const LocalReadResult& answer);
     /// Advances this node's clock past the timestamps in `reading`, so that the write gets a later one.
     void observe_stamps(const port::Turn& turn, Operation& op, const tables::ServedTable& table,
                         const Reading& reading);

@@ -23,7 +23,7 @@ void WritePhase::begin(const port::Turn& turn, Operation& op, View entry) {
 
 void WritePhase::confirm(const port::Turn& turn, Operation& op, Sequence sequence) {
     auto answer = replicas_.confirm(turn, op, context_.catalogue.at(op.table), sequence);
-    if (answer) take(turn, op, context_.catalogue.self(), *answer);
+    if (answer) count_response(turn, op, context_.catalogue.self(), *answer);
 }
 
 void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer) {
@@ -32,12 +32,12 @@ void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResp
     ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     LocalWriteResult written{answer.fault.none(), {}, answer.synced};
-    if (!written.ok) written.error = ops_.told_by(from, answer.fault.error());
-    take(turn, *op, from, written);
+    if (!written.ok) written.error = ops_.with_node_name(from, answer.fault.error());
+    count_response(turn, *op, from, written);
 }
 
-void WritePhase::take(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
-    if (replicas_.take(turn, op, from, answer)) conclude(turn, op);
+void WritePhase::count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
+    if (replicas_.count_response(turn, op, from, answer)) conclude(turn, op);
 }
 
 void WritePhase::bypass_relays(const port::Turn& turn, Operation& op) {

@@ -1,4 +1,4 @@
-// Has the replicas store an entry, and answers the client as soon as the quorum has succeeded or cannot succeed.
+// Writes an entry to the replicas, and answers the client as soon as the quorum has succeeded or cannot succeed.
 #pragma once
 
 #include "request/coordinator/touch.h"
@@ -22,7 +22,7 @@ public:
     void confirm(const port::Turn& turn, Operation& op, Sequence sequence);
     void hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer);
     /// Counts a replica's response, unless none is expected from that replica.
-    void take(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
+    void count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
     /// Sends the write directly to the replicas that have not responded through their relay in time.
     void bypass_relays(const port::Turn& turn, Operation& op);
 

@@ -1,7 +1,7 @@
-// Reads and writes one key on this node, for a coordinator here or (as a request of another node) elsewhere.
+// Reads and writes one key in this node's storage engine, for a coordinator on this node or on another.
 //
-// If memory has the answer, the call returns it. If it takes a worker thread or a sync, the listener gets it later,
-// with the `name` of the request. Loop only.
+// A call returns its result if that is available from memory. If it needs a worker thread or a sync, the listener
+// receives the result later, together with the `name` of the request. Event loop only.
 #pragma once
 
 #include <optional>
@@ -17,24 +17,24 @@ namespace ashlar::request {
 struct LocalRead {
     base::SlotId name;
     EntryKey key;
-    bool may_wait = true;         ///< false: do not look on the disk
-    bool complete = true;         ///< passed on to the result: whether this node held the whole range when it was asked
-    Instant until = port::never;  ///< no answer is needed afterwards
-    bool returned = false;        ///< passed on as `complete` is
-    bool is_lookup = false;       ///< Passed on too, because a read of the same name may still be in progress.
+    bool may_wait = true;  ///< If false, the read does not go to the disk.
+    bool complete = true;  ///< Whether this node held the whole range when it was asked. It is copied to the result.
+    Instant until = port::never;  ///< The deadline, after which no result is needed.
+    bool returned = false;        ///< Copied to the result.
+    bool is_lookup = false;       ///< Copied to the result, because another read with this name may be pending.
 };
 struct LocalReadResult {
     bool ok = true;
     Error error;
-    View entry;              ///< empty: nothing is held. Valid until the replica is called again.
-    bool complete = true;    ///< the owner holds the whole range; otherwise its answer does not count
-    std::uint64_t hash = 0;  ///< of the entry, if another node sent it; 0: it holds nothing, or the hash is not known
-    bool returned = false;   ///< an owner that others may still hold hints for (handoff/awaited_hints.h)
+    View entry;              ///< Empty if the key has no entry. It is valid until the next call to the replica.
+    bool complete = true;    ///< The replica holds the whole range. Otherwise its response does not count.
+    std::uint64_t hash = 0;  ///< The entry's hash if another node sent it, or 0 if there is no entry or no hash.
+    bool returned = false;   ///< The replica was down recently, and may await hints (handoff/awaited_hints.h).
     bool is_lookup = false;
     Instant began{0};  ///< For Listener::read_done(), when the read was handed to a worker thread.
 };
-/// Whether an owner that holds the entry with hash `held` (0: nothing) needs the joined one. If the joined one shows no
-/// value and the owner holds nothing, it may have purged the tombstone. Then it does not get it again.
+/// Whether a replica whose entry has the hash `held` (0 for none) needs read repair with the joined entry. A tombstone
+/// is not sent to a replica that holds nothing, because the replica may have purged it.
 constexpr bool is_behind(std::uint64_t held, std::uint64_t joined, bool shows_value) {
     return held != joined && (held != 0 || shows_value);
 }
@@ -43,9 +43,9 @@ struct LocalWrite {
     base::SlotId name;
     EntryKey key;
     View entry;
-    Sync sync = Sync::always;  ///< not table_default
-    NodeId absent;             ///< not 0: the entry is also stored as a hint for this owner, in the same batch
-    Sequence seen = 0;         ///< StorageEngine::apply_update(); 0: the entry may lack what is held
+    Sync sync = Sync::always;  ///< Never Sync::table_default.
+    NodeId absent;             ///< If set, the entry is also stored as a hint for this replica, in the same batch.
+    Sequence seen = 0;         ///< For StorageEngine::apply_update(), or 0 if the entry may not cover the stored one.
 };
 struct LocalWriteResult {
     bool ok = true;
@@ -55,7 +55,7 @@ struct LocalWriteResult {
 
 class LocalReplica final : private tables::GroupCommit::Listener {
 public:
-    /// Gets the answers that took longer than the call.
+    /// Receives the results that were not available at once.
     class Listener {
     public:
         virtual void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) = 0;
@@ -69,13 +69,13 @@ public:
                  Listener& listener)
         : engine_(engine), works_(works), syncs_(syncs), hints_(hints), listener_(listener), found_(Found{}) {}
 
-    /// nullopt: the answer comes later, or, without may_wait, the entry is not in memory.
+    /// Returns nullopt if the result will go to the listener, or if the entry is not in memory and `may_wait` is false.
     std::optional<LocalReadResult> read(const port::Turn& turn, const LocalRead& ask);
-    /// nullopt: the answer comes later. If a hint finds no space, nothing is applied.
+    /// Returns nullopt if the result will go to the listener. If there is no space for a hint, nothing is applied.
     std::optional<LocalWriteResult> write(const port::Turn& turn, const LocalWrite& ask);
-    /// Like write(), for an entry that is already applied: answers when `sequence` is as durable as `sync` asks.
+    /// Like write(), for an entry that is already applied as `sequence` and only has to become durable.
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, base::SlotId name, Sequence sequence, Sync sync);
-    /// The sequence of the last write through this object.
+    /// Returns the sequence number of the last write through this object.
     Sequence applied() const { return applied_; }
 
 private:
@@ -88,7 +88,7 @@ private:
     tables::GroupCommit& syncs_;
     tables::HintStore& hints_;
     Listener& listener_;
-    Result<Found> found_;  ///< owns the bytes of the last answer
+    Result<Found> found_;  ///< Owns the bytes of the last result.
     Sequence applied_ = 0;
 };
 

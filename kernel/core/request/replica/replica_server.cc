@@ -13,7 +13,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Fails if a response cannot carry so many bytes of one key.
+/// Fails if one key's entry of this size is too large for a response.
 Result<void> check_travels(std::uint64_t bytes) {
     if (bytes <= wire::entry_bytes_max) return {};
     return fail(Code::invalid_request, kit::text("the key and its siblings exceed the ", wire::entry_bytes_max,
@@ -21,8 +21,8 @@ Result<void> check_travels(std::uint64_t bytes) {
                                                  "replica at consistency level one, and resolve its siblings"));
 }
 
-/// Whether a version says which request made it. Most do not, and this is cheaper than to open the entry.
-bool names_requests(View entry) {
+/// Whether any version in the entry has a request ID. Most have none, and this is cheaper than decoding the entry.
+bool has_request_ids(View entry) {
     if (const kit::SingleVersion single(kit::without_records(entry)); single.ok()) return single.names_request();
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)
@@ -88,7 +88,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ReadRe
         answer.ref = ask.ref;
         answer.fault = wire::Fault::of(table.error());
         refused_.add();
-        return say(turn, from, port::Channel::link, answer);
+        return send_to_peer(turn, from, port::Channel::link, answer);
     }
     base::SlotId id = remember(turn, Kind::read, ask.key.table, from, ask.ref, ask.left);
     asked_.at(id).digest = ask.digest;
@@ -118,18 +118,17 @@ bool ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::WriteR
 
 void ReplicaServer::keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask) {
     const auto answer = replica_.write(turn, ask);
-    // A stand-in drops the entry once the owner has it, so it could not answer a retry.
-    if ((!answer || answer->ok) && ask.absent.value == 0) note_names(turn, table, ask.key, ask.entry);
+    // A fallback node drops the entry once it has delivered the hint, so it could not answer a retry.
+    if ((!answer || answer->ok) && ask.absent.value == 0) remember_request_ids(turn, table, ask.key, ask.entry);
     if (answer) write_done(turn, ask.name, *answer);
 }
 
-/// Remembers the request ids in the entry, so that a retry at this node is recognised
-/// (request/versions/recent_requests.h).
-void ReplicaServer::note_names(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key,
-                               View entry) {
+/// Remembers the request IDs in the entry, so that this node recognises a retry (request/versions/recent_requests.h).
+void ReplicaServer::remember_request_ids(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key,
+                                         View entry) {
     const tables::LoadedResolver& resolver = table.resolver;
-    if (resolver.has_operations() || !names_requests(entry)) return;
-    // Where the latest stamp wins, the check has read the entry already.
+    if (resolver.has_operations() || !has_request_ids(entry)) return;
+    // Under last-write-wins, EntryCheck has already decoded the entry.
     Reading& reading = entries_.reading();
     if (!resolver.stamps_decide() && !resolver.resolver->read(entry, turn.now.wall, reading)) return;
     for (const Version& version : reading.versions) {
@@ -142,7 +141,7 @@ void ReplicaServer::note_names(const port::Turn& turn, const tables::ServedTable
     }
 }
 
-/// If a message cannot be sent here, the coordinator gets no response from that node, and asks it directly.
+/// If the write cannot be relayed to a node, the coordinator gets no response from that node and then asks it directly.
 void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::RelayRequest& ask) {
     const NodeId origin = ask.origin.value != 0 ? ask.origin : from;
     if (!hear(turn, origin, ask.write)) return;
@@ -166,7 +165,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
         answer.ref = ask.ref;
         answer.fault = wire::Fault::of(table.error());
         refused_.add();
-        return say(turn, from, port::Channel::link, answer);
+        return send_to_peer(turn, from, port::Channel::link, answer);
     }
     RangeQuery query{{ask.tokens, ask.table, ask.reverse, ask.resume, ask.after_token, ask.table, Bytes(ask.after_key)},
                      std::min(ask.entries_max, limits_.page_entries),
@@ -219,22 +218,22 @@ void ReplicaServer::scan_done(const port::Turn& turn, const ScanAsked& scan, con
     answer.complete = scan.complete;
     answer.returned = scan.returned;
     (outcome ? served_ : refused_).add();
-    say(turn, scan.from, port::Channel::link, answer);
+    send_to_peer(turn, scan.from, port::Channel::link, answer);
 }
 
 Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from, const wire::PushHint& hint) const {
-    // Other members do not wait with a purge for a node that has left the ring. So the tombstones that covered its
-    // entries may be gone, and deleted values would return.
+    // Purges do not wait for a node that has left the ring. The tombstones that cover its entries may therefore be
+    // gone, and its hints would bring deleted values back.
     if (catalogue_.ring()->member(from) == nullptr)
         return fail(Code::not_authorized, "hint from a node that is not in the ring");
     if (auto room = admit(hint.key.table); !room) return room.error();
     tables::ServedTable* table = catalogue_.find(hint.key.table);
     if (table == nullptr)
         return fail(Code::not_found, kit::text("there is no table ", hint.key.table.value, " in this epoch"));
-    // The partition has moved on. What nobody reads here any more is no safe copy: the sender finds the present owners.
+    // The partition has moved away, so a copy here would never be read. The sender looks up the current replicas.
     if (std::ranges::count(table->placement->holders(hint.key.token, true), catalogue_.self()) == 0)
         return fail(Code::conflict, "this node is not a replica of the key");
-    // Its next owners may have been compared with this node already: what comes now would go with its copy.
+    // The next replicas may already be in sync with this node, so a late hint would be dropped with its copy.
     if ((table->placement->sides(hint.key.token, catalogue_.self()) & ring::wanted_side) == 0)
         return fail(Code::conflict, "this node is handing the key over to its new replicas");
     return table;
@@ -270,7 +269,7 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
     shares_.remove(asked->table);
     asked_.give_back(name);
     (read.ok ? served_ : refused_).add();
-    if (!late) say(turn, from, port::Channel::link, answer);
+    if (!late) send_to_peer(turn, from, port::Channel::link, answer);
 }
 
 void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& write) {
@@ -285,13 +284,16 @@ void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const 
     asked_.give_back(name);
     (write.ok ? served_ : refused_).add();
     wire::Fault fault = write.ok ? wire::Fault{} : wire::Fault::of(write.error);
-    if (hint) return say(turn, from, port::Channel::background, wire::HintAck{ref, fault, members_.self().load_milli});
-    // Send it even if it is late: it saves the coordinator a hint.
-    say(turn, from, port::Channel::link, wire::WriteResponse{ref, fault, write.synced, waited});
+    if (hint)
+        return send_to_peer(turn, from, port::Channel::background,
+                            wire::HintAck{ref, fault, members_.self().load_milli});
+    // Even a late response is sent, because it saves the coordinator a hint.
+    send_to_peer(turn, from, port::Channel::link, wire::WriteResponse{ref, fault, write.synced, waited});
 }
 
-void ReplicaServer::say(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message) {
-    // If the queue is full, the response is lost. The sender of the request copes with that.
+void ReplicaServer::send_to_peer(const port::Turn& turn, NodeId to, port::Channel channel,
+                                 const wire::Message& message) {
+    // If the queue is full, the response is lost, which the requesting node tolerates.
     (void)turn.effects.send(members_.peer(to, channel), channel, message);
 }
 

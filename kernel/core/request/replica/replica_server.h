@@ -1,8 +1,8 @@
-// This node as a replica: answers reads, writes, scans and hints of other nodes, if they know the same epoch
+// Serves the reads, writes, scans and hints that other nodes send to this replica, if both nodes are in the same epoch
 // (tables/epoch_fence.h).
 //
-// The coordinator has checked what a write says. Here only bytes that are no entry of the table are refused. Work past
-// the deadline is not done. Loop only.
+// The coordinator has validated the contents of a write, so a replica rejects only bytes that are not a well-formed
+// entry of the table. Work whose deadline has passed is skipped. Event loop only.
 #pragma once
 
 #include "ashlar/host.h"
@@ -28,13 +28,13 @@ public:
                   tables::HybridClock& stamps, RecentRequests& taken, const port::Limits& limits, Meter& meter);
 
     void hear(const port::Turn& turn, NodeId from, const wire::ReadRequest& ask);
-    /// Whether the write was admitted. `from` gets a response in any case.
+    /// Returns whether the write was admitted. `from` gets a response in either case.
     bool hear(const port::Turn& turn, NodeId from, const wire::WriteRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::ScanRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::PushHint& hint);
     void hear(const port::Turn& turn, NodeId from, const wire::RelayRequest& ask);
     std::size_t waiting() const { return asked_.used(); }
-    /// From now on all requests are refused.
+    /// Rejects all further requests.
     void close() { closed_ = true; }
 
 private:
@@ -47,12 +47,12 @@ private:
         Kind kind = Kind::read;
         bool digest = false;
         Instant until;
-        base::Budget::Share room;  ///< memory reserved for a scan
+        base::Budget::Share room;  ///< The memory that is reserved for a scan.
         Waits waits = {};
         void clear() { room = {}; }
     };
 
-    /// What the response to a scan says beside the entries.
+    /// The fields of a scan's response, apart from its entries.
     struct ScanAsked {
         NodeId from;
         wire::Ref ref;
@@ -64,7 +64,8 @@ private:
                    const Waits& waits);
     /// Writes an entry that was admitted and checked. The response follows when it is as durable as requested.
     void keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask);
-    void note_names(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key, View entry);
+    void remember_request_ids(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key,
+                              View entry);
     /// Whether there is room for one more request to this table.
     Result<void> admit(TableId table) const;
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch epoch, TableId table,
@@ -72,10 +73,10 @@ private:
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, const wire::PushHint& hint) const;
     base::SlotId remember(const port::Turn& turn, Kind kind, TableId table, NodeId from, wire::Ref ref, Duration left);
 
-    // Both respond to the request, and free its slot.
+    // These two functions respond to the request and free its slot.
     void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
     void write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) override;
-    void say(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message);
+    void send_to_peer(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message);
 
     tables::Catalogue& catalogue_;
     const tables::EpochFence& fence_;
@@ -89,7 +90,7 @@ private:
     Meter::Counter& refused_;
     Meter::Counter& relayed_;
     LocalReplica replica_;
-    base::Budget scan_room_;  ///< bytes
+    base::Budget scan_room_;  ///< In bytes.
     base::Slab<Asked> asked_;
     base::FairSlots shares_;
     bool closed_ = false;

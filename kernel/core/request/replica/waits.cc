@@ -15,7 +15,7 @@ void Waits::add(Instant since, const wire::Wait& wait) {
 /// Divides the time from `since` until now among what another node accounts for, a stall of this node, and `rest`.
 void Waits::note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs) {
     const Duration whole = turn.now.steady - since;
-    // Most waits have nothing to divide.
+    // Usually the other node reports no wait and there was no stall.
     if (theirs.total.us == 0 && turn.stall.ended.us <= since.us) {
         rest.time = whole;
         add(since, rest);

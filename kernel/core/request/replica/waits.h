@@ -19,8 +19,8 @@ public:
         idle_since_ = now;
         if (unread.us != 0) longest_ = {wire::WaitCause::stall, {}, {}, unread};
     }
-    /// Starts over with a message from another node. When that arrived during a stall is not known, so it is charged
-    /// with the whole stall. The sender limits this to the round trip that it has measured.
+    /// Starts over for a message from another node. It is not known when during a stall the message arrived, so it is
+    /// charged with the whole stall. The sender caps this at the round trip that it has measured.
     void begin_heard(const port::Turn& turn) {
         const Instant now = turn.now.steady;
         longest_ = {};
@@ -33,7 +33,7 @@ public:
     }
     /// Notes a wait that began when the previous one ended.
     void note_since_last(const port::Turn& turn, wire::WaitCause cause) { note(turn, idle_since_, cause); }
-    /// Notes a response that `from` accounts for with `theirs`. The rest of the round trip is the network's.
+    /// Notes a response whose sender reports the waits `theirs`. The rest of the round trip is network time.
     void note_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
                        const member::Members& members) {
         if (turn.now.steady.us - sent.us > ignored.us) note_long_response(turn, sent, from, theirs, members);
@@ -43,7 +43,7 @@ public:
 
     Instant arrived() const { return arrived_; }
     const wire::Wait& longest() const { return longest_; }
-    /// Returns the account for a response that leaves now.
+    /// Returns the waits to report in a response that is sent now.
     wire::Waited account(const port::Turn& turn) const {
         if (longest_.cause == wire::WaitCause::none) return {};
         return {longest_, turn.now.steady - arrived_};

@@ -6,10 +6,10 @@
 namespace ashlar::request {
 namespace {
 
-/// Both bounds of a list travel with each request to a replica. Longer ones only filter.
+/// Both bounds of a list are sent with each request to a replica. Longer bounds are applied only as a filter.
 constexpr std::size_t bounds_bytes_max = 1024 * 1024;
 
-/// The lowest key above all that begin so; empty: there is none.
+/// Returns the lowest key above all keys with this prefix, or an empty string if there is none.
 Bytes above_prefix(View prefix) {
     Bytes out(prefix);
     while (!out.empty() && out.back() == '\xff') out.pop_back();
@@ -17,7 +17,8 @@ Bytes above_prefix(View prefix) {
     return out;
 }
 
-/// Scans resume behind a key. There is no greatest one below another, so this is one with hardly any between.
+/// Returns a key just below `key`, because scans resume after a key. No exact predecessor exists, so a few unlikely
+/// keys may lie in between.
 Bytes just_below(View key) {
     constexpr std::size_t filled = 32;
     Bytes out(key);
@@ -31,7 +32,7 @@ Bytes just_below(View key) {
     return out;
 }
 
-/// Whether a scan comes to `a` before `b`. A page without a key stands before all keys of its token.
+/// Whether a scan reaches `a` before `b`. A position without a key precedes all keys of its token.
 bool comes_before(const Page& a, const Page& b) {
     if (a.token != b.token) return a.reverse ? b.token < a.token : a.token < b.token;
     if (a.key.empty() || b.key.empty()) return !b.key.empty();

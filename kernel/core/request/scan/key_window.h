@@ -1,7 +1,7 @@
-// The keys that a scan asks for, by its prefix and its range, and where on the ring they lie.
+// The keys that a scan selects with its prefix and range, and the tokens at which they lie.
 //
-// Within one group, and under a partitioner that keeps the order, they lie side by side: such a scan is a *list*, and
-// reads only them. Any other reads the whole table, and leaves out the rest. Pure.
+// The keys are contiguous if they are within one key group, or if the partitioner keeps keys in order. Such a scan is a
+// *list*, and reads only those keys. Any other scan reads the whole table and filters it.
 #pragma once
 
 #include "port/request.h"
@@ -11,19 +11,19 @@
 namespace ashlar::request {
 
 struct KeyWindow {
-    Bytes low;   ///< the first key that may come
-    Bytes high;  ///< the lowest key that may not; empty: none
+    Bytes low;   ///< The inclusive lower bound.
+    Bytes high;  ///< The exclusive upper bound, or empty if there is none.
     TokenRange tokens;
     bool is_list = false;
 
     bool holds(View key) const { return View(low) <= key && (high.empty() || key < View(high)); }
-    /// Where a list ends in this direction, as RangeQuery::stop.
+    /// Returns the key at which a list ends in this direction, for RangeQuery::stop.
     View stop(bool reverse) const { return reverse ? low : high; }
-    /// Where a scan goes on that has come to `page`, which may be of a scan with other bounds.
+    /// Moves a page position into this window. The position may come from a scan with other bounds.
     Page within(Page page) const;
 };
 
-/// `keeps_order`: the partitioner says keeps_key_order.
+/// `keeps_order` says whether the partitioner has the capability keeps_key_order.
 KeyWindow window_of(const port::Request& request, const Partitioner& partitioner, bool keeps_order,
                     ring::Separator separator);
 

@@ -11,25 +11,25 @@ namespace ashlar::request {
 namespace {
 
 constexpr std::size_t usual_lines = 24;
-/// A block is made for the usual number of lines like its first, up to this size.
+/// A block has room for `usual_lines` lines of the size of its first one, up to this limit.
 constexpr std::size_t line_block_bytes_max = 64 * 1024;
-/// A larger line has a block of its own, so that little of one stays unused.
+/// A larger line gets a block of its own, so that little space in shared blocks is wasted.
 constexpr std::size_t shared_line_bytes_max = line_block_bytes_max / 8;
 
-/// Whether nothing of the range's table can follow this entry of another one.
+/// Whether this entry of another table shows that no more entries of the scanned table can follow.
 bool is_behind_table(const EntryKey& key, const ScanRange& range) {
     return range.reverse ? key.token == range.tokens.first && key.table < range.table
                          : key.token == range.tokens.last && range.table < key.table;
 }
 
-/// An engine that is asked for one table passes over the others unseen, however many entries they have: as the orders
-/// of a customer, which follow the carts under the same token.
+/// Removes the table filter. With it, the engine would skip any number of other tables' entries under the same token
+/// without returning, and the caller could not stop early.
 ScanRange of_all_tables(ScanRange range) {
     range.table = {};
     return range;
 }
 
-/// False: it is too much for the loop.
+/// Returns false if `on_loop` is set and the range is too large to be read on the event loop.
 Result<bool> read_lines(Cursor& cursor, const RangeQuery& query, bool on_loop, RangePart& part) {
     std::uint64_t bytes = 0, lines = 0;
     for (std::size_t looked = 0;; ++looked) {
@@ -60,7 +60,7 @@ Result<bool> read_lines(Cursor& cursor, const RangeQuery& query, bool on_loop, R
 
 }  // namespace
 
-char* RangePart::take_room(std::size_t size) {
+char* RangePart::allocate(std::size_t size) {
     const auto new_block = [this](std::size_t bytes) {
         return std::span(blocks_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes)).get(), bytes);
     };
@@ -71,7 +71,7 @@ char* RangePart::take_room(std::size_t size) {
 
 void RangePart::keep(const wire::ScanLine& line) {
     const std::size_t size = line.key.size() + line.entry.size();
-    char* const key = take_room(size);
+    char* const key = allocate(size);
     char* const entry = std::copy(line.key.begin(), line.key.end(), key);
     std::copy(line.entry.begin(), line.entry.end(), entry);
     lines.push_back({line.token, View(key, line.key.size()), View(entry, line.entry.size())});
@@ -88,7 +88,7 @@ std::optional<RangePart> read_list_now(StorageEngine& engine, const RangeQuery& 
     if (cursor == nullptr) return std::nullopt;
     RangePart part;
     if (!query.only_digest) part.lines.reserve(usual_lines);
-    // What has failed here fails there again, and is told then.
+    // After an error, the caller falls back to a RangeRead, which meets the same error and reports it.
     const auto done = read_lines(*cursor, query, true, part);
     if (!done || !*done) return std::nullopt;
     return part;

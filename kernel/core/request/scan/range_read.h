@@ -1,5 +1,5 @@
-// Reads the entries of a range on this node, not opened by the resolver, for a scan that joins several replicas. Runs
-// on a worker thread; a short list that memory holds is read on the loop, since the way there and back would cost more.
+// Reads this node's raw entries of a range, for a scan that joins the entries of several replicas. The read runs on a
+// worker thread. A short list that is in memory is read on the event loop, because the hand-over would cost more.
 #pragma once
 
 #include <memory>
@@ -12,29 +12,29 @@
 
 namespace ashlar::request {
 
-/// So much of a list is read, and joined, on the loop.
+/// A list up to this size is read and joined on the event loop.
 inline constexpr std::size_t loop_lines_max = 128, loop_bytes_max = 128 * 1024;
 
-/// What one replica holds of a range, in the order of the scan. `more`: it was cut short by its limits.
+/// One replica's entries of a range, in scan order. `more` is set if a limit ended the read before the range did.
 class RangePart {
 public:
-    std::vector<wire::ScanLine> lines;  ///< their bytes are this part's, and stay in place when it is moved
+    std::vector<wire::ScanLine> lines;  ///< They point into this object's blocks, which do not move with it.
     bool more = false;
-    std::uint64_t hash = 0;  ///< of the lines of a list; of those that were kept only once they are compared
+    std::uint64_t hash = 0;  ///< The hash of a list's lines. For lines that are kept, it is computed only when needed.
 
     /// Copies a line.
     void keep(const wire::ScanLine& line);
-    /// Of the keys and entries that were kept.
+    /// Returns the total size of the keys and entries that were kept.
     std::size_t bytes() const { return bytes_; }
     void add_to_hash(View key, View entry);
-    /// Replicas that give the same have read the same; never 0.
+    /// Replicas with equal digests have read the same entries. A digest is never 0.
     std::uint64_t digest() const { return hash << 2 | (more ? 3 : 1); }
 
 private:
-    char* take_room(std::size_t size);
+    char* allocate(std::size_t size);
 
     std::vector<std::unique_ptr<char[]>> blocks_;
-    std::span<char> room_;  ///< what is free of the block that small lines share
+    std::span<char> room_;  ///< The free part of the block that small lines share.
     std::size_t bytes_ = 0;
 };
 
@@ -42,12 +42,12 @@ struct RangeQuery {
     ScanRange range;
     std::uint32_t entries_max = 0;
     std::uint64_t bytes_max = 0;
-    bool is_list = false;      ///< key_window.h
-    Bytes stop = {};           ///< of a list: it ends at this key, in reverse below it; empty: with the tokens
-    bool only_digest = false;  ///< of a list: only its first line is kept, and that without its entry
+    bool is_list = false;      ///< See key_window.h.
+    Bytes stop = {};           ///< If not empty, the bound at which a list ends (is_behind_stop()).
+    bool only_digest = false;  ///< Hashes a list, and keeps only the key of its first line.
 };
 
-/// Nothing: a RangeRead must do it.
+/// Reads a short list from memory. Returns nullopt if the query needs a RangeRead on a worker thread.
 std::optional<RangePart> read_list_now(StorageEngine& engine, const RangeQuery& query);
 
 class RangeRead final : public Work {
@@ -57,7 +57,7 @@ public:
 
     void run() noexcept override { outcome_ = walk(); }
     Result<void> finish() noexcept override { return outcome_; }
-    RangePart part;  ///< valid after finish()
+    RangePart part;  ///< Valid after finish().
 
 private:
     Result<void> walk();

@@ -5,14 +5,14 @@
 namespace ashlar::request {
 namespace {
 
-/// Enough to hide the round trips, and few enough for other requests in between.
+/// This many parallel segments hide the round trips, and still leave room for other requests.
 constexpr std::uint64_t side_by_side = 16;
-/// A page ends after it has looked at so many entries: about 10 ms of a worker thread.
+/// A page ends after examining this many entries, which takes about 10 ms on a worker thread.
 constexpr std::uint64_t looks_max = 20'000;
-/// Reading an empty segment costs as much as so many entries.
+/// Reading an empty segment costs as much as examining this many entries.
 constexpr std::uint64_t looks_per_segment = 10;
 
-/// What holds for both: the fewest answers, the most hints.
+/// Combines two results into the weaker guarantee: the fewest responses and the most hints.
 port::Achieved worse(const port::Achieved& a, const port::Achieved& b) {
     port::Achieved out;
     out.answered = std::min(a.answered, b.answered);
@@ -40,7 +40,7 @@ ScanPlan::Segment* ScanPlan::next_segment(ring::Placement& placement) {
     return &segments_.back();
 }
 
-/// How many segments to read in parallel: as many as the rest of the page needs if they are like those before.
+/// Returns how many segments to read in parallel, assuming that the next ones yield as much as the previous ones.
 std::size_t ScanPlan::width() const {
     if (done_ == 0) return 1;
     const std::uint64_t by_entries =
@@ -61,7 +61,7 @@ std::uint32_t ScanPlan::entries_to_read(std::uint32_t ceiling) const {
     return static_cast<std::uint32_t>(std::min<std::uint64_t>(ceiling, wanted * std::max<std::uint64_t>(each, 1)));
 }
 
-void ScanPlan::take_over() {
+void ScanPlan::add_finished_segments() {
     while (!full() && !failure_ && !segments_.empty() && segments_.front().result) {
         Segment& first = segments_.front();
         Result<ScannedRange> result = std::move(*first.result);
@@ -87,7 +87,7 @@ void ScanPlan::add(ScannedRange result) {
     looked_ += result.looked;
     next_ = std::move(result.next);
     if (next_ && !filter.keys.tokens.holds(next_->token)) next_.reset();
-    // It was read within the bounds of the whole page.
+    // The first result can be adopted as a whole, because it was read within the bounds of the page.
     if (entries_.empty()) {
         entries_ = std::move(result.entries);
         return;

@@ -1,9 +1,10 @@
-// One page of a scan, made of segments: runs of partitions with the same owners (ring/placement.h).
+// Plans one page of a scan as a series of segments, which are runs of partitions with the same replicas
+// (ring/placement.h).
 //
-// The first segments tell how many more the page may need. These are read in parallel, and added in the order of the
-// scan. A page ends when it is full or the scan is finished, after looking at so many entries that other requests would
-// wait too long, after half of its time, and before a segment that could not be read. So it may be short or even empty
-// without being the last one. Pure: the coordinator sends the requests.
+// The first segments show how many more the page may need. Those are read in parallel and added in scan order. A page
+// ends when it is full, when the scan is finished, when it has examined so many entries that other requests would wait
+// too long, after half of its time, or before a segment that could not be read. A page may therefore be short or empty
+// without being the last one. This class sends nothing itself.
 #pragma once
 
 #include <deque>
@@ -29,41 +30,42 @@ public:
     struct Segment {
         std::uint64_t place = 0;
         TokenRange tokens;
-        Page from;             ///< all before it is done
-        base::SlotId request;  ///< the request that reads it; not given: none does
+        Page from;             ///< Everything before this position has been added to the page.
+        base::SlotId request;  ///< The operation that is reading the segment, if there is one.
         std::optional<Result<ScannedRange>> result;
     };
-    /// The next segment to read, on the present ring; nullptr: enough are being read. Valid until take_over().
+    /// Returns the next segment to read, or nullptr if enough are being read. It is valid until
+    /// add_finished_segments().
     Segment* next_segment(ring::Placement& placement);
-    /// A segment that is being read. Valid until take_over().
+    /// Returns a segment that is being read. It is valid until add_finished_segments().
     Segment& at(std::uint64_t place) { return segments_[place - done_]; }
     /// How much a segment may return: its share of the space left on the page.
     ScanBounds share() const;
-    /// How many entries to look at for that, estimated from what the page has kept so far.
+    /// Estimates how many entries a replica must examine to fill the page, from the fraction that was kept so far.
     std::uint32_t entries_to_read(std::uint32_t ceiling) const;
 
     /// Adds finished segments to the page, in order.
-    void take_over();
+    void add_finished_segments();
     bool ended(Instant now) const;
     /// Whether any part of the scan is done, so that the page is worth sending.
     bool moved() const { return moved_; }
-    /// At how many entries it has looked.
+    /// Returns the number of entries that the page has examined.
     std::uint64_t looked() const { return looked_; }
     const std::optional<Error>& failure() const { return failure_; }
 
     const ScanBounds& bounds() const { return bounds_; }
     ScannedEntries& entries() { return entries_; }
-    /// Where the next page begins; nullopt: the scan is finished.
+    /// Returns where the next page begins, or nullopt if the scan is finished.
     const std::optional<Page>& next() const { return next_; }
-    /// What holds for all segments.
+    /// Returns the weakest replica counts among the page's segments.
     const port::Achieved& achieved() const { return achieved_; }
 
     const std::deque<Segment>& segments() const { return segments_; }
     const TableId table;
     const bool reverse;
     const ScanFilter filter;
-    const Instant until;       ///< no more is read afterwards, if there is something to send
-    base::Budget::Share room;  ///< reserved memory
+    const Instant until;       ///< After this time, a page that has made progress reads no further segments.
+    base::Budget::Share room;  ///< The memory that is reserved for the page.
 
 private:
     bool full() const { return entries_.size() >= bounds_.entries || entries_.bytes() >= bounds_.bytes; }
@@ -75,10 +77,10 @@ private:
     std::uint64_t looked_ = 0;
     port::Achieved achieved_;
     std::optional<Error> failure_;
-    std::optional<Page> next_;    ///< where the scan continues after all that was added
-    std::optional<Page> beyond_;  ///< where it continues after all segments
+    std::optional<Page> next_;    ///< Where the scan continues after the entries that were added.
+    std::optional<Page> beyond_;  ///< Where the scan continues after all planned segments.
     std::deque<Segment> segments_;
-    std::uint64_t done_ = 0;  ///< segments that were added: the place of the first one left
+    std::uint64_t done_ = 0;  ///< The number of added segments, which is the `place` of the first one left.
     bool moved_ = false;
 };
 

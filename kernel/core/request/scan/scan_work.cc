@@ -19,7 +19,7 @@ Result<void> ScanWork::walk() {
         }
         const EntryKey key = gathered_->key();
         ++result.looked;
-        // Replicas that speak no protocol 11 read on behind the end of a list.
+        // Replicas before protocol 11 read past the end of a list.
         if (keys.is_list && is_behind_stop(key.key, keys.stop(reverse_), reverse_)) return {};
         if (!keys.holds(key.key)) continue;
         if (auto read = resolver_.read(gathered_->entry(), now_, reading); !read) return read;
@@ -29,7 +29,7 @@ Result<void> ScanWork::walk() {
                             filter_.keys_only ? 0 : std::min<std::uint64_t>(gathered_->bytes_about(), bounds_.bytes));
         entries.add(key.token, key.key, reading, filter_.keys_only);
     }
-    // A list that just fills its page needs no other one.
+    // A list that exactly fills its page needs no further page.
     if (keys.is_list && gathered_->is_finished())
         result.next = page_behind(tokens_, table_, reverse_);
     else

@@ -1,5 +1,5 @@
-// The entries of a scan's page, or of a part of it, as the client gets them. They own their bytes, all in one piece: an
-// allocation for each key, value and context would be a third of what a list costs more than a get.
+// The entries of a scan page, or of part of one, in the form that the client receives. All bytes are in one buffer,
+// because an allocation per key, value and context would be a third of the extra cost of a list over a get.
 #pragma once
 
 #include <vector>
@@ -12,24 +12,24 @@ namespace ashlar::request {
 class ScannedEntries {
 public:
     void reserve(std::size_t entries, std::size_t bytes);
-    /// Copies a key with what was read of it.
+    /// Copies a key with its context and values.
     void add(Token token, View key, const Reading& reading, bool keys_only);
-    /// Copies one entry of others.
+    /// Copies one entry from another collection.
     void add(const ScannedEntries& from, std::size_t index);
 
     std::size_t size() const { return entries_.size(); }
     bool empty() const { return entries_.empty(); }
-    /// Of all keys, contexts and values.
+    /// Returns the total size of all keys, contexts and values.
     std::size_t bytes() const { return bytes_.size(); }
     Token token(std::size_t index) const { return entries_[index].token; }
     View key(std::size_t index) const { return View(bytes_).substr(entries_[index].at, entries_[index].key_bytes); }
-    /// The latest of its versions.
+    /// Returns the latest timestamp among the entry's versions.
     WallTime stamp(std::size_t index) const { return entries_[index].stamp; }
-    /// With the causal context, which is not wrapped yet. Valid until this object is changed or moved.
+    /// The item's causal context is not yet wrapped for the client. It is valid until this object is changed or moved.
     port::ReplyItem item(std::size_t index);
 
 private:
-    /// Its key, its context and its values follow each other in `bytes_`.
+    /// An entry's key, context and values are contiguous in `bytes_`.
     struct Entry {
         Token token = 0;
         WallTime stamp{0};
@@ -38,7 +38,7 @@ private:
     };
 
     std::vector<Entry> entries_;
-    std::vector<port::ReplyVersion> versions_;  ///< of their values only the sizes count, until item() points them
+    std::vector<port::ReplyVersion> versions_;  ///< Their values have only a valid size until item() is called.
     Bytes bytes_;
 };
 

@@ -1,4 +1,4 @@
-// The arithmetic of an increment, and how a request record stores its result. Pure.
+// The arithmetic of an increment, and how a request record stores its result. These functions are pure.
 //
 // A record has no field for a result, so the record of an increment uses two others. Its `time` holds the value. Its
 // fingerprint holds the outcome in bits 2 to 4, and has bits 0 and 1 clear, unlike that of a put or a remove.

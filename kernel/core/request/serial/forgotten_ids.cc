@@ -14,7 +14,7 @@ constexpr std::size_t past_spans_usual = 3, past_spans_max = 8, current_spans_ma
 /// Each episode of a wrong clock leaves a span that is far from the others, and a leader cannot tell in which of the
 /// gaps the true time lies. Gaps of this length are therefore closed only when there are more than `past_spans_max`.
 constexpr Duration long_span_gap = seconds(3'600);
-/// About ten IDs, at which a filter wrongly claims 1.6% of the other IDs in its span.
+/// This corresponds to about ten IDs, at which a filter wrongly claims 1.6% of the other IDs in its span.
 constexpr int filter_bits_max = 30;
 /// Spans that are closer than this are merged. It is also how long a span stays current after its time has come.
 constexpr Duration span_gap_least = seconds(10);
@@ -25,7 +25,7 @@ constexpr Duration usual_client_lead = seconds(1);
 // the time and the fingerprint.
 constexpr std::uint8_t span_is_first = 1, span_of_retries = 2, span_was_ahead = 4;
 
-/// A real refusal is recorded only for a retry.
+/// A real record of a refusal always belongs to a retry, so any other refusal is a span.
 bool is_span(const kit::SerialRecord& record) {
     return record.outcome == kit::SerialRecord::Outcome::refused && !record.repeated;
 }
@@ -36,7 +36,7 @@ int bits_set_in(const Filter& filter) {
                            [](int sum, std::uint8_t byte) { return sum + std::popcount(byte); });
 }
 
-/// Merges the two neighbours with the lowest cost. A pair without a cost is left alone; false if all are such.
+/// Merges the two neighbours with the lowest cost. Pairs without a cost are skipped. Returns false if no pair has one.
 template <class Span, class Cost>
 bool merge_cheapest_pair(std::vector<Span>& spans, Cost cost_of) {
     std::optional<std::pair<double, std::size_t>> best;

@@ -3,7 +3,7 @@
 // The summary may claim an ID that it was never given, but it never denies one. It consists of spans of ID times, each
 // with a small Bloom filter. A single high-water mark would be enough for safety, but one ID from a clock that is hours
 // fast would then cover the IDs of all other clients for hours. The leader's clock decides only which spans are merged,
-// so a wrong clock can make the summary less precise, but not wrong. Pure.
+// so a wrong clock can make the summary less precise, but not wrong.
 //
 // The entry keeps the high-water marks too. The spans are stored as pseudo-records in front of the real records. A
 // leader that does not know them drops the first span before any real record, and the marks alone apply from then on.
@@ -23,7 +23,7 @@ public:
 
     /// Whether a record with this ID may have been dropped.
     bool may_hold(const RequestId& id) const { return all_.may_hold(id); }
-    /// The same, counting only the records of retries and of `settle`.
+    /// Like may_hold(), but counts only the records of retries and of `settle`.
     bool may_hold_retry(const RequestId& id) const { return retries_.may_hold(id); }
     /// False if so many retries with IDs ahead of the clock were dropped that more would block other clients' writes.
     bool has_room_for_retry_ahead() const;
@@ -38,7 +38,7 @@ public:
 private:
     struct Span {
         WallTime first{0}, last{0};
-        bool was_ahead = false;  ///< of the leader's clock, when an ID was added
+        bool was_ahead = false;  ///< An ID was ahead of the leader's clock when it was added.
         std::array<std::uint8_t, 15> filter{};
         void absorb(const Span& other);
     };

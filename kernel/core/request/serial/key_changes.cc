@@ -9,14 +9,14 @@
 namespace ashlar::request {
 namespace {
 
-/// Further from the clock, the first bytes of an unmarked id may be no time: libraries before API version 7 draw all
-/// sixteen.
+/// An unmarked ID that is further than this from the clock may hold no timestamp, because libraries before API version
+/// 7 draw all sixteen bytes at random.
 constexpr Duration id_time_span = seconds(86'400);
-/// Up to so far ahead, the time of an unmarked id is remembered, since another leader's clock may take it for a time.
+/// The time of an unmarked ID is remembered up to this far ahead, because a leader with another clock may accept it.
 constexpr Duration id_lead_remembered = seconds(366 * 86'400);
 /// An entry that is further ahead of the clock than this was written under a wrong clock.
 constexpr Duration wrong_clock_lead = seconds(60);
-/// How many records of retries an entry keeps in order to hold on to the anchor before them.
+/// An entry keeps at most this many retry records to retain the anchor before them (record_history.h).
 constexpr std::size_t anchor_distance_max = 4 * KeyChanges::records_max;
 
 bool is_marked_as_timed(const RequestId& id) {
@@ -54,7 +54,7 @@ wire::SerialResponse serial_failure(Code code, View detail, bool may_have_landed
 KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                        const RecordHistory::Log* history)
     : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch), history_(history) {
-    // Other owners may have purged such a value already, even if it has not expired by this leader's clock.
+    // Other replicas may have purged such a value already, even if it has not expired by this leader's clock.
     if (entry_.is_over(times_.purged_before) && entry_.last_time() < times_.purged_before) expire_now();
     expire();
 }
@@ -63,7 +63,7 @@ void KeyChanges::expire() {
     if (entry_.is_over(times_.now)) expire_now();
 }
 
-/// A write ends the value, so that it does not come back under a leader with a slower clock.
+/// The expiry is written, so that the value does not come back under a leader with a slower clock.
 void KeyChanges::expire_now() {
     if (std::exchange(entry_.has_value, false)) changed_ = true;
 }
@@ -150,7 +150,7 @@ wire::SerialResponse KeyChanges::shown(wire::SerialResponse::Outcome outcome, bo
     return out;
 }
 
-/// The answer to a request that has come before, or may have. Nothing if the request is new.
+/// Returns the response to a request that has or may have arrived before, or nothing if the request is new.
 std::optional<wire::SerialResponse> KeyChanges::recall(const wire::SerialRequest& asked) const {
     if (const auto record = find_record(entry_.records, asked.request)) return as_recorded(asked, *record);
     bool may_be_forgotten = may_have_dropped(asked);
@@ -162,8 +162,8 @@ std::optional<wire::SerialResponse> KeyChanges::recall(const wire::SerialRequest
     return check_age(asked, may_be_forgotten);
 }
 
-/// A retry may have had any record. A first attempt can only have been overtaken by its own retry, which is rare, so
-/// clients that queue for a busy key are not refused.
+/// A retry is compared with all dropped records. A first attempt is compared only with those of retries, because only
+/// its own retry can have overtaken it. Clients that queue for a busy key are therefore not rejected.
 bool KeyChanges::may_have_dropped(const wire::SerialRequest& asked) const {
     return asked.repeated ? forgotten_.may_hold(asked.request) : forgotten_.may_hold_retry(asked.request);
 }
@@ -275,7 +275,8 @@ std::size_t KeyChanges::records_needed() const {
     return noted_ + (anchor && earlier - *anchor <= anchor_distance_max ? earlier - *anchor : 0);
 }
 
-/// The oldest go first. Of young ones those of repeats go last, since to forget one keeps out first tries.
+/// Drops the oldest records first. Among young records, those of retries go last, because forgetting one causes first
+/// attempts to be rejected.
 void KeyChanges::forget_records() {
     if (noted_ == 0) return;
     const std::size_t needed = records_needed();
@@ -287,7 +288,7 @@ void KeyChanges::forget_records() {
         if (must) at = 0;
         if (at == entry_.record_count()) return;
         const kit::SerialRecord record = kit::serial_record(records_, at);
-        // An id without a time is as old as its write; a remove or an increment does not say when that was.
+        // An ID without a timestamp is as old as its write. The records of removes and increments have no write time.
         const bool is_old = record.timed ? kit::time_of(record.id) < old : written_time(record) < old;
         if (!is_old && !are_too_many) return;
         if (!is_old && record.repeated && !must) {
@@ -304,8 +305,8 @@ Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
     forget_records();
     entry_.ballot = ballot;
     ++entry_.step;
-    // A tombstone is always later than the purges that its term knows. So one that may be purged is of an earlier term,
-    // of which no write is taken any more.
+    // A tombstone is always later than the purge time of its term. A tombstone that may be purged is therefore from an
+    // earlier term, whose writes are no longer accepted.
     if (!entry_.has_value) {
         entry_.time = next_time();
         entry_.writer = std::max<std::uint64_t>(entry_.writer, 1);

@@ -1,7 +1,7 @@
-// What requests make of one key of a serial table, one after the other, and what each is answered.
+// Applies a series of requests to one key of a serial table, and computes the response to each.
 //
-// A request whose id has a record is answered as it was then. One that may have come before leaves a record also when
-// it changes nothing, else its first try could still arrive and be made. Pure.
+// A request whose ID has a record gets the response that it got before. A retry leaves a record even if it changes
+// nothing, because its first attempt could otherwise still arrive and be applied.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@
 
 namespace ashlar::request {
 
-/// Bytes 6 and 7 of a request id say so that the six before them are a time, however long ago.
+/// Sets bytes 6 and 7 of a request ID to the mark that declares its first six bytes to be a timestamp, however old.
 inline void mark_as_timed(RequestId& id) {
     id.bytes[6] = 'm';
     id.bytes[7] = 's';
@@ -22,27 +22,27 @@ inline void mark_as_timed(RequestId& id) {
 
 class KeyChanges {
 public:
-    /// Records stay while there are no more than these, and up to `records_max` while they are younger than `young`.
-    /// The records of the latest round always stay.
+    /// An entry always keeps `records_least` records, and up to `records_max` while they are younger than `young`. The
+    /// records of the latest round are always kept.
     static constexpr std::size_t records_least = 8, records_max = RecordHistory::busy_from;
     static constexpr Duration young = seconds(10);
 
-    /// `latest` and all requests must outlive this and its answers. `scratch` is memory for the records.
+    /// `latest` and all requests must outlive this object and its responses. `scratch` is a buffer for the records.
     /// `history`, if given, is the log of `latest`.
     KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                const RecordHistory::Log* history = nullptr);
 
     /// Rejects the writes that would make the key larger, with this message, which must outlive the answers.
     void reject_growth(View message) { growth_refusal_ = message; }
-    /// Ends the value, whatever the clock shows.
+    /// Expires the value, whatever the clock shows.
     void expire_now();
-    /// Without its ref, and the counts of replicas. may_have_landed: it has changed the value.
+    /// Returns the response without its reference and replica counts. `may_have_landed` is set if the value changed.
     wire::SerialResponse apply(const wire::SerialRequest& asked);
-    /// The same for an increment. `digits` receives the new value, and must outlive this object and its answers.
+    /// Like apply(), for an increment. `digits` receives the new value, and must outlive this object and its responses.
     wire::SerialResponse increment(const wire::SerialRequest& asked, Bytes& digits);
-    /// Whether the entry must be stored before any of them is answered.
+    /// Whether the entry must be stored before any response is sent.
     bool changed() const { return changed_; }
-    /// The entry to store, also where nothing has changed.
+    /// Returns the entry to store, even if nothing has changed.
     Bytes finish(const kit::SerialBallot& ballot);
 
 private:
@@ -70,7 +70,7 @@ private:
     Bytes& records_;
     const RecordHistory::Log* history_;
     View growth_refusal_;
-    std::size_t noted_ = 0;  ///< records added in this round; if there are any, `records_` holds those of the entry
+    std::size_t noted_ = 0;  ///< Records added in this round. If there are any, `records_` has all records.
     bool changed_ = false;
 };
 

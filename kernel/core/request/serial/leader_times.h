@@ -7,8 +7,8 @@ namespace ashlar::request {
 
 struct LeaderTimes {
     WallTime now{0};
-    /// All that was purged is older, and all that is written is later. It never falls, so it stays ahead of `now` after
-    /// clocks that were fast for a long time have been corrected.
+    /// Every purged entry is older than this, and every new write is later. It never decreases, so it stays ahead of
+    /// `now` after clocks that were fast for a long time have been corrected.
     WallTime purged_before{0};
     /// No write may be earlier, because a purge up to this time may be agreed later.
     WallTime writes_from{0};

@@ -9,7 +9,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Rounds rise by one with each change of a leader, so the ledger is hardly written but after a start.
+/// Rounds rise by one with each change of leader, so the lease is rarely written except after a start.
 constexpr std::uint64_t round_lease_block = 1 << 20;
 constexpr Duration propose_pause = seconds(1);
 
@@ -54,7 +54,7 @@ std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn&
     return {};
 }
 
-/// Renews it when half is used.
+/// Checks that the stored lease covers `round`, and renews the lease when half of it is used.
 std::optional<SerialPromises::Refusal> SerialPromises::lease(const port::Turn& turn, std::uint64_t round) {
     if (round >= static_cast<std::uint64_t>(kit::SerialEntry::number_max) / 2)
         return Refusal{fail(Code::corrupt, "a ballot has an impossibly high round number")};
@@ -87,7 +87,7 @@ void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialB
     if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
 }
 
-/// Each purge is an epoch, after which all keys are read anew: at most one in a grace period.
+/// Each purge starts an epoch, after which every key must be read again, so there is at most one per grace period.
 bool SerialPromises::wants_purge() const {
     return catalogue_.wanted_purge() > catalogue_.serial().purged_before + limits_.tombstone_grace;
 }
@@ -120,9 +120,9 @@ std::string SerialPromises::problem() const {
 void SerialPromises::pump(const port::Turn& turn) {
     watch_purge_time(turn.now);
     if (catalogue_.wanted_purge() > turn.now.wall) catalogue_.withdraw_purge();
-    // The mark of the missing data is what reminds a later start.
+    // The ranges stay marked as missing until the new epoch, so that a restart does not forget the loss.
     missing_.hold(catalogue_.serial().any && has_lost());
-    // Without such a table nothing was promised. The node is in the present epoch, since it was compared in it.
+    // Without a serial table nothing was promised. A node without missing ranges was repaired in the current epoch.
     if (!catalogue_.serial().any && !missing_.any()) {
         may_have_lost_ = false;
         losses_seen_ = missing_.losses();
@@ -134,7 +134,7 @@ void SerialPromises::pump(const port::Turn& turn) {
         losses_seen_ = losses;
     };
     propose_at_ = turn.now.steady + propose_pause;
-    // Nothing is read from a node without a vote, and before anything is, another epoch begins.
+    // A node without a vote serves no reads, and another epoch begins before it does.
     if (!std::ranges::binary_search(changes_.state().agreed.voters(), catalogue_.self())) return make_up();
     if (!has_lost() && !has_turn_(turn.now.steady, purge_wanted_at_)) return;
     is_proposing_ = true;

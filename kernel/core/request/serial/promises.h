@@ -1,11 +1,11 @@
-// The ballots that this node has promised: for each partition of a serial table the highest, and which it leads.
+// Tracks the highest ballot that this node has promised for each partition of a serial table, and which it leads.
 //
-// Promises are in memory. The ledger has a lease, a round above all of them, and after a start no round up to it is
-// taken. So a promise needs no sync of its own, and none is ever collected. Those of earlier terms are dropped, since
-// such a term is refused anyway.
+// Promises are kept in memory. The ledger holds a lease, which is a round number above all of them, and after a start
+// no round up to the lease is accepted. A promise therefore needs no sync of its own and no garbage collection.
+// Promises from earlier terms are dropped, because requests from those terms are rejected anyway.
 //
-// A node that has lost data may have lost its lease, or votes that are being counted. It takes no part until an epoch
-// that it has asked for: that is later than all terms in which it has promised. Loop only.
+// A node that has lost data may also have lost its lease, or votes that are still being counted. It does not vote again
+// until it has obtained a new epoch, which is later than all terms in which it made promises. Event loop only.
 #pragma once
 
 #include <functional>
@@ -24,30 +24,30 @@ class SerialPromises {
 public:
     using Edit = std::function<Result<void>(ledger::Agreed&)>;
     using Propose = std::function<void(const port::Turn&, Edit, ledger::Changes::Then)>;
-    /// Whether this node should now propose what it has wanted since the second instant (Consensus::has_turn).
+    /// Takes the current time and the time since which a change is wanted. See Consensus::has_turn.
     using HasTurn = std::function<bool(Instant, Instant)>;
-    /// Why a ballot is not taken.
+    /// The reason why a ballot was not promised.
     struct Refusal {
-        Error error;                 ///< conflict: it may be in a moment, or a higher one is
-        std::uint64_t promised = 0;  ///< given: the round that it must be above
+        Error error;                 ///< Code::conflict means that a retry or a higher ballot may succeed.
+        std::uint64_t promised = 0;  ///< If not 0, the round that a new ballot must exceed.
     };
 
     SerialPromises(ledger::Changes& changes, tables::Catalogue& catalogue, tables::MissingRanges& missing,
                    const port::Limits& limits, Meter& meter, Propose propose, HasTurn has_turn);
 
-    /// Nothing: it is promised. The caller has compared the term, unless it is an earlier one.
+    /// Returns nothing if the ballot is now promised. The caller must have rejected any later term.
     std::optional<Refusal> promise(const port::Turn& turn, TableId table, Token token, const kit::SerialBallot& ballot);
-    /// The ballot under which this node leads; a new one if it does not. It has yet to be promised.
+    /// Returns the ballot under which this node leads, or a new one if it does not lead. Pass it to promise() next.
     kit::SerialBallot ballot_to_lead(TableId table, Token token);
-    /// Others have promised a higher round than `ballot`, or a write under it was not confirmed.
+    /// Gives up `ballot`, because a replica has promised a higher round or a write under it was not confirmed.
     void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen = 0);
 
-    /// For a round that began when the members had agreed on `purged_before`.
+    /// Returns the times for a round that began when the agreed purge time was `purged_before`.
     LeaderTimes times(const Now& now, WallTime purged_before);
-    /// For status; empty if the agreed purge time is not ahead of the clock.
+    /// Returns a warning for the status if the agreed purge time is ahead of the clock, or else an empty string.
     std::string problem() const;
 
-    /// Asks for the epochs that serial tables need: after a loss of data, and for a purge.
+    /// Proposes the new epochs that serial tables need after a loss of data and for a purge.
     void pump(const port::Turn& turn);
     Instant due() const { return wants_epoch() && !is_proposing_ ? propose_at_ : port::never; }
 
@@ -70,13 +70,13 @@ private:
     Propose propose_;
     HasTurn has_turn_;
     Meter::Counter& takeovers_;
-    const std::uint64_t forgotten_round_;  ///< earlier runs may have promised up to this one
+    const std::uint64_t forgotten_round_;  ///< Earlier runs may have promised rounds up to this one.
     std::uint64_t round_seen_ = 0;
     Epoch term_;
-    std::map<std::uint64_t, Promised> promised_;  ///< by table and number of the partition, in term_
+    std::map<std::uint64_t, Promised> promised_;  ///< The promises of `term_`, by table and partition number.
     bool is_leasing_ = false;
     std::optional<Error> lease_failure_;
-    bool may_have_lost_;  ///< before this start
+    bool may_have_lost_;  ///< The node was missing data when it started.
     std::uint64_t losses_seen_ = 0;
     bool is_proposing_ = false;
     Instant propose_at_{0};
@@ -84,8 +84,8 @@ private:
     struct {
         WallTime before{0};
         Instant known_since{0};
-        Duration lead{0};        ///< over this node's clock, at the last look
-        bool was_ahead = false;  ///< by more than clocks may differ, at any look
+        Duration lead{0};        ///< How far `before` was ahead of this node's clock at the last check.
+        bool was_ahead = false;  ///< The lead has exceeded limits.clock_skew at some check.
     } purge_;
 };
 

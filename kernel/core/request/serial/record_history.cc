@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t record_bytes = kit::SerialRecord::bytes;
 
-/// Replaces what follows the log's anchor with what follows it in `records`. False if they do not share that anchor.
+/// Replaces the records after the log's anchor with those after it in `records`. Returns false if `records` lacks it.
 bool extend_log(Bytes& log, View records) {
     const std::optional<std::size_t> anchor = find_anchor(log);
     if (!anchor) return false;

@@ -3,7 +3,7 @@
 // An entry holds about 64 records, which a busy counter uses up in milliseconds, and a retry usually takes longer than
 // that to arrive. Every replica therefore follows the entries of such keys, so that the leader, and its successor after
 // a crash, can still say what became of a request. The history is only an aid: without it, the answer to such a retry
-// is that its outcome is unknown. Loop only.
+// is that its outcome is unknown. Event loop only.
 #pragma once
 
 #include <map>
@@ -45,7 +45,7 @@ public:
 private:
     void trim(Log& log) const;
 
-    std::map<std::uint64_t, Log> logs_;  ///< by a hash of table and key
+    std::map<std::uint64_t, Log> logs_;  ///< Keyed by a hash of the table and the key.
     Instant next_sweep_;
 };
 

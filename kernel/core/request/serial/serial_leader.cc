@@ -1,4 +1,4 @@
-// SerialLeader: the requests that wait for each key, time, and answers.
+// The part of SerialLeader that queues the requests for each key, runs the timers and sends the responses.
 #include "request/serial/serial_leader.h"
 
 #include <algorithm>
@@ -8,14 +8,14 @@
 namespace ashlar::request {
 namespace {
 
-/// Often enough that the node which passed a request on does not find this one silent.
+/// The leader sends Outcome::working this often, so that the node that forwarded a request does not consider it silent.
 constexpr Duration working_every{SilentNodes::after.us / 2};
-/// A step that takes longer may never end, as when the others are cut off: another owner should try.
+/// A step that takes longer may never end, as in a network partition, so another replica should then try to lead.
 constexpr Duration working_most = seconds(1);
-/// The longest deadline that is taken from another node.
+/// The cap on the remaining time that another node can request.
 constexpr Duration serial_left_most = seconds(3600);
 
-/// What a broken node could send to make times overflow.
+/// Returns false for times from a faulty node that are large enough to overflow.
 bool has_sound_times(const wire::SerialRequest& request) {
     constexpr std::int64_t most = kit::SerialEntry::number_max / 4;
     return request.ttl.us < most && request.expires.us >= 0 && request.expires.us < most && request.written.us < most;
@@ -23,7 +23,7 @@ bool has_sound_times(const wire::SerialRequest& request) {
 
 }  // namespace
 
-SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t life, AnswerHere answer_here)
+SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t run_id, AnswerHere answer_here)
     : parts_(parts),
       answer_here_(std::move(answer_here)),
       replica_(parts.engine, parts.works, parts.syncs, parts.hints, *this),
@@ -33,7 +33,7 @@ SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t
           meter.metric("ashlar_serial_rewrites_total",
                        "Serial table entries that were rewritten unchanged so that they could be returned safely.")),
       over_quota_(tables::quota_rejections(meter)),
-      steps_(static_cast<std::uint32_t>(life)) {}
+      steps_(static_cast<std::uint32_t>(run_id)) {}
 
 void SerialLeader::Round::clear() {
     constexpr std::size_t bytes_kept = 4096, requests_kept = 16;
@@ -73,11 +73,11 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialR
         const Outcome outcome = code == Code::conflict ? Outcome::again
                                 : code == Code::closed ? Outcome::elsewhere
                                                        : Outcome::failed;
-        return turn_down(turn, from, request.ref, outcome, admitted.error(), false);
+        return reject(turn, from, request.ref, outcome, admitted.error(), false);
     }
     Round& round = round_of(request.key);
     if (round.waiting.size() >= waiting_for_key_max)
-        return turn_down(
+        return reject(
             turn, from, request.ref, Outcome::failed,
             fail(Code::overloaded, kit::text(round.waiting.size(), " requests are already queued for this key")),
             false);
@@ -93,7 +93,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialR
 void SerialLeader::next_round(const port::Turn& turn, Round& round) {
     std::size_t ended = round.served.size();
     round.served.clear();
-    // The node that the client asked has told it of the time-out.
+    // Expired requests need no response, because the node that the client asked has already reported the timeout.
     ended += std::erase_if(round.waiting, [&turn](const Asked& asked) { return asked.until <= turn.now.steady; });
     waiting_ -= ended;
     shares_.remove(round.table, ended);
@@ -124,7 +124,7 @@ void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
     round.votes.next_step();
     const Duration first =
         step == Step::confirming ? std::min(parts_.limits.speculative_read_after, working_every) : working_every;
-    // Steps that follow each other quickly must not put off the word to those that wait.
+    // The other steps keep the timer, so that a series of quick steps does not delay the Outcome::working messages.
     if (step == Step::confirming || step == Step::looking_up)
         looks_.set(round.id.index, std::min(turn.now.steady + first, round.until));
 }
@@ -163,7 +163,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
 
 void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
     if (parts_.catalogue.serial().any) parts_.silent.note(peer, turn.now.steady);
-    // Rounds that begin meanwhile have asked over the next connection.
+    // The names are collected first, because rounds that begin during the loop use the next connection.
     std::vector<base::SlotId> names;
     for (const auto& [key, id] : by_key_) names.push_back(name_of(rounds_.at(id)));
     for (const base::SlotId name : names) {
@@ -177,11 +177,11 @@ void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
 
 void SerialLeader::respond(const port::Turn& turn, NodeId to, const wire::SerialResponse& response) {
     if (to == parts_.catalogue.self()) return answer_here_(turn, response);
-    (void)parts_.send(turn, to, response);  // if it is lost, the other node finds this one silent
+    (void)parts_.send(turn, to, response);  // If the response is lost, the other node times out and retries.
 }
 
-void SerialLeader::turn_down(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
-                             bool may_have_landed, const wire::Waited& waited) {
+void SerialLeader::reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
+                          bool may_have_landed, const wire::Waited& waited) {
     wire::SerialResponse response;
     response.waited = waited;
     response.ref = ref;
@@ -220,14 +220,14 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
 
 void SerialLeader::give_up(const port::Turn& turn, Round& round, const Error& error) {
     const bool has_written = round.step == Step::writing;
-    // This node's entry has its ballot now, which would say that it is stored.
+    // This node's entry now has its ballot, and keeping the ballot would imply that a majority has stored the entry.
     if (has_written) parts_.promises.stop_leading(round.table, round.token, round.ballot);
     const Outcome outcome = error.code == Code::conflict    ? Outcome::again
                             : error.code == Code::not_found ? Outcome::failed
                                                             : Outcome::elsewhere;
     for (const Asked& asked : round.served)
-        turn_down(turn, asked.from, asked.request.ref, outcome, error, has_written && asked.answer.may_have_landed,
-                  account_for(turn, round, asked));
+        reject(turn, asked.from, asked.request.ref, outcome, error, has_written && asked.answer.may_have_landed,
+               account_for(turn, round, asked));
     next_round(turn, round);
 }
 

@@ -1,16 +1,15 @@
-// This node as the leader of a serial table's keys. It serves all requests that wait for a key in one round:
+// The leader of a serial table's keys. It serves all requests that are waiting for a key in one round:
 //
-//   1. It looks at its own entry. If that has its ballot, or was found stored under it, it is the latest.
-//   2. Else it reads the owners, which promise its ballot. The highest entry of a majority is the latest.
-//   3. It applies the requests (key_changes.h), and has a majority store the outcome. If nothing has changed and the
-//      latest entry is stored for good, a majority need only say that it still follows.
+// 1. It looks up its own entry, which is the latest if it has the leader's ballot or was found stored under it.
+// 2. Otherwise it reads the replicas, which promise its ballot. The highest entry in a majority is the latest.
+// 3. It applies the requests (key_changes.h), and writes the result to a majority. If nothing has changed and the
+//    latest entry is known to be durable, a majority only has to confirm the ballot.
 //
-// It repeats nothing: the node that the client asked does (coordinator/serial_router.h).
+// The leader never retries. The node that the client asked does that (coordinator/serial_router.h). Queues, timers and
+// responses are in serial_leader.cc, and the steps of a round in serial_round.cc.
 //
-//   serial_leader.cc   queues, time, answers       serial_round.cc   the steps of a round
-//
-// Papers: Lamport, "Paxos Made Simple", 2001; Rystsov, "CASPaxos", 2018; Lamport, Malkhi, Zhou, "Vertical Paxos", 2009.
-// Loop only.
+// The protocol follows Lamport, "Paxos Made Simple", 2001; Rystsov, "CASPaxos", 2018; and Lamport, Malkhi and Zhou,
+// "Vertical Paxos", 2009. Event loop only.
 #pragma once
 
 #include <functional>
@@ -31,36 +30,36 @@ namespace ashlar::request {
 class SerialLeader final : private LocalReplica::Listener {
 public:
     static constexpr std::size_t waiting_for_key_max = 1024;
-    /// Gets the responses to this node's own requests.
+    /// Receives the responses to requests that came from this node's own coordinator.
     using AnswerHere = std::function<void(const port::Turn&, const wire::SerialResponse&)>;
 
-    /// `life` was drawn at this start.
-    SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t life, AnswerHere answer_here);
+    /// `run_id` is a random number drawn at this start.
+    SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t run_id, AnswerHere answer_here);
 
-    /// From this node or another.
+    /// `from` may be this node.
     void hear(const port::Turn& turn, NodeId from, const wire::SerialRequest& request);
     void hear(const port::Turn& turn, NodeId from, const wire::SerialVote& vote);
-    /// The link to a node broke.
+    /// Handles the loss of the connection to a node.
     void lost(const port::Turn& turn, NodeId peer);
     void pump(const port::Turn& turn);
     Instant due() const { return looks_.empty() ? port::never : looks_.earliest(); }
-    /// From now on no request is taken.
+    /// Rejects all further requests.
     void close() { closed_ = true; }
 
 private:
     using Outcome = wire::SerialResponse::Outcome;
     using Voter = SerialVotes::Voter;
-    /// Only `value` holds its bytes. For an increment it receives the new value.
+    /// A queued request. `value` owns the bytes of its value, and receives the new value of an increment.
     struct Asked {
         wire::SerialRequest request;
         Bytes value;
         NodeId from;
         Instant until;
         wire::SerialResponse answer;
-        Waits waits = {};  ///< Until its round begins.
+        Waits waits = {};  ///< The waits before the request's round begins.
     };
     enum class Step : std::uint8_t { looking_up, reading, confirming, writing };
-    /// A key for which requests wait, and its present round.
+    /// A key with pending requests, and the state of its current round.
     struct Round {
         base::SlotId id;
         TableId table;
@@ -68,15 +67,15 @@ private:
         Bytes key;
         std::vector<Asked> waiting, served;
         kit::SerialBallot ballot;
-        Epoch owned_since;       ///< as the agreed state of that term says
-        WallTime purged_before;  ///< likewise
+        Epoch owned_since;       ///< Agreed::owned_since in the ballot's term.
+        WallTime purged_before;  ///< Agreed::purged_before in the ballot's term.
         Step step = Step::looking_up;
-        std::uint32_t number = 0;  ///< of the step: what answers an earlier one is not counted
+        std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;
         SerialVotes votes;
-        Bytes latest;  ///< empty: nothing
+        Bytes latest;  ///< The latest entry found so far, or empty.
         std::uint64_t own_digest = 0;
-        Error trouble;              ///< of the owners that failed
+        Error trouble;              ///< The error of a replica that has failed.
         std::string quota_refusal;  ///< Holds the message of the answers that a full table causes.
         Waits waits;
 
@@ -87,23 +86,23 @@ private:
         void clear();
     };
 
-    // serial_leader.cc
+    // Defined in serial_leader.cc.
     Result<void> admit(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) const;
     Round& round_of(const EntryKey& key);
-    /// The round whose present step has this name; nullptr: there is none.
+    /// Returns the round whose current step has this name, or nullptr.
     Round* find(base::SlotId name);
     void begin_step(const port::Turn& turn, Round& round, Step step);
     void look_at(const port::Turn& turn, Round& round);
     void respond(const port::Turn& turn, NodeId to, const wire::SerialResponse& response);
-    void turn_down(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
-                   bool may_have_landed, const wire::Waited& waited = {});
+    void reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
+                bool may_have_landed, const wire::Waited& waited = {});
     static wire::Waited account_for(const port::Turn& turn, const Round& round, const Asked& asked);
-    // Both begin the next round, or free the slot.
+    // These two functions respond to the round's requests, and then begin the next round or free the slot.
     void answer(const port::Turn& turn, Round& round);
     void give_up(const port::Turn& turn, Round& round, const Error& error);
     void next_round(const port::Turn& turn, Round& round);
 
-    // serial_round.cc. Each of these may end the round.
+    // Defined in serial_round.cc. Each of these functions may end the round.
     void begin_round(const port::Turn& turn, Round& round);
     void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
     void read_owners(const port::Turn& turn, Round& round, bool is_complete);
@@ -112,7 +111,7 @@ private:
     void decide(const port::Turn& turn, Round& round, bool is_stored);
     void write(const port::Turn& turn, Round& round, const Bytes& entry);
     void write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) override;
-    void take_held(Round& round, Voter& voter, const wire::SerialVote& vote);
+    void record_read_vote(Round& round, Voter& voter, const wire::SerialVote& vote);
     void count_votes(const port::Turn& turn, Round& round);
     void conclude_read(const port::Turn& turn, Round& round);
     void ask(const port::Turn& turn, Round& round, Voter& voter, const wire::Message& message);
@@ -123,7 +122,7 @@ private:
     }
     static base::SlotId name_of(const Round& round) { return {round.id.index, round.number}; }
     static wire::Ref ref_of(const Round& round) { return {std::uint64_t{round.number} << 32 | round.id.index}; }
-    /// Of the key and what this node holds of it, under the ballot.
+    /// Returns a hash of the key, this node's entry and the ballot, for `found_stored_`.
     static std::uint64_t mark_of(const Round& round);
 
     SerialParts parts_;
@@ -133,14 +132,14 @@ private:
     Meter::Counter& rewrites_;
     Meter::Counter& over_quota_;
     base::Slab<Round> rounds_;
-    std::map<std::pair<TableId, View>, base::SlotId> by_key_;  ///< views into the rounds
+    std::map<std::pair<TableId, View>, base::SlotId> by_key_;  ///< The keys are views into the rounds.
     base::Deadlines looks_;
-    /// Marks of entries that were found stored, and so need no read again. A later one takes the place of another.
+    /// A direct-mapped cache of mark_of() for entries that were found on all replicas, and so need not be read again.
     std::vector<std::uint64_t> found_stored_;
     SteadyExpiry steady_expiry_;
-    Bytes records_;  ///< memory for KeyChanges
+    Bytes records_;  ///< A buffer for KeyChanges.
     std::size_t waiting_ = 0;
-    base::FairSlots shares_;  ///< of the requests that `waiting_` counts
+    base::FairSlots shares_;  ///< Each table's share of `waiting_`.
     std::uint32_t steps_;
     bool closed_ = false;
 };

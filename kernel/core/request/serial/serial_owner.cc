@@ -68,7 +68,7 @@ void SerialOwner::read_done(const port::Turn& turn, base::SlotId name, const Loc
     asked.vote.complete = answer.complete;
     asked.vote.same = asked.digest == (answer.entry.empty() ? 0 : kit::hash64(answer.entry));
     if (!asked.vote.same) asked.entry.assign(answer.entry);
-    // What differs is written again anyway.
+    // An entry that differs from the leader's need not be synced, because the leader will write the key again.
     const bool waits = asked.wants_sync && asked.vote.same && !answer.entry.empty();
     const Sequence applied = parts_.engine.applied();
     if (!waits) return write_done(turn, name, LocalWriteResult{true, {}, applied <= parts_.syncs.synced()});
@@ -89,7 +89,7 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWr
         write_done(turn, id, *answer);
 }
 
-/// Responds, to a read too, and frees the slot.
+/// Sends the vote for a write or a read, and frees the slot.
 void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
     Asked& asked = asked_.at(name);
     asked.vote.entry = asked.entry;

@@ -1,6 +1,6 @@
-// This node as an owner of a serial table's keys: it answers their leader, under the highest ballot that it knows.
+// A replica of a serial table's keys. It responds to their leader unless it has promised a higher ballot.
 //
-// Anti-entropy brings entries too, without a ballot. Nobody counts such a copy as a vote. Loop only.
+// Anti-entropy also delivers entries, without checking ballots. Such a copy never counts as a vote. Event loop only.
 #pragma once
 
 #include "request/replica/local_replica.h"
@@ -17,7 +17,7 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::SerialRead& read);
     void hear(const port::Turn& turn, NodeId from, const wire::SerialWrite& write);
     std::size_t waiting() const { return asked_.used(); }
-    /// From now on all are refused.
+    /// Rejects all further requests.
     void close() { closed_ = true; }
 
 private:
@@ -32,7 +32,7 @@ private:
         void clear() { *this = Asked{}; }
     };
 
-    /// nullptr: it was refused.
+    /// Returns nullptr, after sending the rejection, if the request is not admitted.
     tables::ServedTable* admit(const port::Turn& turn, wire::Ref ref, const kit::SerialBallot& ballot,
                                const EntryKey& key);
     void refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& error, std::uint64_t promised = 0);

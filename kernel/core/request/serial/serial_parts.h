@@ -1,4 +1,4 @@
-// What the leader and the owner of a serial table's keys both work with.
+// The components that SerialLeader and SerialOwner share.
 #pragma once
 
 #include "member/members.h"
@@ -27,11 +27,11 @@ struct SerialParts {
     const tables::Health& health;
     const port::Limits& limits;
 
-    /// False: the node cannot be reached, or the link to it is full.
+    /// Returns false if the node is unreachable or its send queue is full.
     bool send(const port::Turn& turn, NodeId to, const wire::Message& message) const {
         return turn.effects.send(members.peer(to, port::Channel::link), port::Channel::link, message);
     }
-    /// The table that another node's message is about, if both nodes are in one term.
+    /// Returns the serial table that another node's message refers to. Fails unless both nodes are in the same term.
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch term, TableId id) const {
         if (auto same = fence.admit_serial_term(turn, from, term); !same) return same.error();
         tables::ServedTable* table = catalogue.find(id);

@@ -1,4 +1,4 @@
-// SerialLeader: the steps of one round.
+// The part of SerialLeader that runs the steps of one round.
 #include <algorithm>
 
 #include "kit/hash.h"
@@ -16,7 +16,7 @@ std::uint64_t serial_digest(View entry) {
     return entry.empty() ? 0 : kit::hash64(entry);
 }
 
-/// Nothing: the bytes are no entry. No bytes stand for a key that holds nothing.
+/// Returns nullopt if the bytes are malformed. No bytes at all yield the empty entry of a key that was never written.
 std::optional<kit::SerialEntry> open_or_none(View entry) {
     return entry.empty() ? kit::SerialEntry{} : kit::open_serial(entry);
 }
@@ -85,7 +85,7 @@ void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const
         note_failure(round, voter, fail(Code::unavailable, "a replica of the key cannot be reached"));
 }
 
-/// A conflict passes by itself, so it is what counts if any owner has named one.
+/// A conflict is transient and worth a retry, so it takes precedence over the errors of other replicas.
 void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) {
     voter.state = Voter::State::no;
     if (round.trouble.detail.empty() || round.trouble.code != Code::conflict) round.trouble = error;
@@ -93,7 +93,7 @@ void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) 
 
 void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_complete) {
     begin_step(turn, round, Step::reading);
-    // To be shown as it is, an entry must be on all disks. A write does not wait for that.
+    // An entry is returned without a rewrite only if it is on all disks. A writing round need not wait for that.
     const bool only_reads = std::ranges::all_of(
         round.served, [](const Asked& asked) { return asked.request.kind == wire::SerialRequest::Kind::get; });
     const bool wants_sync = only_reads && !round.latest.empty();
@@ -116,12 +116,12 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
 
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
     begin_step(turn, round, Step::confirming);
-    // It has promised since these requests came.
+    // This node promised the ballot after these requests had arrived, so its own vote counts.
     own_vote(round).state = Voter::State::yes;
     count_votes(turn, round);
 }
 
-/// No more than a majority needs, the near and healthy ones first, unless one is slow.
+/// Asks only as many replicas as a majority needs, near and healthy ones first, unless `all` is set after a delay.
 void SerialLeader::ask_for_promises(const port::Turn& turn, Round& round, bool all) {
     const wire::Message read = read_of(turn, round, wire::SerialRead::Wants::promise);
     for (int demands = 2; demands >= 0; --demands) {
@@ -152,13 +152,13 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialV
     if (!vote.fault.none())
         note_failure(*round, *voter, vote.fault.error());
     else if (round->step == Step::reading)
-        take_held(*round, *voter, vote);
+        record_read_vote(*round, *voter, vote);
     else
         voter->state = Voter::State::yes;
     count_votes(turn, *round);
 }
 
-void SerialLeader::take_held(Round& round, Voter& voter, const wire::SerialVote& vote) {
+void SerialLeader::record_read_vote(Round& round, Voter& voter, const wire::SerialVote& vote) {
     if (!vote.same) {
         const auto held = open_or_none(vote.entry);
         if (!held) return note_failure(round, voter, no_serial_entry());
@@ -184,7 +184,7 @@ void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const L
 void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     if (round.votes.is_won(round.majority()))
         return round.step == Step::reading ? conclude_read(turn, round) : answer(turn, round);
-    // A conflict is over in a moment, so a new round is won sooner than a silent owner answers.
+    // A conflict ends quickly, so retrying the round is faster than waiting for a silent replica.
     if (!round.trouble.detail.empty() && round.trouble.code == Code::conflict)
         for (Voter& voter : round.votes.voters)
             if (voter.state == Voter::State::asked && parts_.silent.is(voter.node, turn.now.steady))
@@ -203,17 +203,18 @@ void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     give_up(turn, round, error);
 }
 
-/// What a majority holds may be there as copies, while another owner holds what a later leader has made, and the next
-/// leader could find only that. So an entry is shown as it is only if all owners hold it, and nobody who was an owner
-/// since can bring a later one. That the key holds nothing needs no proof: a write that turns up has not been shown.
+/// A majority may hold its entry only as anti-entropy copies, while another replica holds a later leader's entry that
+/// the next leader could find instead. An entry is therefore returned without a rewrite only if all replicas hold it,
+/// and no former replica can bring a later one. An absent key needs no proof, because a write that turns up later was
+/// never read.
 void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
-    // Also for a write: an owner that went on from an older copy of its disk may not know what it lacks.
+    // Even a write waits for all replicas, because one that runs on an outdated disk may not know that it lacks data.
     const bool waits = std::ranges::any_of(round.votes.voters, [&](const Voter& voter) {
         return voter.state == Voter::State::asked && turn.now.steady < round.step_began + SilentNodes::after &&
                !parts_.silent.is(voter.node, turn.now.steady);
     });
     if (waits) return;
-    // An owner that will answer in a moment may be the only one with the latest entry, so the round is tried again.
+    // A replica that is about to become ready may be the only one with the latest entry, so the round is retried.
     if (std::ranges::any_of(round.votes.voters, [](const Voter& voter) { return voter.is_read && voter.defers; }))
         return give_up(turn, round, fail(Code::conflict, "a replica of the key is not ready yet"));
     const kit::SerialBallot made = open_or_none(round.latest)->ballot;
@@ -254,7 +255,7 @@ void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) 
     write(turn, round, changes.finish(round.ballot));
 }
 
-/// Here first: the next round builds on this node's entry, and a refill of another owner finds it.
+/// The leader writes its own copy first, because the next round builds on it and a rebuilding replica must find it.
 void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entry) {
     if (closed_) return give_up(turn, round, fail(Code::closed, "the leader of the key is stopping"));
     if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))
@@ -263,7 +264,7 @@ void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entr
     begin_step(turn, round, Step::writing);
     const auto own = replica_.write(turn, LocalWrite{name_of(round), round.entry_key(), entry, Sync::always, {}});
     if (own && !own->ok) {
-        round.step = before;  // nothing was written
+        round.step = before;  // Nothing was written.
         return give_up(turn, round, own->error);
     }
     parts_.catalogue.loads().write(round.entry_key(), entry.size());

@@ -1,5 +1,5 @@
-// Owners that have left a request about a serial table unanswered. They are not waited for, long before the failure
-// detector finds them down. That decides only who is asked, never who wins. Loop only.
+// Tracks the replicas that have left a request for a serial table unanswered, so that requests stop waiting for them
+// long before the failure detector marks them down. This affects only who is asked, and never safety. Event loop only.
 #pragma once
 
 #include <map>
@@ -10,7 +10,7 @@ namespace ashlar::request {
 
 class SilentNodes {
 public:
-    /// Above a round trip between continents.
+    /// A replica is silent after this time, which is longer than a round trip between continents.
     static constexpr Duration after = milliseconds(400);
 
     explicit SilentNodes(const member::Members& members) : members_(members) {}
@@ -20,14 +20,14 @@ public:
         since_[node] = now;
     }
     void answered(NodeId node) { since_.erase(node); }
-    /// Any sign of life ends it, after a second in which requests are spared the wait.
+    /// Until it responds, a node is silent for at least a second, and then until any other message from it arrives.
     bool is(NodeId node, Instant now) const {
         const auto at = since_.find(node);
         return at != since_.end() && (now < at->second + seconds(1) || members_.heard(node) <= at->second);
     }
 
-    /// An owner has answered "not yet", for example while it stores its promise. Returns whether it is still worth
-    /// waiting for: one that has said nothing else for a second is treated like a silent one.
+    /// Records that a replica has answered "not yet", for example while it stores its promise. Returns whether it is
+    /// still worth waiting for. A replica that has given no other answer for a second is treated as silent.
     bool defers(NodeId node, Instant now) {
         std::erase_if(deferring_, [now](const auto& one) { return one.second.last + seconds(10) < now; });
         Deferring& known = deferring_.try_emplace(node, Deferring{now, now}).first->second;

@@ -2,7 +2,7 @@
 //
 // A lock that was taken for 30 seconds under a clock two days fast would otherwise be held for two days after that
 // clock is corrected. The leader therefore times such a value on its monotonic clock, from when it first sees the
-// value. The whole TTL has then passed, whichever wall clock is right. Loop only.
+// value. The whole TTL has then passed, whichever wall clock is right. Event loop only.
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ public:
         const std::uint64_t version = kit::hash64(key, entry.writer ^ static_cast<std::uint64_t>(entry.time.us));
         if (const auto known = ends_.find(version); known != ends_.end()) return known->second <= now.steady;
         if (ends_.size() >= values_max) {
-            // An arbitrary value makes room. It is timed again when it is next seen.
+            // An arbitrary value is evicted. Its timer restarts when it is next seen.
             const auto neighbour = ends_.lower_bound(version);
             ends_.erase(neighbour == ends_.end() ? ends_.begin() : neighbour);
         }

@@ -1,7 +1,7 @@
-// The owners of a key in one term, and what each has said in one step of its leader. A pure value.
+// The replicas of a key in one term, and their votes in one step of the leader's round.
 //
-// While a partition moves there are two sides, its former and its next owners. A read needs a majority of the side that
-// is read, a write one of each. Owners that were given up for dead are among those that a majority is counted of.
+// While a partition moves it has two sides, its former and its next replicas. A read needs a majority of the side that
+// serves reads, and a write needs a majority of each side. Force-removed replicas still count towards a side's size.
 #pragma once
 
 #include <algorithm>
@@ -19,10 +19,10 @@ public:
         ring::Sides sides = ring::both_sides;
         bool is_read = false;
         State state = State::unasked;
-        bool counts = true;        ///< false: it lacks data, so what it holds proves nothing
-        bool synced = false;       ///< what it holds is on its disk
-        std::uint64_t digest = 0;  ///< of that
-        bool defers = false;       ///< its no means "not yet"
+        bool counts = true;        ///< False if the replica is missing data, so that its entry proves nothing.
+        bool synced = false;       ///< The replica's entry is on its disk.
+        std::uint64_t digest = 0;  ///< The hash of the replica's entry.
+        bool defers = false;       ///< The replica's refusal means "not yet".
         Instant asked{0};
     };
     enum class Of : std::uint8_t { readers, both_sides };
@@ -30,7 +30,7 @@ public:
     void begin(ring::Placement& placement, Token token) {
         voters.clear();
         const std::uint32_t readers = placement.walk(token).owners;
-        const Walk& all = placement.writers(token);  // begins with those that are read
+        const Walk& all = placement.writers(token);  // The replicas that serve reads come first.
         for (std::uint32_t i = 0; i < all.owners; ++i)
             voters.push_back(Voter{all.nodes[i], placement.sides(token, all.nodes[i]), i < readers});
     }
@@ -48,11 +48,11 @@ public:
     bool is_won(Of of) const {
         return majority(of, [](const Voter& voter) { return says_yes(voter); });
     }
-    /// If all that were asked say yes.
+    /// Whether a majority would be reached if all pending requests succeeded.
     bool is_in_reach(Of of) const {
         return majority(of, [](const Voter& voter) { return says_yes(voter) || voter.state == Voter::State::asked; });
     }
-    /// Whether every owner has just this on its disk.
+    /// Whether every replica has exactly this entry on its disk.
     bool all_hold(std::uint64_t digest) const {
         return std::ranges::all_of(voters, [digest](const Voter& voter) {
             return voter.state == Voter::State::yes && voter.digest == digest && voter.synced;

@@ -1,12 +1,11 @@
-// The context as clients carry it: a causal context, wrapped with the key that it belongs to.
+// The context that clients carry, which is a causal context wrapped with the identity of its key.
 //
-// Format 3: u8 3, u32 table id, u32 resolver tag, u64 hash of the key, the causal context, u64 checksum of all before
-// it. Format 4, where the latest stamp wins: u8 4, and after the hash an i64 with the latest stamp seen. Formats 1 and
-// 2 are the same without the hash. Clients may still hold them, so they are accepted.
+// Format 3 is: u8 3, u32 table ID, u32 resolver tag, u64 hash of the key, the causal context, and a u64 checksum of all
+// that. Format 4, for last-write-wins, begins with u8 4 and has an i64 with the latest timestamp seen after the hash.
+// Formats 1 and 2 are the same without the hash. Clients may still hold them, so they are accepted.
 //
 // After a read that found nothing, the causal context covers nothing. No bytes at all mean that the client gave no
-// context. Clients are not trusted: a context for another key, table or resolver is refused. The checksum detects
-// damage, not malice. Pure.
+// context. A context for another key, table or resolver is rejected. The checksum detects damage, but not forgery.
 #pragma once
 
 #include "ashlar/result.h"
@@ -15,35 +14,35 @@
 
 namespace ashlar::request {
 
-/// The content of a context. Borrows the bytes that it was opened from.
+/// The contents of a client's context. It points into the bytes from which it was decoded.
 struct Given {
-    View causal;        ///< canonical; empty: no context was given
-    WallTime stamp{0};  ///< the latest stamp seen; only where the latest stamp wins
+    View causal;        ///< In canonical form, or empty if the client gave no context.
+    WallTime stamp{0};  ///< Under last-write-wins, the latest timestamp that the client has seen.
 };
 
-/// What a context belongs to.
+/// The key to which a context belongs.
 struct ContextOf {
     TableId table;
-    std::uint32_t tag = 0;  ///< of the resolver
+    std::uint32_t tag = 0;  ///< The tag of the table's conflict resolver.
     View key;
 };
 
-/// Replaces `out`. A stamp of 0 means none.
+/// Encodes a context into `out`, replacing its contents. A timestamp of 0 is omitted.
 void wrap_context(const ContextOf& of, const Given& given, Bytes& out);
-/// The same into memory that has room for wrapped_bytes_max(given.causal). Returns what it wrote.
+/// Encodes a context into a buffer of wrapped_bytes_max(given.causal) bytes, and returns the part that it wrote.
 View wrap_context_at(const ContextOf& of, const Given& given, char* out);
 std::size_t wrapped_bytes_max(View causal);
 
-/// Fails with invalid_request.
+/// Decodes a context. Fails with invalid_request if it is damaged or belongs to another key.
 Result<Given> open_context(View bytes, const ContextOf& of);
 
 /// Whether the context covers nothing, or was not given.
 bool saw_nothing(View causal);
 
-/// The context for the client after its write: what it had seen, and the write itself. Siblings it has not seen are
-/// left out, else its next write would replace them. `all`: every other version of the dot's actor was seen. Then a
-/// single number covers them, and the context of a client that never reads again stays short. `context` is scratch
-/// memory.
+/// Computes the client's context after a write, which covers what the client had seen and the write itself. Unseen
+/// siblings are left out, because the client's next write would replace them. `all` says that the client has seen every
+/// other version of the dot's actor. One number then covers them all, which keeps the context of a client that never
+/// reads short. `context` is a scratch buffer.
 void context_after(View seen, const Dot& dot, bool all, kit::CausalContext& context, Bytes& out);
 
 }  // namespace ashlar::request

@@ -1,5 +1,5 @@
 // The newest node protocol that every member speaks, for features that must wait until a rolling upgrade has finished.
-// Loop only.
+// Event loop only.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@ public:
     CommonProtocol(const ledger::Changes& changes, const member::Members& members)
         : changes_(changes), members_(members) {}
 
-    /// A member that is down counts with the protocol that it spoke last. 0: some member was never heard.
+    /// A member that is down counts with the protocol that it spoke last. Returns 0 if a member was never heard from.
     std::uint8_t get();
 
 private:

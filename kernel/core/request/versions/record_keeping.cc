@@ -6,9 +6,9 @@ namespace ashlar::request {
 namespace {
 
 constexpr Duration members_look_pause = seconds(1);
-/// For so long after its first try a client may repeat a write: the longest deadline of the libraries.
+/// A client may retry a write for this long after its first attempt. It is the longest deadline of the libraries.
 constexpr Duration repeated_within = seconds(60);
-/// The libraries turn to another node after half a second. While a key is written, its owners answer far more often.
+/// The libraries switch to another node after half a second. The replicas of a busy key respond far more often.
 constexpr Duration fallen_silent_after = milliseconds(300);
 
 }  // namespace
@@ -32,7 +32,7 @@ bool RecordKeeping::is_in_doubt(Instant now, const Walk& walk) const {
 WallTime RecordKeeping::horizon(const Now& now) {
     look(now.steady);
     if (!delivered_) return WallTime{0};
-    // Records bear the time of other nodes' clocks.
+    // The times in records come from other nodes' clocks, hence the allowance for skew.
     const Duration age = (now.steady - *delivered_) + repeated_within + limits_.clock_skew;
     return WallTime{std::max<std::int64_t>(now.wall.us - age.us, 0)};
 }
@@ -41,7 +41,7 @@ void RecordKeeping::look(Instant now) {
     if (now < look_at_) return;
     look_at_ = now + members_look_pause;
     const ledger::State& state = changes_.state();
-    // One that was set back to its former release before it knew that all had been upgraded.
+    // A member may have been downgraded before it learned that all members had been upgraded.
     has_older_member_ = std::ranges::any_of(state.addresses, [](const ledger::Address& noted) {
         return noted.protocol != 0 && noted.protocol < ledger::protocol_of_request_records;
     });
@@ -53,7 +53,7 @@ void RecordKeeping::look(Instant now) {
             return;
         oldest = std::max(oldest, entry->convergence_age + members_.entry_age(member.node, now));
     }
-    // No comparison is older than this node's clock can say.
+    // An age that reaches back before the start of the monotonic clock cannot be represented.
     if (oldest.us > now.us) return;
     delivered_ = Instant{now.us - oldest.us};
 }

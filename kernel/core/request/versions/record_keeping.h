@@ -1,8 +1,10 @@
-// Decides which writes leave a request record in their entry, and when records can go (tables/request_records.h).
+// Decides which writes leave a request record in their entry, and when records can be dropped
+// (tables/request_records.h).
 //
-// A record is needed until every duplicate of its write has reached the owners. That is so once all members have been
-// up at one moment with no hint to deliver, and all replicas were compared since. So records outlast a cut network
-// however long it is cut, and in a healthy cluster they go after some minutes. Loop only.
+// A record is needed until every duplicate of its write has reached the replicas. That is the case once all members
+// were up at the same time with no hints to deliver, and all replicas have been compared since. Records therefore
+// outlast a network partition of any length, and in a healthy cluster they are dropped after a few minutes. Event loop
+// only.
 #pragma once
 
 #include <optional>
@@ -20,11 +22,11 @@ public:
     RecordKeeping(const ledger::Changes& changes, const member::Members& members, const port::Limits& limits)
         : changes_(changes), members_(members), limits_(limits) {}
 
-    /// Whether another node could make a write, too, and all members read records.
+    /// Whether writes leave records: another node could apply a retry, and all members can read records.
     bool is_on(Instant now);
-    /// Whether one of these owners has just fallen silent.
+    /// Whether one of these replicas has just fallen silent, so that a client may be retrying a write that it applied.
     bool is_in_doubt(Instant now, const Walk& walk) const;
-    /// Recording::horizon for a node that lacks nothing of the key.
+    /// Returns Recording::horizon for a node that has complete data for the key.
     WallTime horizon(const Now& now);
 
 private:
@@ -35,7 +37,7 @@ private:
     const port::Limits& limits_;
     Instant look_at_{0};
     bool has_older_member_ = false;
-    std::optional<Instant> delivered_;  ///< all that was written before has reached its owners
+    std::optional<Instant> delivered_;  ///< All writes from before this time have reached their replicas.
 };
 
 }  // namespace ashlar::request
