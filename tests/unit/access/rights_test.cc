@@ -1,4 +1,4 @@
-// Rights, revocations and limits on nodes of a cluster: who is let in, counted and refused, and what operators hear.
+// Permissions, revocations and rate limits in a cluster: who is admitted, counted or rejected, and what is reported.
 #include <gtest/gtest.h>
 
 #include "access/guard.h"
@@ -37,7 +37,7 @@ protected:
     Answer alter_cluster(kit::SettingTexts settings, bool anyway = false) {
         return administer(port::AlterCluster{std::move(settings), {}, anyway});
     }
-    /// A node notes in a user what it has worked out, so each has its own, which stays as an open connection does.
+    /// Returns a lasting User for each node, as an open connection has, because a node caches permissions in it.
     const port::User& connection(const port::User& user, std::uint32_t node) {
         const std::string name =
             kit::text(node, ' ', user.name(), ' ', user.certificate.serial, user.is_node ? "!" : "");
@@ -75,7 +75,7 @@ TEST_F(Rights, AFastClockDoesNotDropTheRevocationOfACertificateThatIsStillValid)
     EXPECT_EQ(agreed().settings.revoked, kit::Names{revocation});
 }
 
-TEST_F(Rights, EachRequestNeedsItsOwn) {
+TEST_F(Rights, EachKindOfRequestNeedsItsPermission) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     using enum port::Call;
     for (const port::Call call : {get, put, remove, exists, multi_get, multi_put, scan, put_if}) {
@@ -97,7 +97,7 @@ TEST_F(Rights, EachRequestNeedsItsOwn) {
               "write");
 }
 
-TEST_F(Rights, ATouchReadsAndWrites) {
+TEST_F(Rights, ATouchNeedsReadAndWritePermission) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     for (const std::string name : {"both", "reader", "writer"}) {
         const port::User user = user_of(name);
@@ -105,7 +105,7 @@ TEST_F(Rights, ATouchReadsAndWrites) {
         request.table = "carts";
         request.user = &user;
         request.item.touch = seconds(60);
-        // The second time its rights are worked out already.
+        // The second request uses the cached permissions.
         for (int i = 0; i < 2; ++i) EXPECT_EQ(is_refused(cluster_.call(1, request)), name != "both") << name;
     }
 }
@@ -131,7 +131,7 @@ TEST_F(Rights, GrantsStayWithATableThatIsRenamed) {
     EXPECT_TRUE(is_refused(ask(user_of("other"), port::Call::get, 2, "old")));
 }
 
-TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
+TEST_F(Rights, EachAdminCallNeedsItsPermission) {
     ASSERT_TRUE(alter_cluster({{"status", "status"},
                                {"operate", "operate"},
                                {"backup", "backup"},
@@ -169,7 +169,7 @@ TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
     EXPECT_EQ(kinds.size(), std::variant_size_v<port::AdminCall>);
 }
 
-TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
+TEST_F(Rights, RestrictingATableFailsAndNamesTheUsersThatWouldLoseAccess) {
     const port::User report = user_of("report");
     cluster_.at(2).node->guard().connected(cluster_.at(2).now, report);
     EXPECT_TRUE(alter({{"named-only", "true"}})
@@ -198,7 +198,7 @@ TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
     EXPECT_TRUE(ask(report, port::Call::put, 3).ok());
 }
 
-TEST_F(Rights, NothingIsClosedWithAnOpenNodeASilentOneOrWithoutOneself) {
+TEST_F(Rights, RestrictingFailsWithAPlaintextNodeASilentNodeOrALockedOutOperator) {
     secure(3, false);
     EXPECT_TRUE(
         alter({{"named-only", "true"}}, true).value().starts_with("refused: security.mode is off or both on node 3"));
@@ -218,7 +218,7 @@ TEST_F(Rights, NothingIsClosedWithAnOpenNodeASilentOneOrWithoutOneself) {
     EXPECT_TRUE(administer(port::DropTable{"carts"}, port::node_user(), 3).ok());
 }
 
-TEST_F(Rights, AGrantIsNoNewRingAndTheOldFormatReturnsWithoutAny) {
+TEST_F(Rights, AGrantKeepsTheRingEpochAndRemovingAllGrantsRestoresTheOldFormat) {
     const Ring* const ring = &cluster_.at(2).node->ring();
     const Epoch epoch = ring->epoch;
     const std::uint64_t format = ledger::format_of(agreed());
@@ -236,7 +236,7 @@ TEST_F(Rights, AGrantIsNoNewRingAndTheOldFormatReturnsWithoutAny) {
     EXPECT_EQ(cluster_.get(2, "key", all).value(), "value");
 }
 
-TEST_F(Rights, ATableOfTheSameNameInheritsNothingAndAllKnowWhoDroppedTheFirst) {
+TEST_F(Rights, ARecreatedTableInheritsNoGrantsAndTheHistoryNamesWhoDroppedIt) {
     ASSERT_TRUE(alter({{"readers", "web"}}).ok());
     ASSERT_TRUE(alter_cluster({{"tables-named-only", "true"}}).ok());
     const port::User web = user_of("web");
@@ -252,7 +252,7 @@ TEST_F(Rights, ATableOfTheSameNameInheritsNothingAndAllKnowWhoDroppedTheFirst) {
     EXPECT_EQ(logged(1, ": drop table 'carts'"), 1u);
 }
 
-TEST_F(Rights, ARevokedCertificateIsOutAndTheNextOneOfItsUserIsNot) {
+TEST_F(Rights, ARevokedCertificateIsRejectedButItsRenewalIsAccepted) {
     const port::User stolen = user_of("web", "00AB12"), renewed = user_of("web", "AB13");
     EXPECT_TRUE(ask(stolen, port::Call::get, 2).ok());
     ASSERT_TRUE(alter_cluster({{"revoked", "+serial:ab12,+serial:CC:1000000000"}}).ok());
@@ -269,7 +269,7 @@ TEST_F(Rights, ARevokedCertificateIsOutAndTheNextOneOfItsUserIsNot) {
     EXPECT_EQ(alter_cluster({{"revoked", "+web"}}).failure->error.code, Code::invalid_request);
 }
 
-TEST_F(Rights, MembersAreRevokedKnowinglyAndNeverMostOfThem) {
+TEST_F(Rights, RevokingAMemberNeedsForceAndMustLeaveAMajority) {
     EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}})
                     .value()
                     .starts_with("refused: node 2 would be cut off from the cluster"));
@@ -278,7 +278,7 @@ TEST_F(Rights, MembersAreRevokedKnowinglyAndNeverMostOfThem) {
     EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B3"}}, true).ok()) << "one after the other";
 }
 
-TEST_F(Rights, ATableTakesWhatItsLimitSaysAndOthersGoOn) {
+TEST_F(Rights, ARateLimitAppliesOnlyToItsTable) {
     ASSERT_TRUE(alter({{"requests-a-second", "20"}}).ok());
     TestNode& node = cluster_.at(1);
     const port::User loop = user_of("loop");
@@ -303,7 +303,7 @@ TEST_F(Rights, ATableTakesWhatItsLimitSaysAndOthersGoOn) {
     EXPECT_EQ(refused_of(50, "carts"), 40);
 }
 
-TEST_F(Rights, AFloodOfRefusalsIsALineAMinute) {
+TEST_F(Rights, AFloodOfRefusalsIsLoggedAsOneLinePerMinute) {
     ASSERT_TRUE(alter({{"named-only", "true"}}).ok());
     for (int i = 0; i < 500; ++i) ask(user_of("web"), port::Call::get);
     for (int i = 0; i < 500; ++i) ask(user_of(kit::text("user", i)), port::Call::get);
@@ -363,7 +363,7 @@ TEST_F(Rights, OtherNodesLogTheChangeThatEndsTheHistory) {
     for (std::uint32_t node = 1; node <= 3; ++node) EXPECT_EQ(logged(node, "alter table 'carts': readers -web"), 1u);
 }
 
-TEST_F(Rights, AllMembersWarnOfOneThatAdmitsPlainConnectionsWhileItDoes) {
+TEST_F(Rights, AllMembersWarnWhileOneOfThemAcceptsPlaintextConnections) {
     const auto warned = [this] { return cluster_.at(1).node->guard().warnings().current(cluster_.at(1).now.steady); };
     secure(3, false);
     cluster_.run(seconds(6));
@@ -394,7 +394,7 @@ protected:
     RightsBesideAnOlderNode() : Rights(ClusterOptions{.older = {2}}) {}
 };
 
-TEST_F(RightsBesideAnOlderNode, AreRefusedInWords) {
+TEST_F(RightsBesideAnOlderNode, AreRejectedWithAnErrorThatNamesTheNode) {
     EXPECT_TRUE(alter({{"readers", "web"}}).value().starts_with("refused: node 2 runs 0.6.0 or older"));
     EXPECT_TRUE(alter({{"ttl", "1h"}}).ok());
 }

@@ -122,7 +122,7 @@ TEST(BackgroundPace, WorkThatStartsWithTheNodeWaitsForTheFirstQuietLevel) {
     EXPECT_LT(node.pace.quiet_p99(Request::read), microseconds(500));
 }
 
-TEST(BackgroundPace, AnOverloadedNodeSaysSoWhateverItsQuietLevelIs) {
+TEST(BackgroundPace, AnOverloadedNodeReportsItsLoadAsThePressure) {
     PacedNode node;
     node.load_milli = 900;
     node.run(2, true);

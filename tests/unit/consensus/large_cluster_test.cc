@@ -46,7 +46,7 @@ TEST(LargeCluster, TheStateReachesEachNodeOnceUnlessItSpeaksAnOlderProtocol) {
     for (std::size_t i = 1; i < 5; ++i) EXPECT_EQ(states[all.seated[i]->id], all.seated[i]->id == older ? 2 : 1) << i;
 }
 
-TEST(LargeCluster, ADecisionIsNotTakenForTheValueOfAnotherBallot) {
+TEST(LargeCluster, ADecisionIsNotAppliedToTheValueOfAnotherBallot) {
     Crowd all(5);
     TestNode& voter = *all.seated[4];
     // Only one voter gets the first value, and it misses the second.

@@ -1,4 +1,4 @@
-// A minority goes on after an operator has force-removed the other voters. tests/sim/lost_majority_test.cc does the
+// A minority continues after an operator has force-removed the other voters. tests/sim/lost_majority_test.cc does the
 // same with whole nodes and their data.
 #include <gtest/gtest.h>
 
@@ -71,7 +71,7 @@ TEST(Recovery, GoesBeforeAProposalThatIsStillStoringItsBallot) {
     EXPECT_TRUE(all.wait());
 }
 
-TEST(Recovery, NeedsEverySurvivorAndEachMustFindTheOthersDown) {
+TEST(Recovery, NeedsEverySurvivorToConsiderTheRemovedNodesDown) {
     Five all;
     all.seated[3]->crash();
     all.seated[4]->crash();
@@ -94,7 +94,7 @@ TEST(Recovery, NeedsSurvivorsThatReadItsRecord) {
     EXPECT_NE(refused.error().detail.find("upgrade these nodes first: n11"), std::string::npos);
 }
 
-TEST(Recovery, ThatWasAcceptedIsCompletedAfterACrashEvenIfTheOthersReturnFirst) {
+TEST(Recovery, AnAcceptedRecoveryCompletesAfterACrashEvenIfTheRemovedNodesReturnFirst) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
         Five all(seed);
         all.lose_three();

@@ -47,7 +47,7 @@ TEST(CompactRing, AThousandNodesTakeLessThan75KBAndAJoinLittleMore) {
     EXPECT_GT(round_trip_size(state), 500'000u);
 }
 
-TEST(CompactRing, RingsOfAnyShapeComeBack) {
+TEST(CompactRing, RingsOfAnyShapeSurviveARoundTrip) {
     Agreed one = compact_state(1, 2);
     one.ring.claims.resize(1);
     round_trip_size(one);

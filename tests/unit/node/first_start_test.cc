@@ -1,4 +1,4 @@
-// What a start makes of the ledger: identity, first ring and table, lives and counters.
+// How a start changes the ledger: the identity, the first ring and table, incarnations and counter leases.
 #include "node/first_start.h"
 
 #include <gtest/gtest.h>
@@ -48,7 +48,7 @@ protected:
     node::EngineKeeps keeps_ = node::EngineKeeps::all;
 };
 
-TEST_F(Birth, TheFirstStartMakesIdentityRingAndTable) {
+TEST_F(Birth, TheFirstStartCreatesTheIdentityTheRingAndTheDefaultTable) {
     ASSERT_TRUE(begin(wanted()));
     const State& state = ledger_->state();
     EXPECT_NE(state.node.value, 0u);
@@ -65,7 +65,7 @@ TEST_F(Birth, TheFirstStartMakesIdentityRingAndTable) {
     EXPECT_EQ(state.starts, 0u);
 }
 
-TEST_F(Birth, AnUncleanStartResumesBehindTheLeaseACleanOneBehindTheLastUsed) {
+TEST_F(Birth, CountersResumeAfterTheLeaseAfterACrashAndAfterTheLastUsedOneOtherwise) {
     ASSERT_TRUE(begin(wanted()));
     NodeId node = ledger_->state().node;
     ASSERT_TRUE(begin(wanted()));
@@ -81,7 +81,7 @@ TEST_F(Birth, AnUncleanStartResumesBehindTheLeaseACleanOneBehindTheLastUsed) {
     EXPECT_EQ(ledger_->state().starts, 1u);
 }
 
-TEST_F(Birth, AmongOthersAnUncleanStartIsANewIncarnation) {
+TEST_F(Birth, AClusterMemberBeginsANewIncarnationAfterACrash) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -90,7 +90,7 @@ TEST_F(Birth, AmongOthersAnUncleanStartIsANewIncarnation) {
     EXPECT_EQ(ledger_->state().incarnation, 2u);
 }
 
-TEST_F(Birth, AmongOthersEveryStartIsAnotherLifeAndTheActorStaysWhereOneOfThemConfirmsIt) {
+TEST_F(Birth, AMemberKeepsItsActorAcrossCleanRestartsOnlyIfAnotherConfirmsItsDisk) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -119,7 +119,7 @@ TEST_F(Birth, AmongOthersEveryStartIsAnotherLifeAndTheActorStaysWhereOneOfThemCo
     begin_after_stop(7000);
     EXPECT_EQ(ledger_->state().incarnation, 8u) << "names that others remember are used up";
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
-    // Nobody is there: they are to see what its disk knew, should they remember more.
+    // No member answers, so the node keeps announcing the incarnation that its disk knew, in case they remember more.
     const std::uint32_t known = ledger_->state().known_life();
     past.latest = 0;
     past.is_answered = false;
@@ -131,7 +131,7 @@ TEST_F(Birth, AmongOthersEveryStartIsAnotherLifeAndTheActorStaysWhereOneOfThemCo
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
 }
 
-TEST_F(Birth, BesideItsDoubleANodeBeginsNothing) {
+TEST_F(Birth, ADuplicateOfARunningNodeLeavesItsLedgerUnchanged) {
     ASSERT_TRUE(begin(wanted()));
     const State before = ledger_->state();
     node::RememberedIdentity past;
@@ -140,7 +140,7 @@ TEST_F(Birth, BesideItsDoubleANodeBeginsNothing) {
     EXPECT_EQ(ledger_->state(), before);
 }
 
-TEST_F(Birth, AnEngineThatKeepsNothingBeginsWithAGapWhereThereAreOthers) {
+TEST_F(Birth, AVolatileEngineMarksAllRangesAsMissingUnlessTheNodeIsAlone) {
     keeps_ = node::EngineKeeps::nothing;
     ASSERT_TRUE(begin(wanted()));
     stop_clean(10);
@@ -157,7 +157,7 @@ TEST_F(Birth, AnEngineThatKeepsNothingBeginsWithAGapWhereThereAreOthers) {
     EXPECT_EQ(ledger_->state().incarnation, 2u) << "versions it named are elsewhere only";
 }
 
-TEST_F(Birth, AnOlderCopyBeginsWithAGap) {
+TEST_F(Birth, AnOutdatedDiskMarksAllRangesAsMissing) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -176,7 +176,7 @@ TEST_F(Birth, AnOlderCopyBeginsWithAGap) {
     EXPECT_GT(ledger_->state().incarnation, ledger::incarnation_of(past.latest));
 }
 
-TEST_F(Birth, AStartWhoseEngineFailsUsesUpNoLife) {
+TEST_F(Birth, AStartWhoseEngineFailsUsesUpNoIncarnation) {
     ASSERT_TRUE(begin(wanted()));
     for (int i = 0; i < 3; ++i) {
         ledger_ = std::move(*Ledger::open(disk_));
@@ -187,7 +187,7 @@ TEST_F(Birth, AStartWhoseEngineFailsUsesUpNoLife) {
     EXPECT_EQ(ledger_->state().starts, 1u);
 }
 
-TEST_F(Birth, ALifeIsAboveEveryEarlierOneAndTheLastIsFollowedByNone) {
+TEST_F(Birth, IncarnationsAlwaysRiseAndTheStartFailsWhenTheyRunOut) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.starts = 0xfffe;
@@ -220,7 +220,7 @@ TEST_F(Birth, ALifeIsAboveEveryEarlierOneAndTheLastIsFollowedByNone) {
         << "it goes on while it stops cleanly among others";
 }
 
-TEST_F(Birth, WhereSeveralAreExpectedTheFirstRingIsLeftToThem) {
+TEST_F(Birth, ANodeCreatesNoRingAloneIfItExpectsOthersOrHasVotedWithThem) {
     node::Identity identity = wanted();
     identity.expect = 3;
     ASSERT_TRUE(begin(identity));
@@ -241,7 +241,7 @@ TEST_F(Birth, WhereSeveralAreExpectedTheFirstRingIsLeftToThem) {
     EXPECT_EQ(ledger_->state().agreed.ring.members[0].node, node);
 }
 
-TEST_F(Birth, TheReplicatorIsFreeUntilThereAreOthers) {
+TEST_F(Birth, TheConfiguredReplicatorAppliesOnlyUntilThereAreOtherMembers) {
     ASSERT_TRUE(begin(wanted()));
     node::Identity other = wanted();
     other.replicator = "m";
@@ -268,7 +268,7 @@ TEST_F(Birth, TheReplicatorIsFreeUntilThereAreOthers) {
     EXPECT_EQ(node::replicator_of(ledger_->state(), "m"), "l") << "a plan has changed it";
 }
 
-TEST_F(Birth, ANodeThatWasAloneAndStoredNothingTakesTheNameOfACluster) {
+TEST_F(Birth, AnUnusedSingleNodeCanBeConfiguredForAnotherCluster) {
     node::Identity member = wanted();
     member.cluster = "shop";
     member.expect = 3;
@@ -294,7 +294,7 @@ TEST_F(Birth, ANodeThatWasAloneAndStoredNothingTakesTheNameOfACluster) {
     EXPECT_NE(ledger_->state().node, alone);
 }
 
-TEST_F(Birth, OtherDataIsRefusedByName) {
+TEST_F(Birth, AConfigurationThatContradictsTheDataFailsAndNamesTheSetting) {
     ASSERT_TRUE(begin(wanted()));
     auto refused = [this](auto change, const char* word, const char* other) {
         node::Identity identity = wanted();

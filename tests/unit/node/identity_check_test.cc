@@ -1,4 +1,4 @@
-// What a node learns about its own past before it begins an incarnation, and what follows from that.
+// What a starting node learns from the members about its earlier runs, and what it concludes.
 #include <gtest/gtest.h>
 
 #include "node/first_start.h"
@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint32_t first_incarnation = 1 << 16;
 
-/// The ledger of node 1 at "here", whose last start was 1.4, in a ring of so many members.
+/// Returns the ledger of node 1, whose last start was 1.4, in a ring of this many members.
 ledger::State disk(std::uint64_t members = 3) {
     ledger::State state;
     state.node = NodeId{1};
@@ -51,14 +51,14 @@ struct Start {
     std::vector<IdentityCheck::Letter> said, answers;
 };
 
-TEST(IdentityCheck, WhoIsAloneOrHasNoPlaceAsksNobody) {
+TEST(IdentityCheck, ASingleNodeOrANonMemberAsksNobody) {
     EXPECT_TRUE(Start(disk(1)).inquiry.over(Instant{0}));
     ledger::State without = disk();
     without.node = NodeId{77};
     EXPECT_TRUE(Start(without).inquiry.over(Instant{0}));
 }
 
-TEST(IdentityCheck, AsksEveryMemberAsNobodysLife) {
+TEST(IdentityCheck, AsksEveryMemberWithoutAnIncarnation) {
     Start start;
     ASSERT_EQ(start.said.size(), 2u);
     EXPECT_EQ(start.said[0].to, "at 2");
@@ -67,7 +67,7 @@ TEST(IdentityCheck, AsksEveryMemberAsNobodysLife) {
     EXPECT_EQ(delta.entries.front().background_at, "here") << "where it is to be answered";
 }
 
-TEST(IdentityCheck, IsOverAtOnceWhereAllKnowNoMoreThanTheDisk) {
+TEST(IdentityCheck, EndsAtOnceIfNoMemberKnowsMoreThanTheDisk) {
     Start start;
     start.hear(2, own(first_incarnation | 4));
     EXPECT_FALSE(start.inquiry.over(start.now)) << "the other one may know more";
@@ -78,7 +78,7 @@ TEST(IdentityCheck, IsOverAtOnceWhereAllKnowNoMoreThanTheDisk) {
     EXPECT_TRUE(start.inquiry.past()->duplicate_at.empty());
 }
 
-TEST(IdentityCheck, HearsOfTheLatestEpochOfAnyMember) {
+TEST(IdentityCheck, LearnsTheLatestEpochOfAnyMember) {
     Start start;
     for (const std::uint64_t from : {2u, 3u}) {
         wire::RosterEntry entry = own(first_incarnation | 4);
@@ -89,7 +89,7 @@ TEST(IdentityCheck, HearsOfTheLatestEpochOfAnyMember) {
     EXPECT_EQ(start.inquiry.past()->epoch, Epoch{8});
 }
 
-TEST(IdentityCheck, NobodyThereIsNothingConfirmedAndKeepsNothingFromStarting) {
+TEST(IdentityCheck, WithoutAnswersTheStartContinuesUnconfirmed) {
     Start start;
     EXPECT_FALSE(start.inquiry.over(start.now));
     start.pass(IdentityCheck::patience_most);
@@ -97,14 +97,14 @@ TEST(IdentityCheck, NobodyThereIsNothingConfirmedAndKeepsNothingFromStarting) {
     EXPECT_FALSE(start.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, WhoRemembersNothingConfirmsNothing) {
+TEST(IdentityCheck, MembersThatRememberNothingDoNotConfirmTheDisk) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(no_incarnation));
     ASSERT_TRUE(start.inquiry.over(start.now));
     EXPECT_FALSE(start.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, ALaterStartThatOthersRememberMakesTheDiskAnOlderCopy) {
+TEST(IdentityCheck, ALaterStartThatMembersRememberProvesTheDiskOutdated) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 5));
     ASSERT_TRUE(start.inquiry.over(start.now)) << "whoever was at this address is gone";
@@ -115,7 +115,7 @@ TEST(IdentityCheck, ALaterStartThatOthersRememberMakesTheDiskAnOlderCopy) {
     EXPECT_NE(past.error().detail.find("1.4"), std::string::npos) << past.error().detail;
 }
 
-TEST(IdentityCheck, WhatOnlyLedgersRememberIsNoProofButNamesAreUsedUp) {
+TEST(IdentityCheck, AnIncarnationKnownOnlyFromLedgersAllowsTheStartButIsNotReused) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation * 3 | 5, 0));
     ASSERT_TRUE(start.inquiry.over(start.now));
@@ -139,7 +139,7 @@ TEST(IdentityCheck, MembersThatStartAtTheSameTimeConfirmNothingWhileAnotherMayKn
     EXPECT_FALSE(start.inquiry.past()->is_older());
 }
 
-TEST(IdentityCheck, SoDoCountersThatItsDiskKnowsNothingOf) {
+TEST(IdentityCheck, AHigherLeaseThatAMemberRemembersProvesTheDiskOutdated) {
     Start start;
     wire::RosterEntry entry = own(first_incarnation | 4);
     entry.counters = 1000;
@@ -150,7 +150,7 @@ TEST(IdentityCheck, SoDoCountersThatItsDiskKnowsNothingOf) {
     EXPECT_FALSE(start.inquiry.past());
 }
 
-TEST(IdentityCheck, OneThatContradictsMostOthersIsNotBelievedNorAnImpossibleLife) {
+TEST(IdentityCheck, ALoneDissenterAndAnImplausibleIncarnationAreIgnored) {
     Start start(disk(5));
     start.hear(2, own(first_incarnation | 5));
     for (std::uint64_t from : {3u, 4u, 5u}) start.hear(from, own(first_incarnation | 4));
@@ -162,7 +162,7 @@ TEST(IdentityCheck, OneThatContradictsMostOthersIsNotBelievedNorAnImpossibleLife
     EXPECT_TRUE(lied_to.inquiry.past());
 }
 
-TEST(IdentityCheck, ItsClockGoesOnFromWhatItShowedButNotFromAheadOfAllOthers) {
+TEST(IdentityCheck, TimestampsResumeFromTheLastKnownTimeCappedByTheOtherClocks) {
     for (std::int64_t others_show : {900, 1'100}) {
         Start start;
         wire::RosterEntry known = own(first_incarnation | 4);
@@ -177,7 +177,7 @@ TEST(IdentityCheck, ItsClockGoesOnFromWhatItShowedButNotFromAheadOfAllOthers) {
     }
 }
 
-TEST(IdentityCheck, AStrangersWordIsNone) {
+TEST(IdentityCheck, AnAnswerFromANonMemberIsIgnored) {
     Start start;
     start.hear(77, own(first_incarnation | 5));
     EXPECT_FALSE(start.inquiry.over(start.now));
@@ -185,7 +185,7 @@ TEST(IdentityCheck, AStrangersWordIsNone) {
     EXPECT_TRUE(start.inquiry.past());
 }
 
-TEST(IdentityCheck, WhoStoppedElsewhereHasMovedWhoDidNotMayLiveThere) {
+TEST(IdentityCheck, ANodeLastSeenAtAnotherAddressIsProbedThereUnlessItAnnouncedItsStop) {
     Start moved;
     wire::RosterEntry entry = own(first_incarnation | 4, 7, "there");
     entry.stopping = true;
@@ -203,7 +203,7 @@ TEST(IdentityCheck, WhoStoppedElsewhereHasMovedWhoDidNotMayLiveThere) {
     EXPECT_TRUE(killed.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, WhoAnswersAsThisNodeIsItsDouble) {
+TEST(IdentityCheck, AProcessThatAnswersWithThisIdentityIsADuplicate) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 5, 7, "there"));
     EXPECT_FALSE(start.inquiry.over(start.now));
@@ -212,7 +212,7 @@ TEST(IdentityCheck, WhoAnswersAsThisNodeIsItsDouble) {
     EXPECT_EQ(start.inquiry.past()->duplicate_at, "there");
 }
 
-TEST(IdentityCheck, OrWhoseHeartbeatRisesElsewhere) {
+TEST(IdentityCheck, AHeartbeatThatKeepsRisingAtAnotherAddressRevealsADuplicate) {
     Start start;
     for (std::uint64_t beat : {7u, 8u, 9u})
         for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 4, beat, "there"));
@@ -222,7 +222,7 @@ TEST(IdentityCheck, OrWhoseHeartbeatRisesElsewhere) {
     EXPECT_EQ(start.inquiry.past()->duplicate_at, "there");
 }
 
-TEST(IdentityCheck, AnswersWhoStartsAtTheSameTimeFromItsLedger) {
+TEST(IdentityCheck, AnswersOtherStartingNodesFromItsLedger) {
     ledger::State state = disk();
     state.addresses[0].life = first_incarnation | 9;
     state.addresses[0].counters = 500;
@@ -240,7 +240,7 @@ TEST(IdentityCheck, AnswersWhoStartsAtTheSameTimeFromItsLedger) {
     EXPECT_EQ(std::get<wire::GossipDelta>(start.answers[0].message).entries.front().incarnation, no_incarnation);
 }
 
-TEST(IdentityCheck, ALifeIsAnnouncedUntilOthersKnowOfIt) {
+TEST(IdentityCheck, AnIncarnationIsAnnouncedUntilTheMembersKnowIt) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 4));
     start.inquiry.announce(first_incarnation | 5);
@@ -263,7 +263,7 @@ TEST(IdentityCheck, ALifeIsAnnouncedUntilOthersKnowOfIt) {
     EXPECT_TRUE(unheard.inquiry.over(unheard.now));
 }
 
-TEST(IdentityCheck, OfTwoThatBeginOneLifeAtTheSameMomentOneStays) {
+TEST(IdentityCheck, OfTwoProcessesThatAnnounceTheSameIncarnationExactlyOneContinues) {
     for (const char* other : {"a place", "there"}) {
         Start start;
         for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 4));
@@ -282,11 +282,11 @@ TEST(IdentityCheck, OfTwoThatBeginOneLifeAtTheSameMomentOneStays) {
     EXPECT_EQ(outvoted.inquiry.rival_at(), "there");
 }
 
-TEST(IdentityCheck, AMemberWithACertificateAnswersForItselfAlone) {
+TEST(IdentityCheck, AMemberWithACertificateCanAnswerOnlyForItself) {
     ledger::State held = disk();
     for (ledger::Address& address : held.addresses) address.name = "n" + std::to_string(address.node.value);
     Start start(held);
-    // n3 was taken over. It wants this node to believe that its disk is an older copy, or that it runs elsewhere.
+    // n3 is compromised, and claims that this node's disk is outdated or that the node runs elsewhere.
     start.hear(2, own(first_incarnation | 9), first_incarnation, "n3");
     start.hear(1, own(first_incarnation | 4, 7, "there"), first_incarnation, "n3");
     start.hear(2, own(first_incarnation | 4), first_incarnation, "n2");

@@ -1,4 +1,4 @@
-// Each family of checks stops the process and names itself, and the neighbouring legal case passes.
+// Each kind of invariant stops the process with its own message, while the closest legal case passes.
 #include "kit/invariant.h"
 
 #include <gtest/gtest.h>
@@ -195,7 +195,7 @@ TEST_F(SequenceDeathTest, EachWriteHasAHigherSequenceNumber) {
     EXPECT_DEATH(write(), "gives each write a higher sequence number");
 }
 
-TEST_F(SequenceDeathTest, WhatIsSyncedStaysSynced) {
+TEST_F(SequenceDeathTest, TheSyncedSequenceNumberNeverFalls) {
     sync();
     EXPECT_EQ(syncs.synced(), 5u);
     engine.sequence = 4;

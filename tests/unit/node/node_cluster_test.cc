@@ -1,4 +1,4 @@
-// Clusters of three and more nodes: quorums, stand-ins, hints, read repair, forwarding, scans.
+// Clusters of three or more nodes: quorums, fallback nodes, hints, read repair, forwarding and scans.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -6,7 +6,7 @@
 namespace ashlar::test {
 namespace {
 
-TEST(NodeCluster, AWriteReachesEveryOwnerAndSaysWhatItAchieved) {
+TEST(NodeCluster, AWriteReachesEveryReplicaAndReportsItsCounts) {
     TestCluster cluster(3);
     Answer put = cluster.put(1, "key", "value");
     ASSERT_TRUE(put.ok()) << put.value();
@@ -41,7 +41,7 @@ TEST(NodeCluster, AReadOfEqualReplicasWritesNothing) {
     EXPECT_EQ(cluster.at(2).engine->stats().applied, applied);
 }
 
-TEST(NodeCluster, ALoneReplicaOwesTheOwnersThatWereDown) {
+TEST(NodeCluster, TheOnlyLiveReplicaStoresAHintAndDeliversItLater) {
     TestCluster cluster(2, 2);
     cluster.lose({2});
     ASSERT_TRUE(cluster.put(1, "key", "value", one).ok());
@@ -52,7 +52,7 @@ TEST(NodeCluster, ALoneReplicaOwesTheOwnersThatWereDown) {
     EXPECT_EQ(held(cluster, 2, "key"), "value");
 }
 
-TEST(NodeCluster, AKeyWrittenOftenIsOwedOnce) {
+TEST(NodeCluster, HintsForManyWritesOfOneKeyAreDeliveredTogether) {
     TestCluster cluster(3);
     cluster.isolate(3);
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, "key", Bytes(100, 'x')).ok());
@@ -62,7 +62,7 @@ TEST(NodeCluster, AKeyWrittenOftenIsOwedOnce) {
     EXPECT_LE(cluster.said("push_hint"), 3u) << "what is owed is the entry as it stands";
 }
 
-TEST(NodeCluster, WritesGoOnWithOneOwnerCutOffAndItIsOwedThem) {
+TEST(NodeCluster, WritesSucceedWithOneReplicaPartitionedAndLeaveItAHint) {
     TestCluster cluster(3);
     cluster.isolate(3);
     Answer put = cluster.put(1, "key", "value");
@@ -77,7 +77,7 @@ TEST(NodeCluster, WritesGoOnWithOneOwnerCutOffAndItIsOwedThem) {
     EXPECT_EQ(held(cluster, 3, "key"), "value");
 }
 
-TEST(NodeCluster, TheRingIsWalkedAgainOnlyWhenItOrWhoIsDownHasChanged) {
+TEST(NodeCluster, TheRingViewIsRecomputedOnlyWhenTheRingOrANodesHealthChanges) {
     TestCluster cluster(3);
     cluster.run(seconds(1));
     const auto shares = [&] { return &*cluster.at(1).modules->ring_view.get().held.begin(); };
@@ -93,7 +93,7 @@ TEST(NodeCluster, TheRingIsWalkedAgainOnlyWhenItOrWhoIsDownHasChanged) {
     EXPECT_EQ(cluster.at(1).modules->ring_view.get().may_lose.nodes, 1u);
 }
 
-TEST(NodeCluster, AStandInKeepsAHintForAnOwnerThatIsDown) {
+TEST(NodeCluster, AFallbackNodeStoresAHintForAReplicaThatIsDown) {
     TestCluster cluster(4);
     cluster.lose({3});
     Answer put = cluster.put(1, "key", "value", all);
@@ -103,7 +103,7 @@ TEST(NodeCluster, AStandInKeepsAHintForAnOwnerThatIsDown) {
     EXPECT_EQ(put.item.achieved.hints, 1u);
     EXPECT_EQ(owed(cluster, 4, 3), 1u);
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
-    // The stand-in answers reads for the absent owner.
+    // The fallback node serves reads for the absent replica.
     cluster.isolate(2);
     EXPECT_EQ(cluster.get(1, "key", Consistency{Level::count, 2}).value(), "value");
     cluster.isolate(2, false);
@@ -112,7 +112,7 @@ TEST(NodeCluster, AStandInKeepsAHintForAnOwnerThatIsDown) {
     EXPECT_EQ(held(cluster, 3, "key"), "value");
 }
 
-TEST(NodeCluster, AStandInWithoutRoomRefusesAndTheNextIsAsked) {
+TEST(NodeCluster, AFallbackNodeWithoutSpaceForHintsRefusesAndTheNextIsAsked) {
     port::Limits limits;
     limits.hint_bytes = 100;
     TestCluster cluster(ClusterOptions{5, 3, "dotted_version_vector", 1, limits});
@@ -133,7 +133,7 @@ TEST(NodeCluster, AStandInWithoutRoomRefusesAndTheNextIsAsked) {
     EXPECT_EQ(owed(cluster, 4, 3) + owed(cluster, 5, 3), 0u);
 }
 
-TEST(NodeCluster, AKeyThatIsWrittenAgainAndAgainIsOwedOnce) {
+TEST(NodeCluster, RepeatedWritesOfAKeyUseTheSpaceOfOneHint) {
     port::Limits limits;
     limits.hint_bytes = 3'000;
     TestCluster cluster(ClusterOptions{5, 3, "dotted_version_vector", 1, limits});
@@ -151,7 +151,7 @@ TEST(NodeCluster, AKeyThatIsWrittenAgainAndAgainIsOwedOnce) {
     EXPECT_EQ(held(cluster, 3, "key"), Bytes(900, 'x'));
 }
 
-TEST(NodeCluster, ARestartLeavesTheRoomForHintsAsFullAsItWas) {
+TEST(NodeCluster, TheSpaceUsedByHintsIsTheSameAfterARestart) {
     port::Limits limits;
     limits.hint_bytes = 3'000;
     TestCluster cluster(ClusterOptions{3, 3, "dotted_version_vector", 1, limits});
@@ -172,7 +172,7 @@ TEST(NodeCluster, ARestartLeavesTheRoomForHintsAsFullAsItWas) {
     EXPECT_EQ(after.missed_partitions, 1u) << "there was no room for it";
 }
 
-TEST(NodeCluster, WhatCountedTowardsNothingMayBeDroppedAndIsMarkedForGood) {
+TEST(NodeCluster, AHintOutsideTheQuorumMayBeDroppedAndLeavesADurableMark) {
     port::Limits limits;
     limits.hint_bytes = 40;
     TestCluster cluster(ClusterOptions{3, 3, "dotted_version_vector", 1, limits});
@@ -193,7 +193,7 @@ TEST(NodeCluster, WhatCountedTowardsNothingMayBeDroppedAndIsMarkedForGood) {
     EXPECT_EQ(cluster.at(1).node->facts().hints[NodeId{3}].missed_partitions, 0u) << "they were compared";
 }
 
-TEST(NodeCluster, AStrictWriteDoesNotCountAStandIn) {
+TEST(NodeCluster, AStrictWriteDoesNotCountAFallbackNode) {
     TestCluster cluster(4);
     cluster.lose({3});
     port::Request request = TestNode::put_request("key", "value");
@@ -207,7 +207,7 @@ TEST(NodeCluster, AStrictWriteDoesNotCountAStandIn) {
     EXPECT_EQ(cluster.get(1, "key").value(), "(none)");
 }
 
-TEST(NodeCluster, TooFewAliveIsRefusedBeforeAnythingIsWritten) {
+TEST(NodeCluster, AWriteWithTooFewLiveReplicasIsRejectedBeforeAnythingIsWritten) {
     TestCluster cluster(3);
     cluster.lose({2, 3});
     Answer put = cluster.put(1, "key", "value");
@@ -218,7 +218,7 @@ TEST(NodeCluster, TooFewAliveIsRefusedBeforeAnythingIsWritten) {
     EXPECT_EQ(cluster.get(1, "key").failure->error.code, Code::unavailable);
 }
 
-TEST(NodeCluster, WhoeverHeldLessGetsTheDifferenceWithTheReply) {
+TEST(NodeCluster, ReadRepairUpdatesAStaleReplica) {
     TestCluster cluster(3);
     cluster.put(1, "key", "old", all);
     cluster.isolate(3);
@@ -245,7 +245,7 @@ TEST(NodeCluster, WritersAtTwoNodesMakeSiblingsAndAContextResolvesThem) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(cluster.get(node, "key", all).value(), "c");
 }
 
-TEST(NodeCluster, AWriteAtANodeThatIsNoReplicaIsPassedOn) {
+TEST(NodeCluster, AWriteAtANodeThatIsNoReplicaIsForwarded) {
     TestCluster cluster(4);
     Answer put = cluster.put(4, "key", "value");
     ASSERT_TRUE(put.ok()) << put.value();
@@ -260,7 +260,7 @@ TEST(NodeCluster, AWriteAtANodeThatIsNoReplicaIsPassedOn) {
     EXPECT_EQ(held(cluster, 4, "key"), "(none)");
 }
 
-TEST(NodeCluster, WhatAnotherReplicaCouldNotDoIsToldWithItsName) {
+TEST(NodeCluster, TheErrorOfAnotherReplicaNamesThatReplica) {
     TestCluster cluster(3);
     cluster.at(2).engine->refuse_writes = fail(Code::no_space, "the disk is full");
     const Answer refused = cluster.put(1, "key", "value", all);
@@ -279,7 +279,7 @@ TEST(NodeCluster, ARetryAtTheSameCoordinatorIsTheSameWrite) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "value");
 }
 
-TEST(NodeCluster, AScanShowsWhatOnlyOtherOwnersHold) {
+TEST(NodeCluster, AScanReturnsKeysThatOnlyOtherReplicasHold) {
     TestCluster cluster(3);
     cluster.isolate(1);
     for (char c = 'a'; c < 'k'; ++c) ASSERT_TRUE(cluster.put(2, View(&c, 1), "value").ok());
@@ -302,7 +302,7 @@ TEST(NodeCluster, AScanShowsWhatOnlyOtherOwnersHold) {
     EXPECT_EQ(met, 10u);
 }
 
-TEST(NodeCluster, AReadThatWaitsIsCoveredByAnotherReplica) {
+TEST(NodeCluster, ASpeculativeReadCoversASilentReplica) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     // The connection is cut without being reported as lost.
@@ -311,7 +311,7 @@ TEST(NodeCluster, AReadThatWaitsIsCoveredByAnotherReplica) {
     EXPECT_EQ(get.value(), "value");
 }
 
-TEST(NodeCluster, ATableThatCouldNotBeUsedIsNotMade) {
+TEST(NodeCluster, ATableThatCouldServeNoRequestIsNotCreated) {
     ClusterOptions cast;
     cast.datacentres = 2;
     TestCluster cluster(cast);
@@ -337,7 +337,7 @@ TEST(NodeCluster, ATableThatCouldNotBeUsedIsNotMade) {
     EXPECT_EQ(refused(table), "made");
 }
 
-TEST(NodeCluster, ATableMadeAtOneNodeIsServedByAll) {
+TEST(NodeCluster, ATableCreatedAtOneNodeIsServedByAll) {
     TestCluster cluster(3);
     port::AdminRequest request{new_table("extra")};
     request.deadline = cluster.at(2).now.steady + seconds(10);
@@ -353,11 +353,11 @@ TEST(NodeCluster, ATableMadeAtOneNodeIsServedByAll) {
     }
 }
 
-TEST(NodeCluster, AStalledReplicaTakesNoRoomFromNewOrders) {
+TEST(NodeCluster, AStalledReplicaDoesNotUseUpTheRequestSlots) {
     ClusterOptions cast;
     cast.limits.requests_in_flight = 20;
     TestCluster cluster(cast);
-    cluster.silence(1, 3);  // it gets requests and never responds
+    cluster.silence(1, 3);  // Node 3 receives requests but never responds.
     for (int i = 0; i < 100; ++i) {
         Answer put = cluster.put(1, "key-" + std::to_string(i), "value");
         ASSERT_TRUE(put.ok()) << i << ": " << put.value();
@@ -371,7 +371,7 @@ TEST(NodeCluster, AStalledReplicaTakesNoRoomFromNewOrders) {
 
 TEST(NodeCluster, MembersFindEachOtherAgainWithoutTheirSeed) {
     TestCluster cluster(3);
-    cluster.isolate(1);  // the only seed of all nodes
+    cluster.isolate(1);  // Node 1 is the only seed.
     for (std::uint32_t node : {2u, 3u}) cluster.at(node).restart();
     cluster.run(seconds(10));
     Answer put = cluster.put(2, "key", "value");

@@ -1,4 +1,4 @@
-// Nodes at different epochs: requests are refused, no quorum mixes two epochs, and clients notice nothing.
+// Nodes in different epochs: replicas reject requests, no quorum mixes two epochs, and clients notice nothing.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -57,7 +57,7 @@ TEST(NodeEpochs, AWriteOfANodeThatIsBehindWaitsUntilItHasCaughtUp) {
     EXPECT_EQ(answer.item.achieved.answered, 3u);
 }
 
-TEST(NodeEpochs, AReadAndAScanWaitToo) {
+TEST(NodeEpochs, ReadsAndScansWaitUntilTheirReplicasHaveCaughtUp) {
     for (port::Call call : {port::Call::get, port::Call::scan}) {
         TestCluster cluster(3);
         cluster.put(1, "key", "value", all);
@@ -72,16 +72,16 @@ TEST(NodeEpochs, AReadAndAScanWaitToo) {
     }
 }
 
-TEST(NodeEpochs, AnOrderThatIsPassedOnWaitsToo) {
+TEST(NodeEpochs, AForwardedWriteWaitsUntilTheNodesAgreeOnTheEpoch) {
     TestCluster cluster(5);
     make_table_unheard(cluster, "extra");
-    Answer put = call_across(cluster, 5, TestNode::put_request("key", "value"));  // node 5 is no owner
+    Answer put = call_across(cluster, 5, TestNode::put_request("key", "value"));  // Node 5 is no replica.
     EXPECT_GT(cluster.said("forward_request"), 0u);
     ASSERT_TRUE(put.ok()) << put.value();
     EXPECT_EQ(put.item.achieved.epoch.value, 2u);
 }
 
-TEST(NodeEpochs, WhoNeverHearsOfTheNewEpochCostsTheDeadlineAndNoMore) {
+TEST(NodeEpochs, AWriteFailsAtItsDeadlineIfItsReplicasNeverCatchUp) {
     TestCluster cluster(3);
     make_table_unheard(cluster, "extra");
     port::Request put = TestNode::put_request("key", "value");
@@ -94,7 +94,7 @@ TEST(NodeEpochs, WhoNeverHearsOfTheNewEpochCostsTheDeadlineAndNoMore) {
     EXPECT_LT(cluster.said("write_request"), 40u) << "the pauses grow";
 }
 
-TEST(NodeEpochs, ATableAskedOfANodeThatWasAwayIsNotMadeForNobody) {
+TEST(NodeEpochs, ANodeThatWasPausedRejectsAnAdminCallThatWaitedMeanwhile) {
     TestCluster cluster(3);
     cluster.run(seconds(1));
     // The node was paused, and the request waited in its socket: its client may have given up.

@@ -26,7 +26,7 @@ Answer put_with(TestCluster& cluster, std::uint32_t node, View value, View conte
     return cluster.call(node, TestNode::order_of(port::Call::put, "key", value, context));
 }
 
-TEST(NodeTrust, AContextThatClaimsWhatNobodyGaveBuriesNothing) {
+TEST(NodeTrust, AContextWithCountersThatWereNeverIssuedIsRejected) {
     TestCluster cluster(3);
     Answer own = put_with(cluster, 1, "bad", claiming(NodeId{1}, 1'000));
     ASSERT_FALSE(own.ok()) << "leased, and not given yet";
@@ -44,7 +44,7 @@ TEST(NodeTrust, AContextThatClaimsWhatNobodyGaveBuriesNothing) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "c");
 }
 
-/// At all owners, a version of node 2 with a counter that gossip has not announced yet.
+/// Stores at all replicas a version from node 2, with a counter that gossip has not announced yet.
 void write_ahead_of_gossip(TestCluster& cluster, View key) {
     Change change;
     change.value = "ahead";
@@ -59,7 +59,7 @@ void write_ahead_of_gossip(TestCluster& cluster, View key) {
     cluster.run(milliseconds(100));
 }
 
-TEST(NodeTrust, AContextIsProvenByWhatReplicasHoldBeforeGossipTellsOfIt) {
+TEST(NodeTrust, AContextAheadOfGossipIsAcceptedIfTheReplicasHoldItsVersions) {
     TestCluster cluster(4);
     write_ahead_of_gossip(cluster, "key");
     const Answer read = cluster.get(1, "key");
@@ -82,7 +82,7 @@ TEST(NodeTrust, AContextIsProvenByWhatReplicasHoldBeforeGossipTellsOfIt) {
     EXPECT_EQ(cluster.get(1, "key").value(), "last");
 }
 
-TEST(NodeTrust, ANodeThatSleptTakesNoOrderThatWasPassedOnMeanwhile) {
+TEST(NodeTrust, ANodeThatWasPausedDeclinesAWriteThatWasForwardedMeanwhile) {
     TestCluster cluster(4);
     ASSERT_TRUE(cluster.put(4, "key", "before").ok());
     ASSERT_EQ(cluster.said("forward_request"), 1u);
@@ -95,7 +95,7 @@ TEST(NodeTrust, ANodeThatSleptTakesNoOrderThatWasPassedOnMeanwhile) {
     EXPECT_EQ(cluster.said("forward_request"), 4u) << "now it is awake";
 }
 
-TEST(NodeTrust, InTheFirstMomentOfALifeOrdersWaitForTheOthersToBeHeardOf) {
+TEST(NodeTrust, RightAfterAStartRequestsWaitForTheFirstGossip) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(2, "key", "value", all).ok());
     cluster.at(1).restart();
@@ -109,7 +109,7 @@ TEST(NodeTrust, InTheFirstMomentOfALifeOrdersWaitForTheOthersToBeHeardOf) {
     EXPECT_TRUE(cluster.call(3, scan).ok());
 }
 
-TEST(NodeTrust, WhoeverIsNeverHeardOfIsWaitedForOnceOnly) {
+TEST(NodeTrust, RequestsStopWaitingForMembersThatAreNeverHeardFrom) {
     TestCluster cluster(3);
     cluster.isolate(1);
     cluster.at(1).restart();
@@ -121,7 +121,7 @@ TEST(NodeTrust, WhoeverIsNeverHeardOfIsWaitedForOnceOnly) {
     EXPECT_LT(cluster.at(1).now.steady - before, milliseconds(100));
 }
 
-TEST(NodeTrust, WhatIsOwedToAMemberThatIsNoMoreGoesToTheOwnersThereAre) {
+TEST(NodeTrust, HintsForARemovedMemberGoToTheCurrentReplicas) {
     TestCluster cluster(4);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());

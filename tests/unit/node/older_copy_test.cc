@@ -1,5 +1,4 @@
-// A node that runs on an older copy of its disk: how it finds out, and for what it does not count until it was
-// compared.
+// How a node detects that it runs on an outdated copy of its disk, and stops counting for reads until it is repaired.
 #include <gtest/gtest.h>
 
 #include "node/older_copy.h"
@@ -41,7 +40,7 @@ protected:
     std::optional<node::OlderCopy> copy_;
 };
 
-TEST_F(OlderCopyTest, ALifeThatItsDiskNeverKnewOpensAGapUntilItWasCompared) {
+TEST_F(OlderCopyTest, AnIncarnationUnknownToTheDiskMarksAllRangesAsMissingUntilRepair) {
     begin();
     EXPECT_TRUE(hear(2, {{self_, lost, 0}})) << "that is all the message says";
     EXPECT_FALSE(gaps_.complete(TableId{1}, TokenRange{}));
@@ -56,7 +55,7 @@ TEST_F(OlderCopyTest, ALifeThatItsDiskNeverKnewOpensAGapUntilItWasCompared) {
     EXPECT_EQ(copy_->problem(), "");
 }
 
-TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskOpensAGap) {
+TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskRevealsAnOutdatedCopy) {
     past_.lease = 100;
     begin();
     const auto tell = [this](std::uint32_t incarnation, std::uint64_t lease) {
@@ -90,13 +89,13 @@ TEST_F(OlderCopyTest, OneNoteThatIsMuchNewerThanTheCopyStopsTheNodeUnlessItsDisk
     EXPECT_FALSE(is_stopped_by(known, 300));
 }
 
-TEST_F(OlderCopyTest, ItNamesVersionsAboveAllThatWereNamedInTheLifeItLost) {
+TEST_F(OlderCopyTest, TheNewActorIsAboveTheLostIncarnation) {
     begin();
     hear(2, {{self_, 7 << 16 | 1, 0}});
     EXPECT_EQ(changes_.state().incarnation, 8u);
 }
 
-TEST_F(OlderCopyTest, LivesThatItsDiskKnowsAndWordsOfStrangersAreNoSign) {
+TEST_F(OlderCopyTest, KnownIncarnationsAndReportsOfNonMembersAreNoEvidence) {
     begin();
     EXPECT_FALSE(hear(2, {{NodeId{2}, lost, 9}, {self_, known, 9}})) << "others read it, too";
     hear(2, {{self_, life, 0}});
@@ -106,7 +105,7 @@ TEST_F(OlderCopyTest, LivesThatItsDiskKnowsAndWordsOfStrangersAreNoSign) {
     EXPECT_EQ(copy_->problem(), "");
 }
 
-TEST_F(OlderCopyTest, ALaterLifeThanThisOneIsAnotherProcessOrProofOfWhoRanMeanwhile) {
+TEST_F(OlderCopyTest, AnIncarnationAboveTheCurrentOneMarksNoRangeAsMissing) {
     begin();
     hear(2, {{self_, life + 1, 7}});
     EXPECT_FALSE(gaps_.any()) << "then it takes no part";
@@ -116,7 +115,7 @@ TEST_F(OlderCopyTest, ALaterLifeThanThisOneIsAnotherProcessOrProofOfWhoRanMeanwh
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(OlderCopyTest, WhatWasKnownAtTheStartIsToldFromThenOn) {
+TEST_F(OlderCopyTest, AnOutdatedCopyFoundAtTheStartAppearsInTheStatus) {
     past_.latest = lost;
     ledger::State state = stage_.ledger->state();
     ledger::open_gap(state, TokenRange{});

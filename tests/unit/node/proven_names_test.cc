@@ -1,5 +1,5 @@
-// With TLS a node speaks only as itself. That it does no harm to nodes that do is shown by all other tests of clusters:
-// there every message comes with its sender's proven name.
+// With TLS, a node can send messages only under its own name. All other cluster tests show that this does not hinder
+// honest nodes, because their messages carry the sender's proven name too.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -7,7 +7,7 @@
 namespace ashlar::test {
 namespace {
 
-/// A write of node `as`, on a connection whose other end has proven to be `proven`.
+/// Sends a write in the name of node `as`, on a connection whose certificate names `proven`.
 void write_as(TestCluster& cluster, std::uint32_t to, std::uint32_t as, View proven, View key) {
     TestNode& writer = cluster.at(as);
     Change change;
@@ -21,9 +21,9 @@ void write_as(TestCluster& cluster, std::uint32_t to, std::uint32_t as, View pro
     cluster.run(milliseconds(100));
 }
 
-TEST(ProvenNames, AMemberIsHeardUnderItsOwnNameOnly) {
+TEST(ProvenNames, AMembersMessagesAreAcceptedOnlyWithItsOwnCertificate) {
     TestCluster cluster(3);
-    cluster.run(seconds(3));  // they have heard of each other
+    cluster.run(seconds(3));  // The nodes learn each other's names.
     const std::string second = cluster.at(2).name(), third = cluster.at(3).name();
     write_as(cluster, 1, 2, third, "false");
     EXPECT_EQ(held(cluster, 1, "false"), "(none)");

@@ -1,5 +1,5 @@
-// Under load most timers are not asked in each turn. The engine's maintenance stands for them here: it asks the engine
-// for work whenever it is asked itself, and 10 ms have passed.
+// Under load, most timers do not run in every turn. These tests observe the timer for engine maintenance, which asks
+// the engine for work whenever it runs and 10 ms have passed.
 #include <gtest/gtest.h>
 
 #include "test_node.h"
@@ -9,7 +9,7 @@ namespace {
 
 class RestingTimers : public testing::Test {
 protected:
-    /// All timers were asked just now, and maintenance would act in 200 us.
+    /// Leaves the node just after all timers have run, with maintenance overdue.
     void SetUp() override {
         ASSERT_TRUE(stage.put("k", "v").ok());
         stage.pass(milliseconds(50));
@@ -26,21 +26,21 @@ protected:
     std::uint32_t before = 0;
 };
 
-TEST_F(RestingTimers, AreNotAskedAfterReadsAndSyncedWrites) {
+TEST_F(RestingTimers, DoNotRunAfterReadsAndSyncedWrites) {
     EXPECT_EQ(stage.get("k").value(), "v");
     EXPECT_EQ(stage.put("other", "w").item.achieved.synced, 1u);
     stage.settle();
     EXPECT_FALSE(were_asked());
 }
 
-TEST_F(RestingTimers, AreAskedEachMillisecondWhileRequestsGoOn) {
+TEST_F(RestingTimers, RunEveryMillisecondWhileRequestsContinue) {
     stage.pass(microseconds(500));
     EXPECT_EQ(stage.get("k").value(), "v");
     stage.settle();
     EXPECT_TRUE(were_asked());
 }
 
-TEST_F(RestingTimers, AreAskedSoonAfterTheLastRequest) {
+TEST_F(RestingTimers, RunSoonAfterTheLastRequest) {
     EXPECT_EQ(stage.get("k").value(), "v");
     stage.settle();
     ASSERT_LE(stage.woken_at, stage.now.steady + milliseconds(20));
@@ -49,7 +49,7 @@ TEST_F(RestingTimers, AreAskedSoonAfterTheLastRequest) {
     EXPECT_TRUE(were_asked());
 }
 
-TEST_F(RestingTimers, AreAskedAtOnceAfterAnythingElse) {
+TEST_F(RestingTimers, RunAtOnceAfterAnyOtherEvent) {
     stage.step(port::LinkLost{NodeId{7}});
     stage.settle();
     EXPECT_TRUE(were_asked());

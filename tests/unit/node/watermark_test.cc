@@ -44,7 +44,7 @@ TEST_F(Watermarks, OnlyTheFinalOneOfTheLastRunProvesTheEngineComplete) {
     EXPECT_EQ(*check(), EngineKeeps::unproven);
 }
 
-TEST_F(Watermarks, OneFromBeforeACleanStopIsRefused) {
+TEST_F(Watermarks, AWatermarkFromBeforeACleanStopIsRefused) {
     last_.is_final = false;
     ASSERT_TRUE(files_.write_both(last_));
     state_.clean = true;
@@ -74,7 +74,7 @@ TEST_F(Watermarks, ACopyIsRefusedOnlyIfAMemberThatKnowsMoreCanHavePurgedSince) {
     EXPECT_TRUE(starts(late, late));
 }
 
-TEST_F(Watermarks, AStartIsKeptWhileMembersAreUnheard) {
+TEST_F(Watermarks, AnUnconfirmedStartIsRecordedWhileMembersAreUnheard) {
     last_.start = {WallTime{500}, 7, 10, 100, 200, {NodeId{2}, NodeId{3}}};
     ASSERT_TRUE(files_.write_both(last_));
     const node::LastRun run = *files_.last_run(state_);
@@ -114,7 +114,7 @@ TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcc
     EXPECT_EQ(*check(), EngineKeeps::nothing);
 }
 
-TEST_F(Watermarks, AnIdleNodeRenewsItsOwnOnceAfterHalfOfTheGracePeriod) {
+TEST_F(Watermarks, AnIdleNodeRenewsItsWatermarkOnceAfterHalfOfTheGracePeriod) {
     port::Works works;
     ledger::Changes changes{*stage_.ledger, works};
     const request::DotCounters dots{changes};
@@ -158,7 +158,7 @@ TEST_F(Watermarks, NodeMetadataThatLacksACounterAnIncarnationOrAnEpochIsRefused)
     }
 }
 
-TEST_F(Watermarks, ThoseOfAConvertedEngineAreIgnored) {
+TEST_F(Watermarks, TheWatermarksOfAConvertedEngineAreIgnored) {
     last_.synced += 1000;
     last_.engine = "another";
     ASSERT_TRUE(files_.write_both(last_));

@@ -1,4 +1,4 @@
-// A write that a client repeats at another node, while the first one is cut off from the others, is one write.
+// A write counts once even if its client retries it at another node while the first node is partitioned away.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -15,14 +15,14 @@ port::Request numbered(port::Request request, std::uint32_t number) {
     return request;
 }
 
-/// What the libraries send: it replaces what a read at that node finds. Returns whether it was acknowledged.
+/// Replaces the value as the libraries do, with the context of a read at that node. Returns whether that succeeded.
 bool replace_at(TestCluster& cluster, std::uint32_t node, View value, std::uint32_t number) {
     const Bytes context = cluster.get(node, "key").item.context;
     const port::Call call = value.empty() ? port::Call::remove : port::Call::put;
     return cluster.call(node, numbered(TestNode::order_of(call, "key", value, context), number)).ok();
 }
 
-/// Node 1 makes the write and reaches nobody; then node 2 makes it.
+/// Node 1 applies the write but reaches no other node, and then node 2 applies it too.
 void make_twice(TestCluster& cluster) {
     for (const std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     const port::Request put = numbered(TestNode::put_request("key", "twice"), 0);
@@ -58,7 +58,7 @@ TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
 }
 
 TEST(RepeatedWrite, IsNotReplacedByAClientThatNeverSawIt) {
-    // Readers are shown one of the two versions. Whichever node coordinates, its own may be the hidden one.
+    // A read shows only one of the two versions. Whichever node coordinates, its own version may be the hidden one.
     for (const std::uint32_t node : {1u, 2u}) {
         TestCluster cluster(3);
         make_twice(cluster);
@@ -73,10 +73,10 @@ TEST(RepeatedWrite, IsNotReplacedByAClientThatNeverSawIt) {
     }
 }
 
-TEST(RepeatedWrite, StaysAwayFromABusyKeyAndOverALongCut) {
+TEST(RepeatedWrite, DoesNotComeBackOnABusyKeyAfterALongNetworkPartition) {
     TestCluster cluster(3);
     make_twice(cluster);
-    // Until it finds the others down, the node that is cut off makes a duplicate of each write.
+    // Until it marks the others as down, the partitioned node creates a duplicate of each write.
     for (std::uint32_t number = 1001; number <= 1003; ++number) {
         const Bytes context = cluster.get(2, "key").item.context;
         const port::Request put = numbered(TestNode::order_of(port::Call::put, "key", "twice, too", context), number);
@@ -109,7 +109,7 @@ TEST(RepeatedWrite, IsPurgedWithTheTombstone) {
     }
 }
 
-TEST(RepeatedWrite, IsKnownAfterARestartThoughItWasReplaced) {
+TEST(RepeatedWrite, IsRecognisedAfterARestartEvenIfItWasReplaced) {
     const Bytes none;
     for (const port::Request& request :
          {TestNode::put_request("key", "mine"), overwriting("mine"),
@@ -138,7 +138,7 @@ TEST(RepeatedWrite, AnOverwriteDoesNotReplaceItsOwnFirstTry) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "(2 siblings)");
 }
 
-TEST(RequestRecordsOfAKey, GoSomeMinutesAfterAllReplicasWereEqual) {
+TEST(RequestRecordsOfAKey, AreDroppedAFewMinutesAfterAllReplicasWereInSync) {
     TestCluster cluster(3);
     for (std::uint32_t number = 1; number <= 5; ++number) ASSERT_TRUE(replace_at(cluster, 1, "value", number));
     EXPECT_EQ(records_at(cluster, 2), 5u);
@@ -147,7 +147,7 @@ TEST(RequestRecordsOfAKey, GoSomeMinutesAfterAllReplicasWereEqual) {
     EXPECT_EQ(records_at(cluster, 2), 1u);
 }
 
-TEST(RequestRecordsOfAKey, AreNotMadeWhereNoClientCanRepeatOrNoOtherNodeCouldMakeTheWrite) {
+TEST(RequestRecordsOfAKey, AreNotWrittenForGeneratedRequestIdsOrOnASingleNode) {
     TestCluster forwarding(4);
     ASSERT_TRUE(forwarding.put(4, "key", "value", all).ok());
     EXPECT_TRUE(kit::is_entry(stored_at(forwarding, 1))) << "a node drew the id";
@@ -157,7 +157,7 @@ TEST(RequestRecordsOfAKey, AreNotMadeWhereNoClientCanRepeatOrNoOtherNodeCouldMak
     EXPECT_FALSE(alone.at(1).ledger->state().keeps_request_records);
 }
 
-TEST(RequestRecordsOfAKey, AreNotMadeWhileAMemberCouldNotReadThem) {
+TEST(RequestRecordsOfAKey, AreNotWrittenWhileAMemberCouldNotReadThem) {
     ClusterOptions options;
     options.older = {3};
     TestCluster cluster(options);

@@ -1,4 +1,4 @@
-// What clients get and return: contexts and page tokens.
+// The opaque values that clients receive and pass back: contexts and page tokens.
 #include <gtest/gtest.h>
 
 #include "kit/bytes.h"
@@ -22,7 +22,7 @@ Bytes causal() {
 
 const ContextOf cup{TableId{3}, 77, "cup"};
 
-/// Without the key it has the form that 0.1.0 gave out, which a client may still hold.
+/// Without `names_key`, the context has the format of release 0.1.0, which a client may still hold.
 void wrap_cup(const Given& given, bool names_key, Bytes& out) {
     wrap_context(cup, given, out);
     if (names_key) return;
@@ -32,7 +32,7 @@ void wrap_cup(const Given& given, bool names_key, Bytes& out) {
     kit::Writer(out).u64(kit::hash64(out));
 }
 
-TEST(ClientContext, ComesBackAsItWasGiven) {
+TEST(ClientContext, SurvivesARoundTripInBothFormats) {
     for (bool names_key : {false, true}) {
         Bytes plain, stamped;
         wrap_cup(Given{causal()}, names_key, plain);
@@ -49,7 +49,7 @@ TEST(ClientContext, ComesBackAsItWasGiven) {
     }
 }
 
-TEST(ClientContext, OfAReadThatFoundNothingCoversNothingAndIsNotNone) {
+TEST(ClientContext, OfAnEmptyReadCoversNothingButDiffersFromNoContext) {
     Bytes wrapped;
     wrap_context(cup, {}, wrapped);
     auto opened = open_context(wrapped, cup);
@@ -60,7 +60,7 @@ TEST(ClientContext, OfAReadThatFoundNothingCoversNothingAndIsNotNone) {
     EXPECT_TRUE(open_context({}, cup)->causal.empty()) << "none was given";
 }
 
-TEST(ClientContext, OfAnotherKeyTableOrResolverOrDamagedIsRefused) {
+TEST(ClientContext, IsRejectedIfDamagedOrForAnotherKeyTableOrResolver) {
     for (bool names_key : {false, true}) {
         Bytes wrapped;
         wrap_cup(Given{causal()}, names_key, wrapped);
@@ -83,7 +83,7 @@ TEST(ClientContext, OfAnotherKeyTableOrResolverOrDamagedIsRefused) {
     }
 }
 
-TEST(Page, ComesBackAsItWasGivenAndNothingElseDoes) {
+TEST(Page, SurvivesARoundTripAndIsRejectedIfDamagedOrForAnotherScan) {
     Page page{TableId{3}, true, 99, "key"};
     Bytes bytes = encode_page(page);
     auto decoded = decode_page(bytes, TableId{3}, true);

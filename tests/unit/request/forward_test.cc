@@ -1,4 +1,4 @@
-// Forwarding: which owner gets a write that arrives at a node without the key, and what follows when that owner dies.
+// Which replica coordinates a write that arrives at a node without the key, and what happens when that replica fails.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -14,7 +14,7 @@ const Bytes increment(
     "crdt\x01\x01\x00\x01\x02",
     10);
 
-/// Sends to node 5, which owns nothing. Breaks its connection to node 1, the coordinator, while `message` is under way.
+/// Sends the request to node 5, which is no replica, and cuts its link to the coordinator while `message` is in flight.
 Answer lose_first(TestCluster& cluster, const port::Request& request, const char* message) {
     cluster.hold_back(message);
     port::Ticket ticket = cluster.at(5).send(request);
@@ -29,13 +29,12 @@ Answer lose_first(TestCluster& cluster, const port::Request& request, const char
     return answer ? *answer : Answer{};
 }
 
-/// The number of versions ever made of a key that was not replaced. A client could not tell two versions of one write
-/// apart.
+/// Counts the stored versions of a key. A client's read could not tell two versions of one write apart.
 std::size_t versions(TestCluster& cluster, View key) {
     return cluster.explain(3, key).joined.versions.size();
 }
 
-TEST(Forwarding, UntilANodeIsToldToMakeAWriteItIsAnyOwners) {
+TEST(Forwarding, AnotherReplicaTakesOverIfTheFirstIsLostBeforeTheWriteStarts) {
     for (const char* message : {"forward_request", "forward_ready"}) {
         for (const port::Request& request :
              {TestNode::put_request("key", "value"), overwriting("value"), TestNode::put_request("key", increment)}) {
@@ -52,7 +51,7 @@ TEST(Forwarding, UntilANodeIsToldToMakeAWriteItIsAnyOwners) {
     }
 }
 
-TEST(Forwarding, WhatTheMakerWroteIsFinishedByAnotherOwnerAsTheSameVersion) {
+TEST(Forwarding, AnotherReplicaFinishesAStartedWriteAsTheSameVersion) {
     for (const port::Request& request : {TestNode::put_request("key", "value"), overwriting("value")}) {
         TestCluster cluster(5);
         Answer put = lose_first(cluster, request, "forward_response");
@@ -66,7 +65,7 @@ TEST(Forwarding, WhatTheMakerWroteIsFinishedByAnotherOwnerAsTheSameVersion) {
     }
 }
 
-TEST(Forwarding, AWriteThatNobodyHoldsMayStillLandAndIsNotMadeAnew) {
+TEST(Forwarding, AStartedWriteThatNoOtherReplicaHoldsFailsAndIsNotAppliedAgain) {
     for (const char* message : {"forward_start", "write_request"}) {
         TestCluster cluster(5);
         Answer put = lose_first(cluster, TestNode::put_request("key", "value"), message);
@@ -79,7 +78,7 @@ TEST(Forwarding, AWriteThatNobodyHoldsMayStillLandAndIsNotMadeAnew) {
     }
 }
 
-TEST(Forwarding, ARemovalIsFinishedWhereItIsHeld) {
+TEST(Forwarding, AReplicaThatHoldsTheTombstoneFinishesARemove) {
     TestCluster cluster(5);
     cluster.put(1, "key", "value", all);
     Bytes context = cluster.get(5, "key").item.context;
@@ -89,12 +88,12 @@ TEST(Forwarding, ARemovalIsFinishedWhereItIsHeld) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "(none)");
 }
 
-TEST(Forwarding, AnOperationIsNeverAppliedTwice) {
+TEST(Forwarding, ACrdtOperationIsNeverAppliedTwice) {
     for (bool named : {false, true}) {
         TestCluster cluster(ClusterOptions{5, 3, "crdt"});
         port::Request request = TestNode::put_request("key", increment);
         if (named) request.request.bytes[0] = 7;
-        Answer put = lose_first(cluster, request, "write_request");  // no other owner has it
+        Answer put = lose_first(cluster, request, "write_request");  // No other replica has the write.
         ASSERT_FALSE(put.ok());
         EXPECT_FALSE(put.failure->retry_safe);
         cluster.run(seconds(1));
@@ -102,7 +101,7 @@ TEST(Forwarding, AnOperationIsNeverAppliedTwice) {
     }
 }
 
-TEST(Forwarding, AMomentOfExpiryIsKeptByWhoeverMakesTheWrite) {
+TEST(Forwarding, AnExactExpiryTimeIsPreserved) {
     for (const bool older : {false, true}) {
         TestCluster cluster(
             ClusterOptions{.nodes = 5, .older = older ? std::set<std::uint32_t>{1} : std::set<std::uint32_t>{}});
@@ -117,8 +116,8 @@ TEST(Forwarding, AMomentOfExpiryIsKeptByWhoeverMakesTheWrite) {
     }
 }
 
-TEST(Forwarding, AValueThatIsStoredAgainNeverReplacesALaterOne) {
-    for (const std::uint32_t through : {2u, 5u}) {  // an owner, and a node that passes it on
+TEST(Forwarding, ARestoredValueNeverReplacesALaterOne) {
+    for (const std::uint32_t through : {2u, 5u}) {  // Node 2 is a replica, and node 5 forwards.
         TestCluster cluster(ClusterOptions{5, 3, "last_write_wins"});
         const WallTime before = cluster.at(through).now.wall;
         cluster.run(seconds(1));
@@ -142,7 +141,7 @@ TEST(Forwarding, AValueThatIsStoredAgainNeverReplacesALaterOne) {
     }
 }
 
-TEST(Forwarding, AValueThatIsStoredAgainUndoesNoRemovalWhileItsOwnersAreDown) {
+TEST(Forwarding, ARestoredValueUndoesNoRemoveWhileItsReplicasAreDown) {
     for (const std::string resolver : {"dotted_version_vector", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{.nodes = 5, .resolver = resolver});
         const WallTime before = cluster.at(5).now.wall;
@@ -150,7 +149,7 @@ TEST(Forwarding, AValueThatIsStoredAgainUndoesNoRemovalWhileItsOwnersAreDown) {
         ASSERT_TRUE(cluster.call(5, TestNode::order_of(port::Call::remove, "key")).ok());
         port::Request old = TestNode::put_request("key", "old");
         old.item.written = before;
-        // A stand-in knows of no removal, which matters unless stamps decide.
+        // A fallback node does not know of the remove, so only last-write-wins can accept the restored value.
         cluster.lose({1, 2, 3});
         EXPECT_EQ(cluster.call(5, old).ok(), resolver == "last_write_wins");
         for (const std::uint32_t owner : {1u, 2u, 3u}) cluster.bring_back(owner);
@@ -158,7 +157,7 @@ TEST(Forwarding, AValueThatIsStoredAgainUndoesNoRemovalWhileItsOwnersAreDown) {
     }
 }
 
-TEST(Forwarding, WhoIsAskedToFinishAWriteDoesNotMakeIt) {
+TEST(Forwarding, AReplicaThatIsAskedToFinishAWriteNeverCreatesIt) {
     TestCluster cluster(5);
     wire::ForwardRequest ask;
     ask.ref.value = 1;
@@ -177,7 +176,7 @@ TEST(Forwarding, WhoIsAskedToFinishAWriteDoesNotMakeIt) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "(none)");
 }
 
-TEST(Forwarding, ACoordinatorThatHangsIsPassedByAndToldOf) {
+TEST(Forwarding, AHungCoordinatorIsSkippedAndReportedToTheFailureDetector) {
     for (std::uint32_t hang = 1; hang <= 2; ++hang) {
         TestCluster cluster(5);
         for (std::uint32_t node = 1; node <= hang; ++node) cluster.silence(5, node);
@@ -191,7 +190,7 @@ TEST(Forwarding, ACoordinatorThatHangsIsPassedByAndToldOf) {
     }
 }
 
-TEST(Forwarding, TheFirstOfTwoAnswersCountsAndTheWriteIsOne) {
+TEST(Forwarding, SeveralResponsesYieldOneReplyAndOneVersion) {
     TestCluster cluster(5);
     cluster.hold_back("forward_response");
     port::Ticket ticket = cluster.at(5).send(TestNode::put_request("key", "value"));
@@ -207,7 +206,7 @@ TEST(Forwarding, TheFirstOfTwoAnswersCountsAndTheWriteIsOne) {
     EXPECT_EQ(cluster.get(3, "key", all).item.versions.size(), 1u);
 }
 
-TEST(Forwarding, AnOrderThatComesLateIsNotDoneBesideTheOneThatWasSentInItsPlace) {
+TEST(Forwarding, ADelayedRequestAndItsReplacementApplyTheWriteOnce) {
     TestCluster cluster(5);
     cluster.hold_back("forward_request");
     port::Ticket ticket = cluster.at(5).send(TestNode::put_request("key", "value"));
@@ -221,7 +220,7 @@ TEST(Forwarding, AnOrderThatComesLateIsNotDoneBesideTheOneThatWasSentInItsPlace)
     EXPECT_EQ(versions(cluster, "key"), 1u) << "what replaced the one would meet the other";
 }
 
-TEST(Forwarding, WhoCannotKeepItsOwnCopyLetsAnotherOwnerCoordinate) {
+TEST(Forwarding, AReplicaWithAFullDiskLetsAnotherOneCoordinate) {
     for (const port::Request& request : {TestNode::put_request("key", "value"), overwriting("value")}) {
         TestCluster cluster(3);
         cluster.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
@@ -236,7 +235,7 @@ TEST(Forwarding, WhoCannotKeepItsOwnCopyLetsAnotherOwnerCoordinate) {
     }
 }
 
-TEST(Forwarding, AnAnswerOfTheMakerCountsAlsoWhenItComesLate) {
+TEST(Forwarding, ALateResponseOfTheCoordinatorStillCounts) {
     port::Request counted = TestNode::put_request("key", increment);
     for (const port::Request& request :
          {overwriting("value"), TestNode::order_of(port::Call::remove, "key"), counted}) {
@@ -254,7 +253,7 @@ TEST(Forwarding, AnAnswerOfTheMakerCountsAlsoWhenItComesLate) {
     }
 }
 
-TEST(Forwarding, TheClientIsNotToldOfANameItDidNotGive) {
+TEST(Forwarding, AGeneratedRequestIdDoesNotMakeTheClientsRetrySafe) {
     TestCluster cluster(5);
     cluster.hold_back("write_request");
     port::Request request = TestNode::put_request("key", "value");

@@ -11,7 +11,7 @@ port::Request named(port::Request request) {
     return request;
 }
 
-/// Whether the error calls a retry safe. The write was made at one node, and no other has responded.
+/// Returns `retry_safe` for a write that was applied at one node and got no response from the others.
 bool safe(const port::Request& request, const char* resolver = "dotted_version_vector") {
     TestCluster cluster(ClusterOptions{3, 3, resolver});
     cluster.put(1, "key", "value", all);
@@ -23,7 +23,7 @@ bool safe(const port::Request& request, const char* resolver = "dotted_version_v
     return refused.failure->retry_safe;
 }
 
-TEST(Retries, AreSafeWhereTheyCanDoNothingThatTheFirstTryDidNot) {
+TEST(Retries, OfAWriteThatMayHaveLandedAreSafeOnlyForARemoveWithAContext) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         SCOPED_TRACE(resolver);
         TestCluster cluster(ClusterOptions{3, 3, resolver});
@@ -36,12 +36,12 @@ TEST(Retries, AreSafeWhereTheyCanDoNothingThatTheFirstTryDidNot) {
             EXPECT_FALSE(safe(request, resolver));
             EXPECT_FALSE(safe(named(request), resolver)) << "where nobody knows the name it is another write";
         }
-        const bool by_stamp = View(resolver) == "last_write_wins";  // a retry would replace later writes
+        const bool by_stamp = View(resolver) == "last_write_wins";  // A retry would replace later writes.
         EXPECT_EQ(safe(with_context(port::Call::remove), resolver), !by_stamp) << "it removes what was seen";
     }
 }
 
-TEST(Retries, OfWhatWasNeverBegunAreSafe) {
+TEST(Retries, OfAWriteThatNeverBeganAreSafe) {
     TestCluster cluster(3);
     cluster.lose({2, 3});
     Answer refused = cluster.put(1, "key", "value");
@@ -52,7 +52,7 @@ TEST(Retries, OfWhatWasNeverBegunAreSafe) {
 }
 
 /// A remove is retried because its response was lost, and another client has written since.
-TEST(Retries, ANamedRemovalRemovesWhatCameBetweenOnlyAtANodeThatNeverHeardOfIt) {
+TEST(Retries, ARetriedRemoveDeletesALaterWriteOnlyAtANodeThatNeverSawItsId) {
     TestCluster cluster(3);
     cluster.put(1, "key", "old", all);
     const port::Request removal = named(TestNode::order_of(port::Call::remove, "key"));
@@ -76,7 +76,7 @@ TEST(Retries, ANamedRemovalRemovesWhatCameBetweenOnlyAtANodeThatNeverHeardOfIt) 
     EXPECT_EQ(parted.get(2, "key").value(), "(none)") << "so no refusal may call it safe";
 }
 
-/// A write that only node 1 has made, which then loses the key with a damaged block.
+/// Applies a write only at node 1, which then loses the key in a damaged block.
 port::Request made_and_lost(TestCluster& cluster, const port::Request& request) {
     for (std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     EXPECT_FALSE(cluster.call(1, request).ok());
@@ -85,7 +85,7 @@ port::Request made_and_lost(TestCluster& cluster, const port::Request& request) 
     return request;
 }
 
-TEST(Retries, OfWhatIsNotHeldAnyMoreIsNotAnsweredAsIfItWere) {
+TEST(Retries, OfAWriteThatTheNodeHasLostAreNotAcknowledged) {
     TestCluster cluster(3);
     const port::Request put = made_and_lost(cluster, named(TestNode::put_request("key", "value")));
     Answer again = cluster.call(1, put);
@@ -98,17 +98,17 @@ TEST(Retries, OfWhatIsNotHeldAnyMoreIsNotAnsweredAsIfItWere) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "value");
 }
 
-TEST(Retries, OfALostWriteDoNotTakeWhatCameSinceForIt) {
+TEST(Retries, DoNotMistakeALaterWriteForTheLostOne) {
     for (const char* resolver : {"dotted_version_vector", "vector_clock", "crdt", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{3, 3, resolver});
         const port::Request put = made_and_lost(cluster, named(TestNode::put_request("key", "lost")));
         ASSERT_TRUE(cluster.put(2, "key", "other", all).ok());
-        const bool replaced = View(resolver) == "last_write_wins";  // the other write has a later stamp
+        const bool replaced = View(resolver) == "last_write_wins";  // The other write has a later timestamp.
         EXPECT_EQ(cluster.call(1, put).ok(), replaced) << resolver;
     }
 }
 
-TEST(Retries, OfALostRemovalRemoveOnceMore) {
+TEST(Retries, OfALostRemoveAreAppliedAgain) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     const Bytes context = cluster.get(1, "key").item.context;
@@ -119,7 +119,7 @@ TEST(Retries, OfALostRemovalRemoveOnceMore) {
     EXPECT_EQ(cluster.get(2, "key", all).value(), "(none)");
 }
 
-TEST(Retries, AreKnownToAllOwnersThoughOthersHaveReplacedOrRemovedWhatWasWritten) {
+TEST(Retries, AreRecognisedByAllReplicasEvenAfterTheValueWasReplacedOrRemoved) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         for (const bool removed : {false, true}) {
             SCOPED_TRACE(kit::text(resolver, removed ? ", removed" : ", replaced"));
@@ -136,7 +136,7 @@ TEST(Retries, AreKnownToAllOwnersThoughOthersHaveReplacedOrRemovedWhatWasWritten
     }
 }
 
-TEST(Retries, AreKnownToAnOwnerThatWasAwayAndGotAHint) {
+TEST(Retries, AreRecognisedByAReplicaThatReceivedTheWriteAsAHint) {
     TestCluster cluster(3);
     cluster.lose({2});
     const port::Request put = named(TestNode::put_request("key", "mine"));
@@ -148,7 +148,7 @@ TEST(Retries, AreKnownToAnOwnerThatWasAwayAndGotAHint) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "theirs");
 }
 
-TEST(Retries, AnotherWriteOfAKnownNameIsRefusedAndNotTakenForIt) {
+TEST(Retries, ADifferentWriteWithTheSameRequestIdIsRejected) {
     for (const std::uint32_t node : {1u, 2u}) {
         TestCluster cluster(3);
         ASSERT_TRUE(cluster.call(1, named(TestNode::put_request("key", "value"))).ok());
@@ -163,7 +163,7 @@ TEST(Retries, AnotherWriteOfAKnownNameIsRefusedAndNotTakenForIt) {
     }
 }
 
-TEST(Retries, EachItemOfABatchSaysItForItself) {
+TEST(Retries, EachItemOfABatchReportsWhetherItsRetryIsSafe) {
     TestCluster cluster(3);
     cluster.hold_back("write_response");
     std::vector<port::Item> items(3);
@@ -183,7 +183,7 @@ TEST(Retries, EachItemOfABatchSaysItForItself) {
     EXPECT_EQ(put.items[0].retry_after.us, 0);
 }
 
-TEST(Retries, AnItemThatFoundNoRoomSaysWhenToComeBack) {
+TEST(Retries, AnItemRejectedForOverloadSaysWhenToRetry) {
     TestNode stage;
     stage.engine->refuse_writes = fail(Code::overloaded, "full");
     std::vector<port::Item> items(1);

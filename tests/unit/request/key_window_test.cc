@@ -1,4 +1,4 @@
-// What places a key in a table with groups, and which keys and tokens a scan reads.
+// Which part of a key determines its token in a grouped table, and which keys and tokens a scan reads.
 #include "request/scan/key_window.h"
 
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ KeyWindow in_order(View prefix, View from = {}, View to = {}) {
     return window_of(bounded(prefix, from, to), ByFirstByte(), true, std::nullopt);
 }
 
-TEST(KeyGroups, WhatStandsBeforeTheFirstSeparatorPlacesAKey) {
+TEST(KeyGroups, ThePartBeforeTheFirstSeparatorDeterminesTheToken) {
     EXPECT_EQ(ring::placing_part("ann/2026/12", '/'), "ann");
     EXPECT_EQ(ring::placing_part("ann/", '/'), "ann");
     EXPECT_EQ(ring::placing_part("ann", '/'), "ann");
@@ -77,14 +77,14 @@ TEST(KeyWindow, KeysInOrderLieBetweenTheTokensOfTheirBounds) {
     EXPECT_FALSE(in_order("").is_list);
 }
 
-TEST(KeyWindow, BoundsThatLeaveNothingReadOneToken) {
+TEST(KeyWindow, EmptyBoundsReadOneToken) {
     for (const KeyWindow& keys : {in_groups("", "b", "a"), in_groups("ann/", "bob/"), in_order("", "c", "c")}) {
         EXPECT_EQ(keys.tokens.first, keys.tokens.last);
         EXPECT_FALSE(keys.holds(keys.low));
     }
 }
 
-TEST(KeyWindow, APageOfOtherBoundsIsMovedIntoThese) {
+TEST(KeyWindow, APagePositionOutsideTheBoundsIsMovedToThem) {
     const KeyWindow keys = in_order("", "c\0"sv, "f");
     const auto place = [&keys](bool reverse, Token token, Bytes key) {
         const Page page = keys.within(Page{{}, reverse, token, std::move(key)});

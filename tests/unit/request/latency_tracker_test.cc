@@ -1,4 +1,4 @@
-// What a node knows of how long replicas take for each table.
+// The replica latencies that a node tracks for each table.
 #include "request/coordinator/latency_tracker.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Lists of one group through a coordinator: which keys come, and what the replicas are asked for them.
+// Listings of a key group through a coordinator: which keys they return, and what the replicas are asked for.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -33,7 +33,7 @@ protected:
         out.reverse = reverse;
         return out;
     }
-    /// Of all pages.
+    /// Returns the keys of all pages.
     Keys keys(port::Request request, std::uint32_t node = 1) {
         Keys out;
         for (Bytes page;; request.page = page, request.has_page = true) {
@@ -44,7 +44,7 @@ protected:
             page = answer.page;
         }
     }
-    /// Only nodes 1 and 3 take it, and nobody keeps a hint.
+    /// Only nodes 1 and 3 store the write, and no hint is delivered.
     void write_without_node_2(port::Request write) {
         cluster.hold_back("push_hint");
         cluster.cut(1, 2);
@@ -52,12 +52,12 @@ protected:
         cluster.cut(1, 2, false);
     }
 
-    TestCluster cluster{grouped(4)};  ///< node 4 owns nothing
-    std::size_t lines = 0;            ///< that replicas have sent
+    TestCluster cluster{grouped(4)};  ///< Node 4 is no replica.
+    std::size_t lines = 0;            ///< The number of entries that replicas have sent.
     const Keys of_ann{"ann/", "ann/1", "ann/2", "ann/3", "ann/4"};
 };
 
-TEST_F(Listing, AGroupComesInOrderWhateverThePages) {
+TEST_F(Listing, AGroupIsListedInOrderWithAnyPageSize) {
     for (const std::uint32_t limit : {0u, 1u, 2u, 5u})
         for (const std::uint32_t node : {1u, 4u}) {
             port::Request request = list("ann/");
@@ -68,7 +68,7 @@ TEST_F(Listing, AGroupComesInOrderWhateverThePages) {
         }
 }
 
-TEST_F(Listing, ARangeHasItsFirstKeyAndNotItsLast) {
+TEST_F(Listing, ARangeIncludesItsLowerBoundAndExcludesItsUpperBound) {
     EXPECT_EQ(keys(list("ann/", "ann/2", "ann/4")), (Keys{"ann/2", "ann/3"}));
     EXPECT_EQ(keys(list("", "ann/2", "ann/4", true)), (Keys{"ann/3", "ann/2"}));
     EXPECT_EQ(keys(list("ann/", "ann/3", "ann/2")), Keys{});
@@ -76,7 +76,7 @@ TEST_F(Listing, ARangeHasItsFirstKeyAndNotItsLast) {
     EXPECT_EQ(keys(list("", "ann/4", "bob/1")).size(), 2u) << "over several groups it filters the table";
 }
 
-TEST_F(Listing, AListThatJustFillsItsPageNamesNoOther) {
+TEST_F(Listing, AListThatExactlyFillsItsPageHasNoNextPage) {
     port::Request request = list("ann/");
     request.limit = 5;
     EXPECT_FALSE(cluster.call(1, request).has_page);
@@ -105,7 +105,7 @@ TEST_F(Listing, AShortListNeedsNoWorkerThread) {
     EXPECT_EQ(answer->items.size(), 5u);
 }
 
-TEST_F(Listing, ALongOneIsReadThere) {
+TEST_F(Listing, ALongListIsReadOnAWorkerThread) {
     for (int i = 0; i < 300; ++i) ASSERT_TRUE(cluster.put(1, kit::text("many/", 1000 + i), "value", all).ok());
     port::Request request = list("many/");
     request.consistency = one;
@@ -120,14 +120,14 @@ TEST_F(Listing, AReplicaThatDiffersIsAskedForItsEntries) {
     EXPECT_EQ(lines, 6u);
 }
 
-TEST_F(Listing, AHashOutlastsTheReplicaThatWasToSendTheEntries) {
+TEST_F(Listing, AListSucceedsIfTheReplicaThatWasToSendTheEntriesFails) {
     cluster.silence(4, 1);
     EXPECT_EQ(keys(list("ann/"), 4), of_ann);
     cluster.at(1).engine->fail_reads = fail(Code::corrupt, "a block's checksum does not hold");
     EXPECT_EQ(keys(list("ann/"), 1), of_ann);
 }
 
-TEST_F(Listing, AReplicaOfAnOlderReleaseReadsOnAndSendsAll) {
+TEST_F(Listing, BoundsHoldIfAnOlderReplicaReadsPastThem) {
     cluster.change([](std::uint32_t, wire::Message& message) {
         if (auto* ask = std::get_if<wire::ScanRequest>(&message)) ask->list = ask->digest = false, ask->stop = {};
     });
@@ -135,7 +135,7 @@ TEST_F(Listing, AReplicaOfAnOlderReleaseReadsOnAndSendsAll) {
     EXPECT_EQ(keys(list("ann/", "ann/1", "ann/3", true), 1), (Keys{"ann/2", "ann/1"}));
 }
 
-TEST_F(Listing, TheSameGroupOfAnotherTableStaysOut) {
+TEST_F(Listing, TheSameGroupOfAnotherTableIsNotListed) {
     port::CreateTable orders = new_table("orders");
     orders.table.group_by = "0x2f";
     const port::Ticket made = cluster.at(1).ask({orders});
@@ -154,7 +154,7 @@ TEST_F(Listing, AKeyIsExplainedUnderTheTokenOfItsGroup) {
     EXPECT_EQ(cluster.explain(4, "ann/3").joined.versions.size(), 1u);
 }
 
-TEST(Grouping, NeedsOneByteAndMembersThatKnowIt) {
+TEST(Grouping, NeedsAOneByteSeparatorAndMembersThatSupportIt) {
     ClusterOptions cast;
     cast.older = {3};
     TestCluster cluster(cast);

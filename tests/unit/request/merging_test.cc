@@ -1,4 +1,4 @@
-// Tables whose values merge: operations through several coordinators, retries, and which of them are safe.
+// CRDT tables: operations through several coordinators, retries, and when a retry is safe.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -57,7 +57,7 @@ TEST(Merging, OperationsThroughEveryCoordinatorAddUp) {
         EXPECT_EQ(cluster.get(node, "key", one).value(), std::to_string(sum)) << node;
 }
 
-TEST(Merging, SidesThatDoNotSeeEachOtherLoseNothing) {
+TEST(Merging, NoIncrementIsLostInANetworkPartition) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     ASSERT_TRUE(cluster.put(1, "key", increment_by(1), all).ok());
     cluster.isolate(3);
@@ -71,7 +71,7 @@ TEST(Merging, SidesThatDoNotSeeEachOtherLoseNothing) {
     for (std::uint32_t node = 1; node <= 3; ++node) EXPECT_EQ(cluster.get(node, "key", one).value(), "49") << node;
 }
 
-TEST(Merging, ARetryCountsOnceAlsoAfterLaterOperations) {
+TEST(Merging, ARetryCountsOnceEvenAfterLaterOperations) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     const Bytes five = increment_by(5), two = increment_by(2);
     ASSERT_TRUE(cluster.call(1, counting(five, 1)).ok());
@@ -79,7 +79,7 @@ TEST(Merging, ARetryCountsOnceAlsoAfterLaterOperations) {
     ASSERT_TRUE(cluster.call(1, counting(two, 2)).ok());
     ASSERT_TRUE(cluster.call(1, counting(five, 1)).ok()) << "its amount is part of a sum by now";
     EXPECT_EQ(cluster.get(2, "key", all).value(), "7");
-    // Another coordinator recognises the retry as well: its sum contains the request ids.
+    // Another coordinator recognises the retry as well, because the counter stores the request IDs.
     ASSERT_TRUE(cluster.call(2, counting(five, 1)).ok());
     EXPECT_EQ(cluster.get(3, "key", all).value(), "7");
 }
@@ -102,7 +102,7 @@ TEST(Merging, WhereAnOperationMayHaveBeenAppliedARetryIsNotSafe) {
     EXPECT_TRUE(refused.failure->retry_safe) << "nothing was done: " << refused.value();
 }
 
-TEST(Merging, ABlindAddClaimsNothingThatItsWriterDidNotSee) {
+TEST(Merging, TheContextOfABlindAddCoversOnlyThatAdd) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     // Node 1's addition is part of the value that node 2's version shows.
     ASSERT_TRUE(cluster.put(1, "key", adding("x"), all).ok());
@@ -128,7 +128,7 @@ TEST(Merging, AWriterThatNeverReadsKeepsAShortContext) {
     EXPECT_LE(context.size(), first + 2);
 }
 
-TEST(Merging, AValueThatAnotherNodeAddedToIsNotTheOneThatWasRead) {
+TEST(Merging, APutIfFailsAfterAnotherNodeHasIncrementedTheCounter) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     ASSERT_TRUE(cluster.put(2, "key", increment_by(1), all).ok());
     const Answer read = cluster.get(3, "key", all);
@@ -142,7 +142,7 @@ TEST(Merging, AValueThatAnotherNodeAddedToIsNotTheOneThatWasRead) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "other");
 }
 
-TEST(Merging, AValueThatLostAnElementIsNotTheOneThatWasRead) {
+TEST(Merging, APutIfFailsAfterAnElementWasRemovedFromTheSet) {
     for (std::uint32_t remover : {1u, 2u, 3u}) {
         TestCluster cluster(ClusterOptions{3, 3, "crdt"});
         ASSERT_TRUE(cluster.put(2, "key", adding("x"), all).ok());

@@ -6,7 +6,7 @@
 namespace ashlar::test {
 namespace {
 
-/// What a single node holds.
+/// Reads the key from this node alone.
 Answer alone(TestCluster& cluster, std::uint32_t node, View key) {
     port::Request request = TestNode::order_of(port::Call::get, key);
     request.consistency = one;
@@ -14,7 +14,7 @@ Answer alone(TestCluster& cluster, std::uint32_t node, View key) {
     return cluster.call(node, request);
 }
 
-TEST(Reading, AnOwnerThatMissedARemovalGetsTheTombstone) {
+TEST(Reading, AReplicaThatMissedARemoveGetsTheTombstone) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     cluster.isolate(3);
@@ -28,7 +28,7 @@ TEST(Reading, AnOwnerThatMissedARemovalGetsTheTombstone) {
     EXPECT_FALSE(repaired.item.context.empty()) << "a removal was seen, not nothing";
 }
 
-TEST(Reading, AnOwnerThatHasForgottenATombstoneIsNotGivenItAgain) {
+TEST(Reading, AReplicaThatHasPurgedATombstoneIsNotSentItAgain) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     port::Request remove = TestNode::order_of(port::Call::remove, "key");
@@ -44,12 +44,12 @@ TEST(Reading, AnOwnerThatHasForgottenATombstoneIsNotGivenItAgain) {
     for (const port::ExplainedReplica& replica : cluster.explain(1, "key").replicas) EXPECT_FALSE(replica.repaired);
 }
 
-TEST(Reading, AnAnswerThatComesBehindTheReplyChangesNothing) {
+TEST(Reading, AResponseAfterTheReplyChangesNothing) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     cluster.hold_back("read_response");
     port::Ticket ticket = cluster.at(1).send(TestNode::order_of(port::Call::get, "key"));
-    cluster.run(milliseconds(200));  // a speculative read has gone out: two responses are under way
+    cluster.run(milliseconds(200));  // A speculative read was sent, so two responses are pending.
     EXPECT_FALSE(cluster.at(1).take(ticket));
     EXPECT_EQ(cluster.said("read_request"), 2u);
     cluster.let_go();
@@ -65,7 +65,7 @@ TEST(Reading, AnAnswerThatComesBehindTheReplyChangesNothing) {
 TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
-    for (int i = 0; i < 200; ++i) {  // until the p99 is known: an answer is under way for 10 ms
+    for (int i = 0; i < 200; ++i) {  // Teaches the node a p99 latency of 10 ms.
         cluster.hold_back("read_response");
         const port::Ticket ticket = cluster.at(1).send(TestNode::order_of(port::Call::get, "key"));
         cluster.run(milliseconds(10));
@@ -107,7 +107,7 @@ TEST(Reading, ATableHasItsOwnLevels) {
     EXPECT_EQ(read.value(), "value");
     EXPECT_EQ(read.item.achieved.needed, 1u);
     EXPECT_EQ(cluster.said("read_request"), asked) << "its own copy is enough";
-    // With one owner gone, a write fails at the table's level and succeeds at a lower one.
+    // With one replica down, a write fails at the table's level and succeeds at a lower one.
     cluster.isolate(3);
     put.strict = true;
     EXPECT_FALSE(cluster.call(1, put).ok());
@@ -115,7 +115,7 @@ TEST(Reading, ATableHasItsOwnLevels) {
     EXPECT_TRUE(cluster.call(1, put).ok());
 }
 
-/// Makes a table at node 1; `owners_only` as the setting says.
+/// Creates a table at node 1, with a strict quorum if `owners_only` is set.
 Answer create_table(TestCluster& cluster, const char* name, bool owners_only) {
     port::CreateTable make = new_table(name);
     make.table.read = make.table.write = Consistency{};
@@ -125,7 +125,7 @@ Answer create_table(TestCluster& cluster, const char* name, bool owners_only) {
     return cluster.at(1).take(ticket).value();
 }
 
-TEST(Reading, InATableForOwnersOnlyNoStandInCounts) {
+TEST(Reading, FallbackNodesDoNotCountInATableWithAStrictQuorum) {
     TestCluster cluster(5);
     ASSERT_TRUE(create_table(cluster, "owned", true).table);
     EXPECT_TRUE(cluster.at(2).node->tables()[1].owners_only);
@@ -144,15 +144,15 @@ TEST(Reading, InATableForOwnersOnlyNoStandInCounts) {
     page.call = port::Call::scan;
     page.table = "owned";
     EXPECT_FALSE(cluster.call(1, page).ok());
-    // A request may say otherwise.
+    // A request can override the table's setting.
     EXPECT_TRUE(ask(port::Call::put, "owned", false).ok());
     EXPECT_EQ(ask(port::Call::get, "owned", false).value(), "value");
 }
 
-TEST(Reading, ARefusalSaysWhatIsWrongWithThoseThatLack) {
+TEST(Reading, TheErrorSaysWhetherReplicasAreDownOrIncomplete) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
-    const std::uint32_t back = cluster.come_home_empty(3);  // all of its ranges are missing
+    const std::uint32_t back = cluster.come_home_empty(3);  // All of its ranges are missing.
     const std::uint32_t here = 1;
     cluster.lose({2});
     Answer get = cluster.get(here, "key");
@@ -163,7 +163,7 @@ TEST(Reading, ARefusalSaysWhatIsWrongWithThoseThatLack) {
     EXPECT_EQ(get.value(), "refused: too few replicas of the key are up: 2 required, 1 of 3 available");
 }
 
-TEST(Reading, ARefusalForABrokenLinkSaysHowManyCanAnswer) {
+TEST(Reading, TheErrorForALostConnectionSaysHowManyReplicasAreAvailable) {
     TestCluster cluster(3);
     cluster.hold_back("read_response");
     port::Ticket ticket = cluster.at(1).send(TestNode::order_of(port::Call::get, "key"));
@@ -179,14 +179,14 @@ Answer with_broken_links(TestCluster& cluster, const port::Request& request,
                          std::initializer_list<std::uint32_t> others) {
     port::Ticket ticket = cluster.at(1).send(request);
     for (std::uint32_t other : others) cluster.cut(1, other);
-    // The nodes that it asks next cannot be reached either.
+    // The links break again, which also fails the requests that were sent in the meantime.
     cluster.run(milliseconds(20));
     for (std::uint32_t other : others) cluster.cut(1, other);
     cluster.run(milliseconds(20));
     return cluster.at(1).take(ticket).value_or(Answer{});
 }
 
-TEST(Reading, StandInsAnswerAsSoonAsTheyTakeWrites) {
+TEST(Reading, FallbackNodesServeReadsAsSoonAsTheyTakeWrites) {
     TestCluster cluster(4);
     ASSERT_TRUE(cluster.put(1, "old", "value", all).ok());
     Answer put = with_broken_links(cluster, TestNode::put_request("key", "value"), {2, 3});
@@ -199,7 +199,7 @@ TEST(Reading, StandInsAnswerAsSoonAsTheyTakeWrites) {
     EXPECT_EQ(read.item.achieved.owners, 1u);
     get.strict = true;
     EXPECT_FALSE(with_broken_links(cluster, get, {2, 3}).ok()) << "only owners count";
-    // A stand-in without the entry proves nothing about the key.
+    // A fallback node without the entry proves nothing about the key.
     for (const char* key : {"old", "unknown"}) {
         Answer other = with_broken_links(cluster, TestNode::order_of(port::Call::get, key), {2, 3});
         EXPECT_EQ(other.value(),
@@ -208,7 +208,7 @@ TEST(Reading, StandInsAnswerAsSoonAsTheyTakeWrites) {
     }
 }
 
-TEST(Reading, AStandInCoversOwnersThatAreSilent) {
+TEST(Reading, AFallbackNodeCoversSilentReplicas) {
     TestCluster cluster(4);
     ASSERT_TRUE(with_broken_links(cluster, TestNode::put_request("key", "value"), {2, 3}).ok());
     const Instant asked = cluster.at(1).now.steady;
@@ -220,11 +220,11 @@ TEST(Reading, AStandInCoversOwnersThatAreSilent) {
     EXPECT_FALSE(cluster.get(1, "unknown").ok()) << "a stand-in cannot say that nothing is there";
 }
 
-TEST(Reading, NobodyStandsInWhereTheTableWasDropped) {
+TEST(Reading, NoFallbackNodeIsAskedOnceTheTableIsDropped) {
     TestCluster cluster(5);
     for (std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     port::Ticket ticket = cluster.at(1).send(TestNode::order_of(port::Call::get, "key"));
-    cluster.run(milliseconds(200));  // by now all owners were asked
+    cluster.run(milliseconds(200));  // By now all replicas have been asked.
     port::AdminRequest drop{port::DropTable{"default"}};
     drop.deadline = cluster.at(4).now.steady + seconds(5);
     (void)cluster.at(4).ask(drop);
@@ -234,7 +234,7 @@ TEST(Reading, NobodyStandsInWhereTheTableWasDropped) {
     EXPECT_EQ(get->value(), "refused: the table has been dropped");
 }
 
-TEST(Reading, NoMoreStandInsAreAskedThanThereAreOwners) {
+TEST(Reading, NoMoreFallbackNodesAreAskedThanThereAreReplicas) {
     TestCluster cluster(12);
     for (std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     const auto asked = cluster.said("read_request");
@@ -284,7 +284,7 @@ TEST(Reading, EachSlowReplicaIsCoveredByOneOther) {
     EXPECT_EQ(cluster.at(1).take(ticket).value().value(), "value");
 }
 
-TEST(Reading, ItEndsWhenItsTableIsDroppedUnderIt) {
+TEST(Reading, AReadInFlightFailsWhenItsTableIsDropped) {
     TestCluster cluster(3);
     ASSERT_TRUE(create_table(cluster, "short", false).table);
     cluster.hold_back("read_response");

@@ -1,4 +1,4 @@
-// The operator is told exactly those levels at which requests are refused.
+// The status lists exactly the consistency levels at which requests fail.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -11,12 +11,12 @@ namespace {
 
 using Levels = std::vector<Level>;
 
-TEST(Reach, NothingIsRefusedWhileAllAreThere) {
+TEST(Reach, NothingIsRefusedWhileAllNodesAreUp) {
     TestCluster cluster(3);
     EXPECT_EQ(cluster.at(1).node->refused(), request::RefusedRequests{});
 }
 
-TEST(Reach, WhatIsRefusedWithNodesDownIsNamed) {
+TEST(Reach, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
     TestCluster cluster(3);
     cluster.lose({3});
     request::RefusedRequests refused = cluster.at(1).node->refused();
@@ -33,7 +33,7 @@ TEST(Reach, WhatIsRefusedWithNodesDownIsNamed) {
     EXPECT_TRUE(cluster.put(1, "key", "value", one).ok());
 }
 
-TEST(Reach, StandInsTakeWritesAndNotReads) {
+TEST(Reach, FallbackNodesCountForWritesButNotForReads) {
     TestCluster cluster(5);
     cluster.lose({2, 3});
     const request::RefusedRequests refused = cluster.at(1).node->refused();
@@ -41,7 +41,7 @@ TEST(Reach, StandInsTakeWritesAndNotReads) {
     EXPECT_EQ(refused.reads, (Levels{Level::quorum, Level::all}));
 }
 
-TEST(Reach, WhoHasSomethingToFetchDoesNotCountForReads) {
+TEST(Reach, ANodeThatIsRebuildingDoesNotCountForReads) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
@@ -55,7 +55,7 @@ TEST(Reach, WhoHasSomethingToFetchDoesNotCountForReads) {
     EXPECT_FALSE(cluster.get(1, "key", all).ok());
 }
 
-TEST(Reach, WhoHasNoRoomTakesNoWrites) {
+TEST(Reach, ANodeWithAFullDiskDoesNotCountForWrites) {
     TestCluster cluster(3);
     for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes = fail(Code::no_space, "full");
     cluster.run(seconds(4));
@@ -65,7 +65,7 @@ TEST(Reach, WhoHasNoRoomTakesNoWrites) {
     EXPECT_EQ(refused.tables, std::vector<std::string>{"default"});
 }
 
-/// Members 1 to 3 own everything, and all of it is on its way to 4 to 6, this far.
+/// Returns a catalogue in which all partitions are moving from nodes 1 to 3 to nodes 4 to 6, at this stage.
 tables::Catalogue moving(const Replicator& replicator, port::MoveStage stage) {
     ledger::Agreed agreed;
     const auto ring_of = [](std::uint64_t first, Epoch epoch) {
@@ -105,7 +105,7 @@ TEST(Reach, NothingIsRefusedWhileAllPartitionsChangeToOtherNodes) {
     }
 }
 
-TEST(Reach, WhileAPartitionMovesTheNodesThatAreReadDecideAboutReads) {
+TEST(Reach, WhileAPartitionMovesReadsNeedOneRingAndWritesNeedBoth) {
     const FirstMembers replicator;
     SomeDown former, next;
     former.down = {2, 3};
@@ -117,7 +117,7 @@ TEST(Reach, WhileAPartitionMovesTheNodesThatAreReadDecideAboutReads) {
     tables::Catalogue switched = moving(replicator, port::MoveStage::switched);
     EXPECT_EQ(request::refused_now(switched, former).reads, Levels{});
     EXPECT_EQ(request::refused_now(switched, next).reads, two);
-    // Writes need both sides.
+    // Writes need a quorum in both rings.
     for (tables::Catalogue* catalogue : {&joint, &switched})
         for (const SomeDown& health : {former, next}) EXPECT_EQ(request::refused_now(*catalogue, health).writes, two);
 }

@@ -7,7 +7,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Each claim has a single owner of its own.
+/// A replicator that makes the owner of each claim its only replica.
 class Claimants final : public Replicator {
 public:
     void walk(const Ring& ring, Token token, const Replication&, Walk& walk) const noexcept override {
@@ -37,7 +37,7 @@ protected:
         }
         return out;
     }
-    /// A segment returns so many entries. `cut`: it was cut short after them.
+    /// Completes a segment with this many entries. With `cut`, a limit ended the segment after them.
     static void come(ScanPlan& plan, std::uint64_t place, std::uint32_t entries, bool cut = false) {
         ScannedRange result;
         for (std::uint32_t i = 0; i < entries; ++i) {
@@ -53,14 +53,14 @@ protected:
         ScanPlan::Segment& segment = plan.at(place);
         segment.request = {};
         segment.result = std::move(result);
-        plan.take_over();
+        plan.add_finished_segments();
     }
 
     Claimants replicator;
     ring::Placement placement{ring(), replicator, {}, {}};
 };
 
-TEST_F(SweepTest, AsksForAsMuchAsThePageSeemsToNeed) {
+TEST_F(SweepTest, ReadsAsManySegmentsInParallelAsThePageSeemsToNeed) {
     ScanPlan plan(Page{}, ScanBounds{100, 1 << 20}, {}, Instant{1});
     EXPECT_EQ(ask(plan), std::vector<Token>{0}) << "nothing is known yet";
     come(plan, 0, 20);
@@ -76,7 +76,7 @@ TEST_F(SweepTest, AsksForAsMuchAsThePageSeemsToNeed) {
     EXPECT_EQ(ask(plan), (std::vector<Token>{5, 6, 7}));
 }
 
-TEST_F(SweepTest, WhatWasCutShortGoesOnBeforeTheNext) {
+TEST_F(SweepTest, TheRestOfATruncatedSegmentIsReadBeforeTheNextOne) {
     ScanPlan plan(Page{}, ScanBounds{100, 1 << 20}, {}, Instant{1});
     ask(plan);
     come(plan, 0, 50);
@@ -89,7 +89,7 @@ TEST_F(SweepTest, WhatWasCutShortGoesOnBeforeTheNext) {
     EXPECT_EQ(plan.entries().size(), 60u);
 }
 
-TEST_F(SweepTest, TheNextPageBeginsBehindTheLastThatFoundRoom) {
+TEST_F(SweepTest, TheNextPageBeginsAfterTheLastEntryThatFitted) {
     ScanPlan plan(Page{}, ScanBounds{30, 1 << 20}, {}, Instant{1});
     ask(plan);
     come(plan, 0, 10);
@@ -122,7 +122,7 @@ TEST_F(SweepTest, EntriesKeepTheirValuesAndContextsOnThePage) {
     EXPECT_EQ(plan.entries().bytes(), bytes);
 }
 
-TEST(RangePart, LinesOfAnySizeStayWhereTheyAreWhileItGrowsAndMoves) {
+TEST(RangePart, LinesOfAnySizeStayValidWhileThePartGrowsAndIsMoved) {
     const auto entry = [](std::size_t i) { return Bytes(i % 7 == 6 ? 20'000 : i * i % 3000, static_cast<char>(i)); };
     RangePart part;
     for (std::size_t i = 0; i < 300; ++i) part.keep({i, kit::text("key-", i), entry(i)});
@@ -133,7 +133,7 @@ TEST(RangePart, LinesOfAnySizeStayWhereTheyAreWhileItGrowsAndMoves) {
     }
 }
 
-TEST_F(SweepTest, LooksAtAsManyMoreAsItPassesOver) {
+TEST_F(SweepTest, ExaminesMoreEntriesTheMoreAreFilteredOut) {
     ScanPlan plan(Page{}, ScanBounds{10, 1 << 20}, {}, Instant{1});
     EXPECT_EQ(plan.entries_to_read(1000), 10u);
     ask(plan);
@@ -143,12 +143,12 @@ TEST_F(SweepTest, LooksAtAsManyMoreAsItPassesOver) {
     ScanPlan::Segment& segment = plan.at(1);
     segment.request = {};
     segment.result = ScannedRange{{}, Page{{}, false, claim(2), {}}, 58, {}};
-    plan.take_over();
+    plan.add_finished_segments();
     EXPECT_EQ(plan.entries_to_read(1000), 240u) << "one in thirty was to be shown";
     EXPECT_EQ(plan.entries_to_read(100), 100u);
 }
 
-TEST_F(SweepTest, APageThatFindsNothingEndsBeforeItHasAskedForEver) {
+TEST_F(SweepTest, APageThatFindsNothingEndsAfterABoundedNumberOfEntries) {
     ScanPlan plan(Page{}, ScanBounds{10, 1 << 20}, {}, Instant{1});
     std::uint64_t place = 0;
     for (; !plan.ended(Instant{0}); ++place) {
@@ -156,7 +156,7 @@ TEST_F(SweepTest, APageThatFindsNothingEndsBeforeItHasAskedForEver) {
         ScanPlan::Segment& segment = plan.at(place);
         segment.request = {};
         segment.result = ScannedRange{{}, Page{{}, false, claim(place + 1), {}}, 1000, {}};
-        plan.take_over();
+        plan.add_finished_segments();
     }
     EXPECT_LT(place, 25u);
     EXPECT_TRUE(plan.next()) << "and says that there may be more";

@@ -1,4 +1,4 @@
-// A get that lengthens the life of what it finds: when it writes, and what it answers where it cannot.
+// A get that extends the TTL of what it finds: when it writes, and what it returns if it cannot write.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -21,7 +21,7 @@ port::Request touching(Duration time = seconds(100), Consistency level = {}) {
     return out;
 }
 
-/// Whole seconds that the first value has left, rounded; -1: there is none.
+/// Returns the remaining TTL of a value in rounded seconds, or -1 if there is no such value.
 std::int64_t left_s(TestCluster& cluster, const Answer& answer, std::size_t value = 0) {
     if (answer.item.versions.size() <= value) return -1;
     return (answer.item.versions[value].expires.us - cluster.at(1).now.wall.us + 500'000) / 1'000'000;
@@ -33,7 +33,7 @@ std::int64_t touches(TestCluster& cluster, std::uint32_t node, const char* name 
     return cluster.at(node).host->meter().value(name);
 }
 
-TEST(Touching, GivesAQuarterMoreAndWritesOnlyWhenLessIsLeft) {
+TEST(Touching, ExtendsTheTtlByAnExtraQuarterAndWritesOnlyWhenItIsTooShort) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{4, 3, resolver});
         ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
@@ -54,7 +54,7 @@ TEST(Touching, GivesAQuarterMoreAndWritesOnlyWhenLessIsLeft) {
     }
 }
 
-TEST(Touching, RaisesAllSiblingsAndLeavesWhatNeverExpires) {
+TEST(Touching, ExtendsAllSiblingsExceptThoseWithoutATtl) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("first", seconds(10))).ok());
     ASSERT_TRUE(cluster.call(2, expiring("second", seconds(20))).ok());
@@ -66,7 +66,7 @@ TEST(Touching, RaisesAllSiblingsAndLeavesWhatNeverExpires) {
     EXPECT_EQ(touched.item.versions[2].expires.us, 0);
 }
 
-TEST(Touching, ARemoveThatItCrossesStands) {
+TEST(Touching, DoesNotUndoAConcurrentRemove) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     const Answer read = cluster.get(2, "session");
@@ -83,7 +83,7 @@ TEST(Touching, ARemoveThatItCrossesStands) {
     for (const std::uint32_t owner : {1u, 2u, 3u}) EXPECT_EQ(cluster.get(owner, "session", one).value(), "(none)");
 }
 
-TEST(Touching, AnOwnerThatWasAwayGetsTheLaterExpiry) {
+TEST(Touching, AReplicaThatWasDownGetsTheLaterExpiry) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     cluster.lose({3});
@@ -108,7 +108,7 @@ TEST(Touching, WithTooFewReplicasTheValueComesWithItsOldExpiry) {
     }
 }
 
-TEST(Touching, AnExpiryThatOnlyOneOwnerHasIsWrittenAgain) {
+TEST(Touching, AnExpiryThatOnlyOneReplicaHasIsWrittenAgain) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     cluster.hold_back("push_hint");
@@ -123,7 +123,7 @@ TEST(Touching, AnExpiryThatOnlyOneOwnerHasIsWrittenAgain) {
     EXPECT_EQ(left_at(cluster, 3), left);
 }
 
-TEST(Touching, ANodeWithAFullDiskHasTheOtherOwnersStoreIt) {
+TEST(Touching, ANodeWithAFullDiskHasTheOtherReplicasStoreTheExpiry) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     cluster.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
@@ -134,14 +134,14 @@ TEST(Touching, ANodeWithAFullDiskHasTheOtherOwnersStoreIt) {
     EXPECT_EQ(touches(cluster, 1, "touches_missed"), 1);
 }
 
-TEST(Touching, ANodeAloneTouches) {
+TEST(Touching, WorksOnASingleNode) {
     TestCluster cluster(1, 1);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     EXPECT_EQ(left_s(cluster, cluster.call(1, touching())), 125);
     EXPECT_EQ(left_at(cluster, 1), 125);
 }
 
-TEST(Touching, NothingIsLengthenedBesideAnOlderMember) {
+TEST(Touching, ExtendsNothingWhileAMemberRunsAnOlderRelease) {
     ClusterOptions cast{4};
     cast.older = {4};
     TestCluster cluster(cast);
@@ -150,7 +150,7 @@ TEST(Touching, NothingIsLengthenedBesideAnOlderMember) {
     EXPECT_EQ(touches(cluster, 1, "touches_missed"), 1);
 }
 
-TEST(Touching, ATableThatIsReadOnlyIsOnlyRead) {
+TEST(Touching, ExtendsNothingInAReadOnlyTable) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(60))).ok());
     cluster.at(1).ask({port::AlterTable{"default", {{"read-only", "true"}}}});
@@ -158,12 +158,12 @@ TEST(Touching, ATableThatIsReadOnlyIsOnlyRead) {
     EXPECT_EQ(left_s(cluster, cluster.call(1, touching())), 57);
 }
 
-TEST(Touching, IsRefusedWhereValuesMerge) {
+TEST(Touching, IsRejectedInACrdtTable) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     EXPECT_NE(cluster.call(1, touching()).value().find("never expire"), std::string::npos);
 }
 
-TEST(Touching, APurgeTakesTheValueOnlyAfterItsLastExpiry) {
+TEST(Touching, AValueIsPurgedOnlyAfterItsExtendedExpiry) {
     ClusterOptions cast;
     cast.limits.convergence_target = seconds(3);
     cast.limits.tombstone_grace = seconds(5);

@@ -1,4 +1,4 @@
-// Quorum writes through a coordinator: stand-ins when all owners are down, and what follows the reply.
+// Quorum writes through a coordinator: fallback nodes when replicas are down, and what happens after the reply.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -6,10 +6,10 @@
 namespace ashlar::test {
 namespace {
 
-TEST(Writing, AtLevelAnyAHintIsEnoughWhenEveryOwnerIsDown) {
+TEST(Writing, AtLevelAnyAHintIsEnoughWhenEveryReplicaIsDown) {
     ClusterOptions cast;
     cast.nodes = 4;
-    cast.datacentres = 2;  // placed by datacentre_aware, which supports this level
+    cast.datacentres = 2;  // This selects datacentre_aware, which supports the level `any`.
     TestCluster cluster(cast);
     std::vector<std::uint32_t> owners, others;
     for (const port::ExplainedReplica& replica : cluster.explain(1, "key").replicas)
@@ -29,7 +29,7 @@ TEST(Writing, AtLevelAnyAHintIsEnoughWhenEveryOwnerIsDown) {
     ASSERT_TRUE(put.ok()) << put.value();
     EXPECT_EQ(put.item.achieved.owners, 0u);
     EXPECT_GE(put.item.achieved.hints, 1u);
-    // No node can be asked for the old value. The write succeeds all the same.
+    // No replica can be asked for the old value, but the write succeeds anyway.
     for (bool strictly : {true, false}) {
         port::Request overwrite = TestNode::put_request("replaced", strictly ? "first" : "second");
         overwrite.item.overwrite = true;
@@ -50,7 +50,7 @@ TEST(Writing, AtLevelAnyAHintIsEnoughWhenEveryOwnerIsDown) {
         EXPECT_EQ(owed(cluster, others[0], owner) + owed(cluster, others[1], owner), 0u) << owner;
 }
 
-TEST(Writing, AnAcknowledgementBehindTheReplySavesTheHint) {
+TEST(Writing, AReplicaGetsAHintOnlyIfItsAcknowledgementMissesTheDeadline) {
     for (bool in_time : {true, false}) {
         TestCluster cluster(3);
         cluster.silence(1, 3);
@@ -61,7 +61,7 @@ TEST(Writing, AnAcknowledgementBehindTheReplySavesTheHint) {
         if (in_time)
             cluster.let_go();
         else
-            cluster.hold_back("hint_ack");  // otherwise the hint would be delivered at once
+            cluster.hold_back("hint_ack");  // Otherwise the hint would be delivered at once.
         cluster.run(seconds(6));
         auto put = cluster.at(1).take(ticket);
         ASSERT_TRUE(put);
@@ -71,7 +71,7 @@ TEST(Writing, AnAcknowledgementBehindTheReplySavesTheHint) {
     }
 }
 
-TEST(Writing, WhatLooksFirstIsDoneWhereverABlindWriteIs) {
+TEST(Writing, OverwritesAndRemovesSucceedWheneverABlindWriteWould) {
     for (const char* resolver : {"dotted_version_vector", "crdt", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{5, 3, resolver});
         cluster.lose({2, 3});
@@ -91,7 +91,7 @@ TEST(Writing, WhatLooksFirstIsDoneWhereverABlindWriteIs) {
     }
 }
 
-TEST(Writing, WhatLooksFirstReadsAtItsOwnLevel) {
+TEST(Writing, AWriteThatReadsFirstReadsAtItsOwnLevel) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "old", all).ok());
     cluster.lose({2, 3});
@@ -112,27 +112,27 @@ TEST(Writing, WhatLooksFirstReadsAtItsOwnLevel) {
     EXPECT_FALSE(cluster.call(1, TestNode::order_of(port::Call::remove, "unknown")).ok()) << "nor to find nothing";
 }
 
-TEST(Writing, WhatLooksFirstMakesDoWithThoseThatAnswer) {
+TEST(Writing, ASloppyOverwriteContinuesIfTooFewReplicasAnswerItsRead) {
     TestCluster cluster(5);
     ASSERT_TRUE(cluster.put(1, "key", "old", all).ok());
     port::Request strict = overwriting("new");
     strict.strict = true;
     port::Request put_if = TestNode::order_of(port::Call::put_if, "key", "value");
-    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // not known to be down yet
+    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // They are not marked down yet.
     for (const port::Request& request : {strict, put_if}) {
         port::Ticket ticket = cluster.at(1).send(request);
         cluster.run(milliseconds(200));
         for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);
-        cluster.run(milliseconds(20));  // the stand-ins hold nothing
+        cluster.run(milliseconds(20));  // The fallback nodes hold nothing.
         auto answer = cluster.at(1).take(ticket);
         ASSERT_TRUE(answer);
         EXPECT_FALSE(answer->ok());
     }
     port::Ticket ticket = cluster.at(1).send(overwriting("new"));
     cluster.run(milliseconds(200));
-    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // during the read
+    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // During the read.
     cluster.run(milliseconds(20));
-    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // during the write
+    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // During the write.
     cluster.run(milliseconds(20));
     auto put = cluster.at(1).take(ticket);
     ASSERT_TRUE(put);
@@ -140,7 +140,7 @@ TEST(Writing, WhatLooksFirstMakesDoWithThoseThatAnswer) {
     EXPECT_EQ(held(cluster, 1, "key"), "new");
 }
 
-TEST(Writing, WhatLooksFirstDoesNotWaitOutTheSilent) {
+TEST(Writing, AnOverwriteDoesNotWaitForSilentReplicas) {
     TestCluster cluster(3);
     port::CreateTable wanted = new_table("eager");
     wanted.table.read = all;
@@ -161,7 +161,7 @@ TEST(Writing, WhatLooksFirstDoesNotWaitOutTheSilent) {
     EXPECT_EQ(cluster.at(1).detector.unanswered[NodeId{2}], 1u);
 }
 
-TEST(Writing, WhereStampsDecideARemovalTakesWhatItDidNotMeet) {
+TEST(Writing, UnderLastWriteWinsARemoveDeletesAValueThatItDidNotSee) {
     TestCluster cluster(ClusterOptions{3, 3, "last_write_wins"});
     cluster.isolate(3);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -186,9 +186,9 @@ TEST(Writing, TheReplyCountsHintsThatAreStillToBeWritten) {
     EXPECT_EQ(owed(cluster, 1, 3), 1u);
 }
 
-TEST(Writing, WhatIsAnsweredIsNotAskedAgainInAnotherEpoch) {
+TEST(Writing, AnAnsweredWriteIsNotRepeatedForAReplicaInAnotherEpoch) {
     TestCluster cluster(3);
-    // The first that answers is at another epoch, so all would be asked again in a moment. The second is enough.
+    // The first response reports another epoch, which schedules a retry. The second completes the quorum before that.
     cluster.change([](std::uint32_t from, wire::Message& message) {
         auto* response = std::get_if<wire::WriteResponse>(&message);
         if (response != nullptr && from == 1)
@@ -208,10 +208,10 @@ TEST(Writing, WhatIsAnsweredIsNotAskedAgainInAnotherEpoch) {
     EXPECT_EQ(cluster.put(3, "key", "second").ok(), true) << "it holds the key no longer";
 }
 
-TEST(Writing, WhoOwnsNothingOfAKeyDoesNotClaimToHoldWhatItNamed) {
+TEST(Writing, TwoBlindWritesThroughAFallbackNodeRemainSiblings) {
     TestCluster cluster(5);
     cluster.lose({1, 2, 3});
-    // Node 4 names both, and holds neither but as a hint: the second says nothing of the first.
+    // Node 4 creates both versions but holds them only as hints, so the second must not replace the first.
     ASSERT_TRUE(cluster.put(4, "key", "first").ok());
     ASSERT_TRUE(cluster.put(4, "key", "second").ok());
     for (std::uint32_t owner : {1u, 2u, 3u}) cluster.bring_back(owner);

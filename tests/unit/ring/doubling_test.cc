@@ -68,7 +68,7 @@ private:
     const Replicator& replicator_;
 };
 
-/// Parts of a million of one copy.
+/// Returns the data that all nodes receive, in millionths of one copy.
 std::uint64_t received(const port::RingReport& report) {
     std::uint64_t sum = 0;
     for (const port::PlannedNode& node : report.nodes) sum += node.receives;

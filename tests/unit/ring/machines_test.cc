@@ -1,4 +1,4 @@
-// Replicas stand on different machines with every replicator, also below real racks, and the nodes hold equal shares.
+// With every replicator and any racks, replicas are on different machines and the nodes hold equal shares.
 #include "ring/machines.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ namespace {
 const simple::Simple next_nodes;
 const datacentre_aware::DatacentreAware by_racks;
 
-/// Machine i has nodes[i] nodes, and stands in rack i % racks.
+/// Machine i has nodes[i] nodes, and is in rack i % racks.
 std::vector<Member> on_machines(const std::vector<std::uint32_t>& nodes, std::uint32_t racks = 1) {
     std::vector<Member> out;
     for (std::uint32_t machine = 0; machine < nodes.size(); ++machine) {
@@ -45,7 +45,7 @@ struct Placed {
     balance::PlacedTables with(const Replicator& replicator) const { return {ring, tables, replicator}; }
 };
 
-/// The fewest different values that the first `count` nodes of any key have.
+/// Returns the fewest distinct values of `field` among the first `count` nodes of any preference list.
 template <class Field>
 std::size_t fewest(const Ring& ring, const Replicator& replicator, Field field, std::size_t count = 3) {
     std::size_t out = count;
@@ -63,7 +63,7 @@ std::uint32_t busiest_milli(const Ring& ring, const Replicator& replicator) {
     return balance::busiest(ring, balance::held_shares(Placed{ring}.with(replicator), {}));
 }
 
-TEST(Machines, ReplicasAndTheFirstStandInAreOnDifferentOnesWhateverTheRacks) {
+TEST(Machines, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks) {
     for (const Replicator* replicator : std::vector<const Replicator*>{&next_nodes, &by_racks}) {
         for (const auto& [machines, racks] : {std::pair{3u, 1u}, {4u, 1u}, {7u, 1u}, {4u, 2u}, {6u, 2u}, {6u, 3u}}) {
             SCOPED_TRACE(testing::Message() << machines << " machines in " << racks << " racks");
@@ -72,7 +72,7 @@ TEST(Machines, ReplicasAndTheFirstStandInAreOnDifferentOnesWhateverTheRacks) {
             EXPECT_EQ(ring.members, members);
             EXPECT_EQ(fewest(ring, *replicator, &Member::machine), 3u);
             EXPECT_EQ(fewest(ring, *replicator, &Member::machine, 4), std::min(machines, 4u));
-            // `simple` knows no racks, and a few of its keys miss one also without machines (decision 28).
+            // `simple` ignores racks, so a few of its keys miss a rack even without machines (decision 28).
             if (replicator == &by_racks) {
                 EXPECT_EQ(fewest(ring, *replicator, &Member::rack), racks);
             }
@@ -85,7 +85,7 @@ TEST(Machines, ReplicasAndTheFirstStandInAreOnDifferentOnesWhateverTheRacks) {
     }
 }
 
-TEST(Machines, StayApartWhileOthersJoinOneByOne) {
+TEST(Machines, ReplicasStayApartWhileMachinesJoinOneByOne) {
     std::vector<std::uint32_t> nodes{4, 4, 4};
     Ring ring = planned(on_machines(nodes), next_nodes);
     while (nodes.size() < 8) {
@@ -103,7 +103,7 @@ TEST(Machines, StayApartWhileOthersJoinOneByOne) {
     }
 }
 
-TEST(Machines, AsManyAsReplicasHoldOneCopyEachWhateverTheirSize) {
+TEST(Machines, WithAsManyMachinesAsReplicasEachHoldsOneCopyWhateverItsSize) {
     const Placed placed{planned(on_machines({1, 2, 8}), next_nodes)};
     std::map<std::uint32_t, std::uint32_t> held;
     for (const auto& [node, share] : balance::held_shares(placed.with(next_nodes), {}))
@@ -111,7 +111,7 @@ TEST(Machines, AsManyAsReplicasHoldOneCopyEachWhateverTheirSize) {
     for (const auto& [machine, share] : held) EXPECT_NEAR(share, 1'000'000, 10);
 }
 
-TEST(Machines, ARingWithoutAnyIsPlannedAndWalkedAsByThePluginsAlone) {
+TEST(Machines, ARingWithoutMachinesIsPlacedExactlyAsThePluginsChoose) {
     const std::vector<Member> members = contract::equals(7);
     PlanRequest request;
     request.members = members;
@@ -126,7 +126,7 @@ TEST(Machines, ARingWithoutAnyIsPlannedAndWalkedAsByThePluginsAlone) {
     EXPECT_FALSE(balance::survival(Placed{ring}.with(next_nodes), "dc1").machines);
 }
 
-TEST(Machines, EachDataCentreKeepsItsNumberOfOwners) {
+TEST(Machines, EachDataCentreKeepsItsNumberOfReplicas) {
     std::vector<Member> members = on_machines({3, 3, 3, 3});
     for (Member& member : members)
         if (member.machine == port::machine_number("m0")) member.datacentre = "west";
@@ -141,7 +141,7 @@ TEST(Machines, EachDataCentreKeepsItsNumberOfOwners) {
     }
 }
 
-TEST(Machines, APlanThatLeavesFewerThanReplicasIsRefusedUnlessAllowed) {
+TEST(Machines, APlanThatLeavesFewerMachinesThanReplicasIsRefusedUnlessAllowed) {
     const Placed three{planned(on_machines({2, 2, 2}), next_nodes)};
     const Placed two{planned(on_machines({2, 2}), next_nodes, &three.ring)};
     const auto refused = balance::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {});
@@ -160,12 +160,12 @@ TEST(Machines, OneNameInTwoRacksIsRefused) {
     EXPECT_FALSE(balance::check_machine_places(members, {"m0", "m1"}));
 }
 
-TEST(Machines, TheirNumbersNeverChange) {
+TEST(Machines, TheNumberOfAMachineNameNeverChanges) {
     EXPECT_EQ(port::machine_number(""), 0u);
     EXPECT_EQ(port::machine_number("shop-1"), 1242573263u);
 }
 
-TEST(Machines, TheAgreedStateHasThemInFormat800AndGoesBackWithoutThem) {
+TEST(Machines, TheMetadataNeedsFormat800OnlyWhileItHasMachines) {
     ledger::Agreed state;
     state.ring = planned(contract::equals(3), next_nodes);
     EXPECT_EQ(ledger::format_of(state), 1u);

@@ -1,4 +1,4 @@
-// What partitions cost a node: counts that fade, survive another ring, and lead to a hot key.
+// The request counts of partitions: how they decay, carry over to a new ring, and reveal a hot key.
 #include "ring/partition_loads.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ EntryKey key_of(Token token, View key = "key") {
     return {token, TableId{1}, key};
 }
 
-TEST(PartitionLoads, CountByPartitionHoweverTheRingIsCut) {
+TEST(PartitionLoads, CountByPartitionWithEqualAndUnequalPartitions) {
     constexpr Token quarter = Token{1} << 62;
     for (const auto& cuts :
          {std::vector<Token>{0, quarter, 2 * quarter, 3 * quarter}, {0, quarter, 2 * quarter, 7 * (quarter / 2)}}) {
@@ -33,7 +33,7 @@ TEST(PartitionLoads, CountByPartitionHoweverTheRingIsCut) {
     }
 }
 
-TEST(PartitionLoads, ARateIsTheSameWheneverItIsAsked) {
+TEST(PartitionLoads, TheRateIsCorrectAtAnyTimeDespiteTheHalving) {
     PartitionLoads loads;
     for (std::int64_t second = 1; second < 400; ++second) {
         const Instant now{seconds(second).us};
@@ -45,7 +45,7 @@ TEST(PartitionLoads, ARateIsTheSameWheneverItIsAsked) {
     }
 }
 
-TEST(PartitionLoads, ACutPartitionSharesItsCounts) {
+TEST(PartitionLoads, ASplitPartitionDividesItsCounts) {
     PartitionLoads loads;
     loads.follow(std::make_shared<const Ring>(cut_at({0, 100})));
     for (int i = 0; i < 8; ++i) loads.read(key_of(5));
@@ -57,7 +57,7 @@ TEST(PartitionLoads, ACutPartitionSharesItsCounts) {
     EXPECT_EQ(loads.loads()[0].reads, 8u) << "one that cannot be shared is lost";
 }
 
-/// One of `others` + 1 requests is not for the hot key.
+/// Returns the hot key that is found if `others` in ten of a partition's requests are for other keys.
 wire::HotKey found_among(int others, int each_second) {
     PartitionLoads loads;
     loads.follow(std::make_shared<const Ring>(cut_at({0, 1000, 2000, 3000, 4000})));
@@ -71,7 +71,7 @@ wire::HotKey found_among(int others, int each_second) {
     return loads.hot_key();
 }
 
-TEST(PartitionLoads, NameTheKeyThatMostRequestsAreFor) {
+TEST(PartitionLoads, FindTheKeyThatGetsMostRequests) {
     for (const int each_second : {50, 500, 5000}) {
         const wire::HotKey hot = found_among(2, each_second);
         EXPECT_EQ(hot.table.value, 1u);

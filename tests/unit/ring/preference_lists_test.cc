@@ -65,7 +65,7 @@ private:
             if (!datacentres.contains(member->datacentre)) names.push_back(member->datacentre);
             datacentres[member->datacentre].push_back(member);
         }
-        // Owners, then fallback nodes, then the nodes of data centres without replicas; each of these in turns.
+        // The order is replicas, fallback nodes, and the nodes of data centres without replicas, each interleaved.
         std::multimap<std::pair<int, std::size_t>, NodeId> order;
         for (const std::string& name : names) {
             std::size_t wanted = replication.per_datacentre.empty() ? replication.replicas : 0;
@@ -83,7 +83,7 @@ private:
     bool by_datacentre_;
 };
 
-/// What the kernel of release 0.9 makes of a complete list.
+/// Returns the preference list that the kernel of release 0.9 derives from a complete list.
 Walk released_list(const Replicator& replicator, const Ring& ring, Token token, const Replication& replication) {
     Walk walk;
     replicator.walk(ring, token, replication, walk);

@@ -1,4 +1,4 @@
-// What requests make of one key: conditions, tokens, expiry, and how long a request id is known.
+// How requests change a key of a serial table: conditions, fencing tokens, expiry, and remembered request IDs.
 #include "request/serial/key_changes.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ using Kind = wire::SerialRequest::Kind;
 using Expects = wire::SerialRequest::Expects;
 using Outcome = wire::SerialResponse::Outcome;
 
-/// One key under one leader after another, each request in a round of its own.
+/// One key under a series of leaders, with each request in a round of its own.
 class OneKey : public testing::Test {
 protected:
     RequestId id_made(WallTime when) {
@@ -81,7 +81,7 @@ private:
     unsigned ids_ = 0;
 };
 
-TEST_F(OneKey, OfTwoThatExpectTheSameOneIsStored) {
+TEST_F(OneKey, OfTwoWritesWithTheSameConditionOnlyOneIsApplied) {
     const auto first = apply(put("ann", Expects::nothing));
     EXPECT_EQ(first.outcome, Outcome::done);
     EXPECT_EQ(apply(put("bob", Expects::nothing)).outcome, Outcome::refused);
@@ -95,13 +95,13 @@ TEST_F(OneKey, OfTwoThatExpectTheSameOneIsStored) {
     EXPECT_EQ(rounds_, 2u) << "what changes nothing is not written";
 }
 
-TEST_F(OneKey, TokensRiseWhateverTheClockShows) {
+TEST_F(OneKey, FencingTokensRiseWhateverTheClockShows) {
     const WallTime first = apply(put("a")).time;
     now_.us -= 50'000'000;
     apply(remove());
     const WallTime second = apply(put("b")).time;
     EXPECT_GT(second, first);
-    // All of the key is purged.
+    // The key's entry is purged completely.
     entry_.clear();
     purged_ = second + seconds(1);
     auto third = put("c");
@@ -121,7 +121,7 @@ TEST_F(OneKey, AValueThatHasExpiredDoesNotComeBackUnderASlowerClock) {
     EXPECT_EQ(value(), "(none)");
 }
 
-TEST_F(OneKey, ARepeatIsAnsweredAsTheFirstTryWasAlsoAfterOtherChanges) {
+TEST_F(OneKey, ARetryGetsTheResponseOfTheFirstAttemptEvenAfterOtherWrites) {
     const auto mine = put("mine", Expects::nothing);
     const auto first = apply(mine);
     others_write(KeyChanges::records_max - 1, milliseconds(1));
@@ -137,7 +137,7 @@ TEST_F(OneKey, ARepeatIsAnsweredAsTheFirstTryWasAlsoAfterOtherChanges) {
     EXPECT_EQ(apply(another).fault.code, static_cast<std::uint8_t>(Code::invalid_request));
 }
 
-TEST_F(OneKey, ARepeatThatIsForgottenIsNotMadeAgain) {
+TEST_F(OneKey, ARetryWhoseRecordWasDroppedIsNotAppliedAgain) {
     for (const auto& [times, each] :
          {std::pair{KeyChanges::records_max, milliseconds(1)}, {KeyChanges::records_least, seconds(2)}}) {
         const auto mine = put("mine");
@@ -151,7 +151,7 @@ TEST_F(OneKey, ARepeatThatIsForgottenIsNotMadeAgain) {
     EXPECT_EQ(kit::open_serial(entry_)->record_count(), KeyChanges::records_least + 1) << "and one span of older ids";
 }
 
-TEST_F(OneKey, AFirstTryThatComesAfterItsRefusalIsNeverMade) {
+TEST_F(OneKey, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverApplied) {
     apply(put("taken"));
     const auto refused = put("late", Expects::nothing), settled = put("late"), purged = put("late");
     EXPECT_EQ(apply(repeated(refused)).outcome, Outcome::refused);
@@ -167,7 +167,7 @@ TEST_F(OneKey, AFirstTryThatComesAfterItsRefusalIsNeverMade) {
     EXPECT_EQ(value(), "(none)");
 }
 
-TEST_F(OneKey, ARepeatedRemoveOfNothingDoesNotRemoveWhatComesLater) {
+TEST_F(OneKey, ARetriedRemoveOfAnAbsentKeyDoesNotDeleteALaterValue) {
     const auto mine = remove();
     EXPECT_FALSE(apply(repeated(mine)).found);
     apply(put("later"));
@@ -175,13 +175,13 @@ TEST_F(OneKey, ARepeatedRemoveOfNothingDoesNotRemoveWhatComesLater) {
     EXPECT_EQ(value(), "later");
 }
 
-TEST_F(OneKey, WhoHasWaitedBehindManyOthersIsServed) {
+TEST_F(OneKey, ARequestThatQueuedBehindManyOthersIsApplied) {
     const auto mine = put("mine");
     others_write(3 * KeyChanges::records_max, milliseconds(1));
     EXPECT_EQ(apply(mine).outcome, Outcome::done);
 }
 
-TEST_F(OneKey, AFirstTryIsKeptOutWeeksAfterItWasSettled) {
+TEST_F(OneKey, AFirstAttemptIsRejectedEvenWeeksAfterItWasSettled) {
     auto late = put("late");
     mark_as_timed(late.request);
     EXPECT_EQ(apply(settling(late)).outcome, Outcome::refused);
@@ -192,7 +192,7 @@ TEST_F(OneKey, AFirstTryIsKeptOutWeeksAfterItWasSettled) {
     EXPECT_EQ(value(), "other");
 }
 
-TEST_F(OneKey, IdsWithoutATimeAreKnownAndKeepNobodyOut) {
+TEST_F(OneKey, IdsWithoutATimestampAreRecognisedAndBlockNoOtherRequest) {
     auto drawn = put("old library");
     drawn.request.bytes.fill(0xee);
     const WallTime first = apply(drawn).time;
@@ -203,7 +203,7 @@ TEST_F(OneKey, IdsWithoutATimeAreKnownAndKeepNobodyOut) {
     EXPECT_EQ(apply(repeated(put("new"))).outcome, Outcome::done);
 }
 
-TEST_F(OneKey, AValueThatIsStoredAgainFillsOnlyAGapAndKeepsItsToken) {
+TEST_F(OneKey, ARestoredValueFillsOnlyAGapAndKeepsItsFencingToken) {
     auto restored = put("old", Expects::gap);
     restored.written = now_ + seconds(30);
     EXPECT_EQ(apply(restored).time, restored.written);
@@ -249,7 +249,7 @@ TEST_F(OneKey, AClientWithAFastClockLosesOnlyItsOwnRetries) {
     }
 }
 
-TEST_F(OneKey, AFastClientThatKeepsWritingRarelyCostsOthersAnAnswer) {
+TEST_F(OneKey, AClientWithAFastClockRarelyMakesTheOutcomesOfOthersUnknown) {
     int unknown = 0;
     for (int i = 0; i < 1'000; ++i) {
         now_ = now_ + milliseconds(100);

@@ -1,4 +1,4 @@
-// The resolver `serial`: the laws of joining and settling, for entries that leaders make.
+// The resolver `serial`: the laws of join() and settle() for the entries that leaders create.
 #include <gtest/gtest.h>
 
 #include "kit/serial_entry.h"
@@ -35,7 +35,7 @@ TEST(SerialResolver, AnExpiredValueKeepsItsBytesUntilItIsPurged) {
     EXPECT_EQ(reading.values, 0u);
 }
 
-TEST(SerialResolver, TakesNoOtherBytesThanItWouldWrite) {
+TEST(SerialResolver, AcceptsOnlyCanonicalEntries) {
     Bytes records;
     kit::append_serial_record(records,
                               {RequestId{{1}}, WallTime{100}, 3, kit::SerialRecord::Outcome::made, true, true});

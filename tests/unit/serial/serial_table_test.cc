@@ -1,5 +1,5 @@
-// Serial tables on nodes whose messages a test holds back: the orders of events that a seed hardly ever draws.
-// Nodes 1 to 3 own everything, and 1 leads.
+// Serial tables on nodes whose messages the tests hold back, to force orders of events that the simulator rarely draws.
+// Nodes 1 to 3 are the replicas of all keys, and node 1 leads.
 #include <gtest/gtest.h>
 
 #include "kit/serial_entry.h"
@@ -26,18 +26,18 @@ Bytes seat_at(TestCluster& cluster, std::uint32_t node) {
     return Bytes(cluster.at(node).engine->get(seat_key())->entry());
 }
 
-/// As anti-entropy does.
+/// Copies an entry to a node without a ballot, as anti-entropy does.
 void copy_seat(TestCluster& cluster, View entry, std::uint32_t to) {
     const Write write{seat_key(), entry};
     ASSERT_TRUE(cluster.at(to).engine->apply(std::span(&write, 1)));
 }
 
-/// What a leader has written at its own node only.
+/// Returns an entry that a leader has written only to its own node.
 Bytes unfinished(View value, std::uint64_t term, std::uint64_t round) {
     return kit::write_serial({{Epoch{term}, round, NodeId{9}}, 1, true, value, WallTime{1'000}, {}, 7, {}, {}, {}});
 }
 
-TEST(SerialTable, OfClientsAtAllNodesOneGetsTheSeatInTwoRounds) {
+TEST(SerialTable, ExactlyOneOfFiveConcurrentCreatesSucceedsInTwoRounds) {
     TestCluster cluster(serial_cast(5));
     EXPECT_EQ(cluster.get(1, "seat").value(), "(none)");
     const std::string names[] = {"a", "b", "c", "d", "e"};
@@ -52,7 +52,7 @@ TEST(SerialTable, OfClientsAtAllNodesOneGetsTheSeatInTwoRounds) {
     EXPECT_EQ(cluster.said("serial_write"), 2u);
 }
 
-TEST(SerialTable, AKnownKeyIsReadWithOneOwnerAndWrittenWithoutARead) {
+TEST(SerialTable, AKnownKeyIsReadWithOneOtherReplicaAndWrittenWithoutARead) {
     TestCluster cluster(serial_cast());
     const Answer first = cluster.put(1, "seat", "ann");
     const auto reads = cluster.said("serial_read");
@@ -67,7 +67,7 @@ TEST(SerialTable, AKnownKeyIsReadWithOneOwnerAndWrittenWithoutARead) {
     EXPECT_FALSE(stale.failure->may_have_landed);
 }
 
-TEST(SerialTable, ALeaderThatWasCutOffShowsNothingOld) {
+TEST(SerialTable, APartitionedLeaderReturnsNoStaleValue) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
     cluster.silence(1, 2);
@@ -85,7 +85,7 @@ TEST(SerialTable, ALeaderThatWasCutOffShowsNothingOld) {
 TEST(SerialTable, APromiseOutlivesARestart) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
-    // 2 leads with the promise of 3, and 1 does not hear of that.
+    // Node 2 leads with the promise of node 3, and node 1 does not learn of that.
     cluster.cut(1, 2);
     ASSERT_TRUE(cluster.get(2, "seat").ok());
     cluster.at(3).restart();
@@ -100,7 +100,7 @@ TEST(SerialTable, APromiseOutlivesARestart) {
     EXPECT_EQ(cluster.get(2, "seat").value(), "cat");
 }
 
-TEST(SerialTable, WhatAllOwnersHoldIsShownWithoutAWrite) {
+TEST(SerialTable, AnEntryThatAllReplicasHoldIsReturnedWithoutAWrite) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
     cluster.at(1).restart();
@@ -114,7 +114,7 @@ TEST(SerialTable, WhatAllOwnersHoldIsShownWithoutAWrite) {
     EXPECT_EQ(cluster.said("serial_write"), writes);
 }
 
-TEST(SerialTable, WhatAMajorityHoldsAsCopiesIsStoredBeforeItIsShown) {
+TEST(SerialTable, AnEntryThatAMajorityHoldsOnlyAsCopiesIsRewrittenBeforeItIsReturned) {
     TestCluster cluster(serial_cast());
     cluster.hold_back_comparisons();
     for (std::uint32_t node : {1u, 2u}) copy_seat(cluster, unfinished("ann", 0, 1), node);
@@ -126,19 +126,19 @@ TEST(SerialTable, WhatAMajorityHoldsAsCopiesIsStoredBeforeItIsShown) {
     EXPECT_EQ(cluster.get(3, "seat").value(), "ann");
 }
 
-TEST(SerialTable, WhatWasWrittenUnderOtherOwnersIsStoredBeforeItIsShown) {
+TEST(SerialTable, AnEntryFromEarlierReplicasIsRewrittenBeforeItIsReturned) {
     TestCluster cluster(serial_cast());
     for (std::uint32_t node : {1u, 2u, 3u}) copy_seat(cluster, unfinished("ann", 1, 1), node);
     const std::uint32_t fresh = cluster.come_home_empty(3);
     cluster.run(seconds(30));
     ASSERT_EQ(seat_at(cluster, fresh), seat_at(cluster, 1));
     EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
-    // A former owner comes back with what a later leader of that time had begun.
+    // A former replica returns with an unfinished write from a later leader of that term.
     for (std::uint32_t node : {1u, 2u, fresh}) copy_seat(cluster, unfinished("bob", 1, 2), node);
     EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
 }
 
-TEST(SerialTable, WithoutAMajorityItSaysSoAndWritesNothing) {
+TEST(SerialTable, WithoutAMajorityAWriteFailsAndStoresNothing) {
     TestCluster cluster(serial_cast(5));
     cluster.lose({2, 3});
     const Answer put = cluster.put(4, "seat", "ann");
@@ -150,7 +150,7 @@ TEST(SerialTable, WithoutAMajorityItSaysSoAndWritesNothing) {
     EXPECT_EQ(cluster.at(4).node->refused().tables, std::vector<std::string>{"default"});
 }
 
-TEST(SerialTable, TooManyForOneKeyAreRefused) {
+TEST(SerialTable, RequestsBeyondTheQueueLimitOfAKeyAreRejected) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
     port::Ticket last;
@@ -161,7 +161,7 @@ TEST(SerialTable, TooManyForOneKeyAreRefused) {
     EXPECT_TRUE(cluster.at(1).take(last).value().ok());
 }
 
-TEST(SerialTable, TombstonesAndExpiredValuesGoOnlyAsFarAsAllHaveAgreed) {
+TEST(SerialTable, TombstonesAndExpiredValuesArePurgedOnlyUpToTheAgreedTime) {
     for (const std::uint32_t nodes : {1u, 3u}) {
         for (const bool expires : {false, true}) {
             ClusterOptions cast = serial_cast(nodes);
@@ -190,7 +190,7 @@ TEST(SerialTable, TombstonesAndExpiredValuesGoOnlyAsFarAsAllHaveAgreed) {
     }
 }
 
-TEST(SerialTable, AFirstReadWaitsForAnOwnerThatIsNotReadyYet) {
+TEST(SerialTable, AFirstReadWaitsForAReplicaThatIsNotReadyYet) {
     for (const int refusals : {3, 1'000'000}) {
         TestCluster cluster(serial_cast());
         cluster.hold_back_comparisons();
@@ -216,7 +216,7 @@ port::Request locking(View holder) {
     return out;
 }
 
-TEST(SerialTable, AClockThatIsFastForAMomentMovesNoPurge) {
+TEST(SerialTable, AClockThatIsBrieflyFastDoesNotAdvanceThePurgeTime) {
     TestCluster cluster(serial_cast(1));
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
     shift_clocks(cluster, 1, seconds(7'200));
@@ -277,7 +277,7 @@ TEST(SerialTable, ARestoreKeepsATokenThatIsAheadOfTheClock) {
     EXPECT_EQ(cluster.call(2, restored).failure.value().error.code, Code::invalid_request) << "nanoseconds";
 }
 
-TEST(SerialTable, ItsLevelIsAMajorityAndItsWritesAreSynced) {
+TEST(SerialTable, RejectsOtherConsistencyLevelsAndUnsyncedWrites) {
     TestCluster cluster(serial_cast());
     EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of the replicas"), std::string::npos);
     port::Request unsynced = TestNode::put_request("seat", "ann");

@@ -1,4 +1,4 @@
-// The hybrid clock of tables where the latest stamp wins, alone and in a cluster whose clocks differ.
+// The hybrid clock of last-write-wins tables, alone and in a cluster whose clocks differ.
 #include <gtest/gtest.h>
 
 #include <limits>
@@ -11,7 +11,7 @@ namespace {
 
 constexpr WallTime noon{1'000'000'000'000};
 
-TEST(HybridClock, AWriteBehindARestartWinsThoughTheClockWasSetBack) {
+TEST(HybridClock, AWriteAfterARestartWinsEvenIfTheClockWasSetBack) {
     TestCluster cluster(ClusterOptions{1, 1, "last_write_wins"});
     TestNode& stage = cluster.at(1);
     ASSERT_TRUE(stage.put("k", "before").ok());
@@ -40,14 +40,14 @@ protected:
     tables::HybridClock stamps{seconds(60), stage.host->log()};
 };
 
-TEST_F(StampClock, FollowsTheWallAndNeverRunsBack) {
+TEST_F(StampClock, FollowsTheWallClockAndNeverGoesBack) {
     EXPECT_EQ(stamps.next(noon, {}), noon);
     EXPECT_EQ(stamps.next(noon, {}), noon + microseconds(1));
     EXPECT_EQ(stamps.next(noon + seconds(-5), {}), noon + microseconds(2)) << "the clock was set back";
     EXPECT_EQ(stamps.next(noon + seconds(1), {}), noon + seconds(1));
 }
 
-TEST_F(StampClock, ComesBehindWhatWasReadOrJoined) {
+TEST_F(StampClock, AdvancesPastTimestampsThatWereReadOrJoined) {
     stamps.observe(reading(noon + seconds(60)), noon);
     EXPECT_EQ(stamps.next(noon, {}), noon + seconds(60) + microseconds(1));
 }
@@ -60,7 +60,7 @@ TEST_F(StampClock, FollowsAContextUpToTheBoundAndRefusesOnlyImpossibleStamps) {
     EXPECT_TRUE(stamps.admit(WallTime{std::numeric_limits<std::int64_t>::min()}, noon));
 }
 
-TEST_F(StampClock, IsNotDrawnBeyondTheBoundByWhatReplicasHoldButBeatsItWhereItBuildsOnIt) {
+TEST_F(StampClock, ATimestampBeyondTheBoundAffectsOnlyWritesThatBuildOnIt) {
     const WallTime far = noon + seconds(3600);
     stamps.observe(reading(far), noon);
     EXPECT_EQ(stamps.next(noon, far), far + microseconds(1));
@@ -69,7 +69,7 @@ TEST_F(StampClock, IsNotDrawnBeyondTheBoundByWhatReplicasHoldButBeatsItWhereItBu
     EXPECT_EQ(stamps.next(noon, last), last) << "there is none behind it";
 }
 
-TEST_F(StampClock, TellsOfAClockThatIsWrongUntilItIsCaughtUpWith) {
+TEST_F(StampClock, ReportsAFastClockUntilItsTimestampIsWithinTheBound) {
     pump(noon);
     EXPECT_EQ(stamps.problem(), "");
     stamps.observe(reading(noon + seconds(90)), noon);
@@ -105,14 +105,14 @@ TEST(StampsInACluster, AContextAloneCarriesTheStampToANodeThatHeldNothing) {
     cluster.cut(1, 2, false);
     cluster.cut(2, 3, false);
     EXPECT_EQ(cluster.get(3, "key", Consistency{Level::all, 0}).value(), "new");
-    // Forwarded by a node that is no replica.
+    // This write is forwarded by a node that is no replica.
     seen = cluster.get(1, "key").item.context;
     cluster.at(4).now.wall = cluster.at(4).now.wall + seconds(-40);
     ASSERT_TRUE(put_with(cluster, 4, "key", "newest", seen).ok());
     EXPECT_EQ(cluster.get(1, "key").value(), "newest");
 }
 
-TEST(StampsInACluster, AWrongClockIsToldOfWhereNothingIsStamped) {
+TEST(StampsInACluster, AWrongClockIsReportedEvenWithoutALastWriteWinsTable) {
     TestCluster cluster(3);
     cluster.at(1).now.wall = cluster.at(1).now.wall + seconds(600);
     cluster.run(seconds(12));

@@ -27,7 +27,7 @@ protected:
         gaps_.filled(turn_, {{TableId{table}, {tokens}}}, times_marked);
         settle();
     }
-    /// This node owns these tokens of both tables.
+    /// Makes this node a replica of these tokens in both tables.
     void own(const base::TokenRanges& tokens) {
         const auto held = std::make_shared<const base::TokenRanges>(tokens);
         gaps_.keep_to(turn_, {{tables_[0], held}, {tables_[1], held}});
@@ -43,7 +43,7 @@ protected:
     std::vector<TableId> tables_{TableId{1}, TableId{2}};
 };
 
-TEST_F(GapsTest, WhatIsForgottenIsOpenInAllTables) {
+TEST_F(GapsTest, AForgottenRangeIsMissingInAllTables) {
     EXPECT_TRUE(gaps_.complete(TableId{1}, TokenRange{}));
     EXPECT_EQ(gaps_.missing_milli(), 0u);
     ASSERT_TRUE(forget(TokenRange{100, 199}));
@@ -59,7 +59,7 @@ TEST_F(GapsTest, WhatIsForgottenIsOpenInAllTables) {
     EXPECT_EQ((*ledger::Ledger::open(stage_.disk))->state().gaps, (base::TokenRanges{TokenRange{100, 199}}));
 }
 
-TEST_F(GapsTest, ATableIsCompleteWhereARoundFilledItTheGapClosesWhenAllAre) {
+TEST_F(GapsTest, ARangeIsFilledPerTableAndUnmarkedOnceAllTablesHaveIt) {
     ASSERT_TRUE(forget(TokenRange{100, 199}));
     filled(1, TokenRange{0, 149}, 1);
     EXPECT_TRUE(gaps_.complete(TableId{1}, TokenRange{0, 149}));
@@ -75,7 +75,7 @@ TEST_F(GapsTest, ATableIsCompleteWhereARoundFilledItTheGapClosesWhenAllAre) {
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(GapsTest, WhatIsLeftIsToldTableByTable) {
+TEST_F(GapsTest, TheMissingShareIsAveragedOverTheTables) {
     ASSERT_TRUE(forget(TokenRange{}));
     EXPECT_EQ(gaps_.missing_milli(), 1000u);
     const Token middle = Token{1} << 63;
@@ -91,7 +91,7 @@ TEST_F(GapsTest, WhatIsLeftIsToldTableByTable) {
     EXPECT_EQ(gaps_.missing_milli(), 0u);
 }
 
-TEST_F(GapsTest, ARoundThatDidNotKnowOfTheNewestOpeningFillsNothing) {
+TEST_F(GapsTest, ARoundThatBeganBeforeTheLatestMarkFillsNothing) {
     ASSERT_TRUE(forget(TokenRange{100, 199}));
     filled(1, TokenRange{}, 1);
     ASSERT_TRUE(forget(TokenRange{150, 160}));
@@ -109,8 +109,8 @@ TEST_F(GapsTest, ARoundThatDidNotKnowOfTheNewestOpeningFillsNothing) {
     EXPECT_FALSE(gaps_.complete(TableId{2}, Token{100}));
 }
 
-/// The data is here, so no comparison would bring it again.
-TEST_F(GapsTest, WhatWasFilledIsClosedAlsoWhenTheLedgerFailsOnce) {
+/// The data has already arrived, so no later anti-entropy round would report the range as filled.
+TEST_F(GapsTest, AFilledRangeIsUnmarkedEvenIfTheLedgerFailsOnce) {
     ASSERT_TRUE(forget(TokenRange{100, 199}));
     filled(1, TokenRange{}, 1);
     stage_.disk.fail_call(stage_.disk.calls() + 1);
@@ -121,13 +121,13 @@ TEST_F(GapsTest, WhatWasFilledIsClosedAlsoWhenTheLedgerFailsOnce) {
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(GapsTest, WhatThisNodeDoesNotOwnIsNoGap) {
+TEST_F(GapsTest, RangesThatThisNodeDoesNotOwnAreUnmarked) {
     ASSERT_TRUE(forget(TokenRange{}));
     own({TokenRange{0, 9}, TokenRange{20, 29}});
     EXPECT_EQ(open(), (base::TokenRanges{TokenRange{0, 9}, TokenRange{20, 29}}));
 }
 
-/// One table has more replicas from now on: this node lacks the data of that alone.
+/// One table has gained replicas, so this node lacks the data of only that table.
 TEST_F(GapsTest, AGapOfOneTableLeavesTheOthersAlone) {
     changes_.ask(
         turn_,
@@ -149,7 +149,7 @@ TEST_F(GapsTest, AGapOfOneTableLeavesTheOthersAlone) {
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(GapsTest, WhoForgotWhatItNamedGoesOnAsAnotherActor) {
+TEST_F(GapsTest, ANodeThatForgetsARangeBecomesANewActor) {
     request::DotCounters dots(changes_);
     const Actor before = dots.actor(false);
     ASSERT_TRUE(forget(TokenRange{1, 1}));
@@ -157,8 +157,8 @@ TEST_F(GapsTest, WhoForgotWhatItNamedGoesOnAsAnotherActor) {
     EXPECT_EQ(before.node, dots.actor(true).node);
 }
 
-/// What it named with an epoch that others have seen the end of would be lost.
-TEST_F(GapsTest, AnOlderCopyNamesVersionsWithTheLatestEpochThatItHasHeardOf) {
+/// Versions under an epoch that other nodes' contexts already cover would be lost.
+TEST_F(GapsTest, AnOutdatedCopyUsesTheLatestReportedEpochForItsActor) {
     const auto learn = [this](Epoch epoch, Epoch named_from) {
         changes_.ask(
             turn_,
@@ -185,7 +185,7 @@ std::uint64_t owed(TestCluster& cluster, std::uint32_t by) {
     return sum;
 }
 
-TEST(NodeReplacement, AnEmptyMemberTakesWritesAndIsNotCountedWhereItMayMissThem) {
+TEST(NodeReplacement, AnEmptyMemberTakesWritesButDoesNotCountForReads) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "old", "value", all).ok());
@@ -205,7 +205,7 @@ TEST(NodeReplacement, AnEmptyMemberTakesWritesAndIsNotCountedWhereItMayMissThem)
     Answer page = cluster.call(back, scan);
     ASSERT_TRUE(page.ok()) << page.value();
     EXPECT_EQ(page.items.size(), 2u);
-    // With one of the two complete owners gone, the other one and the empty one cannot prove that a key does not exist.
+    // With one of the two complete replicas down, the other one and the empty one cannot prove that a key is absent.
     cluster.lose({1});
     EXPECT_FALSE(cluster.get(back, "none").ok());
     EXPECT_FALSE(cluster.get(2, "none").ok());
@@ -224,7 +224,7 @@ TEST(NodeReplacement, AGapOutlivesARestart) {
     EXPECT_EQ(cluster.get(back, "old").value(), "value");
 }
 
-/// An owner with missing ranges may hold a version that is older than one it has acknowledged.
+/// A replica with missing ranges may hold a version that is older than one it has acknowledged.
 TEST(NodeReplacement, AnOldVersionOfAnEmptyMemberDoesNotCountEither) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
@@ -232,7 +232,7 @@ TEST(NodeReplacement, AnOldVersionOfAnEmptyMemberDoesNotCountEither) {
     cluster.isolate(2);
     Answer seen = cluster.get(1, "key");
     const port::Request second = TestNode::order_of(port::Call::put, "key", "second", seen.item.context);
-    ASSERT_TRUE(cluster.call(1, second).ok());  // written by 1 and 3
+    ASSERT_TRUE(cluster.call(1, second).ok());  // Nodes 1 and 3 store it.
     cluster.silence(1, 2);
     cluster.cut(2, 3, false);
     cluster.cut(1, 2, false);
@@ -249,13 +249,13 @@ TEST(NodeReplacement, AnOldVersionOfAnEmptyMemberDoesNotCountEither) {
     EXPECT_FALSE(cluster.get(back, "key").ok());
 }
 
-TEST(NodeReplacement, RoundsFillItAndThenItCountsAgain) {
+TEST(NodeReplacement, AnEmptyMemberCountsAgainOnceAntiEntropyHasFilledIt) {
     TestCluster cluster(3);
     for (int i = 0; i < 300; ++i) ASSERT_TRUE(cluster.put(1 + i % 3, "key " + std::to_string(i), "value").ok());
     const std::uint32_t back = cluster.come_home_empty(3);
     cluster.run(seconds(60));
     EXPECT_TRUE(cluster.at(back).ledger->state().gaps.empty());
-    // Whichever of the others is lost, two owners have everything.
+    // Whichever of the other nodes is lost, two replicas have all the data.
     for (std::uint32_t lost : {1u, 2u}) {
         cluster.lose({lost});
         for (int i = 0; i < 300; i += 7)
@@ -264,7 +264,7 @@ TEST(NodeReplacement, RoundsFillItAndThenItCountsAgain) {
     }
 }
 
-TEST(NodeReplacement, AGapClosesOnlyWithTheWordOfAllOwners) {
+TEST(NodeReplacement, AGapClosesOnlyAfterARoundWithAllReplicas) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
     cluster.hold_back_comparisons();
@@ -279,7 +279,7 @@ TEST(NodeReplacement, AGapClosesOnlyWithTheWordOfAllOwners) {
     EXPECT_TRUE(cluster.at(back).ledger->state().gaps.empty());
 }
 
-TEST(NodeReplacement, WhatWasOwedToTheOldIdGoesToTheNewOne) {
+TEST(NodeReplacement, HintsForTheOldIdGoToTheNewOne) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     cluster.lose({3});
@@ -292,7 +292,7 @@ TEST(NodeReplacement, WhatWasOwedToTheOldIdGoesToTheNewOne) {
     EXPECT_EQ(cluster.at(back).engine->get(key)->state, Found::State::present);
 }
 
-TEST(NodeReplacement, WhoComesBackAfterItsPlaceWasTakenOwnsNothingAndSaysSo) {
+TEST(NodeReplacement, AReplacedNodeThatReturnsOwnsNothingAndReportsThat) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     cluster.hold_back("push_hint");
@@ -315,7 +315,7 @@ TEST(NodeReplacement, WhoComesBackAfterItsPlaceWasTakenOwnsNothingAndSaysSo) {
     EXPECT_EQ(cluster.at(1).node->ring().epoch.value, 2u) << "nothing goes back and forth";
 }
 
-TEST(Healing, ABadBlockIsGivenUpOnceItsGapIsDurableAndIsFetchedFromTheOthers) {
+TEST(Healing, ABadBlockIsDiscardedOnceItsGapIsDurableAndThenRebuilt) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
     cluster.hold_back_comparisons();
@@ -339,7 +339,7 @@ TEST(Healing, ABadBlockIsGivenUpOnceItsGapIsDurableAndIsFetchedFromTheOthers) {
     EXPECT_TRUE(ill.engine->get(EntryKey{token, TableId{1}, "key"})->state == Found::State::present);
 }
 
-TEST(Healing, OfABlockThatHeldWhatOthersOwnNoGapIsLeft) {
+TEST(Healing, ABadBlockLeavesNoGapInRangesThatOthersOwn) {
     TestCluster cluster(4, 2);
     TestNode& ill = cluster.at(2);
     ill.engine->bad = {BadBlock{"file", 7, TokenRange{1, ~Token{0}}, "flipped"}};
@@ -350,7 +350,7 @@ TEST(Healing, OfABlockThatHeldWhatOthersOwnNoGapIsLeft) {
     EXPECT_TRUE(ill.ledger->state().gaps.empty());
 }
 
-TEST(Healing, WhereNobodyElseHasItABadBlockStays) {
+TEST(Healing, ABadBlockIsKeptIfItsDataHasNoOtherCopy) {
     TestCluster alone(1, 1), single(3, 1), hints(3);
     for (TestCluster* cluster : {&alone, &single, &hints}) {
         TestNode& ill = cluster->at(1);
@@ -367,7 +367,7 @@ TEST(Healing, WhereNobodyElseHasItABadBlockStays) {
     }
 }
 
-TEST(Healing, ATableWithOneReplicaIsInTheWayOnlyIfItHasEntriesHere) {
+TEST(Healing, ATableWithOneReplicaPreventsRepairOnlyIfItHasEntriesHere) {
     for (const bool is_used : {false, true}) {
         TestCluster cluster(3);
         TestNode& ill = cluster.at(1);
@@ -390,7 +390,7 @@ TEST(Healing, ATableWithOneReplicaIsInTheWayOnlyIfItHasEntriesHere) {
     }
 }
 
-TEST(Healing, WhereHintsWouldLieABlockIsGivenUpIfNoneIsOwed) {
+TEST(Healing, ABadBlockInTheHintRangeIsDiscardedIfNoHintIsPending) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
     TestNode& ill = cluster.at(1);
@@ -399,7 +399,7 @@ TEST(Healing, WhereHintsWouldLieABlockIsGivenUpIfNoneIsOwed) {
     EXPECT_EQ(ill.engine->given_up.size(), 1u) << ill.node->facts().problem;
 }
 
-TEST(Healing, WhatTheEngineCannotWriteAnewIsSaid) {
+TEST(Healing, AFileThatTheEngineCannotRewriteIsReported) {
     TestCluster cluster(3);
     TestNode& ill = cluster.at(1);
     ill.engine->worn = {BadBlock{"log-7", 0, TokenRange{}, "", true}};
@@ -410,9 +410,9 @@ TEST(Healing, WhatTheEngineCannotWriteAnewIsSaid) {
     EXPECT_NE(ill.node->facts().problem.find("no room"), std::string::npos) << ill.node->facts().problem;
 }
 
-TEST(Healing, WhatPeopleMustDecideIsSaidBesideWhatHealsByItself) {
+TEST(Healing, AProblemThatHealsItselfDoesNotHideOneThatNeedsTheOperator) {
     ClusterOptions cast{3};
-    cast.limits.hint_bytes = 0;  // so that all hints are dropped
+    cast.limits.hint_bytes = 0;  // All hints are dropped.
     TestCluster cluster(cast);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -423,9 +423,9 @@ TEST(Healing, WhatPeopleMustDecideIsSaidBesideWhatHealsByItself) {
     EXPECT_NE(problem.find("cannot be rewritten"), std::string::npos) << problem;
 }
 
-TEST(Healing, MarksOfDroppedHintsOutliveABlockInWhichTheyStood) {
+TEST(Healing, MarksOfDroppedHintsSurviveTheLossOfTheirBlock) {
     ClusterOptions cast{3};
-    cast.limits.hint_bytes = 0;  // so that all hints are dropped
+    cast.limits.hint_bytes = 0;  // All hints are dropped.
     TestCluster cluster(cast);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());

@@ -1,4 +1,4 @@
-// Contexts lose actors that are over only after it was proven that no member can bring a version of theirs.
+// Contexts drop ended actors only once it is proven that no member can still deliver one of their versions.
 #include <gtest/gtest.h>
 
 #include "kit/entry.h"
@@ -15,7 +15,7 @@ ClusterOptions impatient(std::uint32_t nodes) {
     return out;
 }
 
-/// Each owner in turn overwrites the key, for so long.
+/// Overwrites the key at each of the nodes in turn, for this long.
 void keep_writing(TestCluster& cluster, Duration time, std::initializer_list<std::uint32_t> nodes = {1, 2, 3}) {
     const Instant end = cluster.at(1).now.steady + time;
     while (cluster.at(1).now.steady < end)
@@ -25,22 +25,22 @@ void keep_writing(TestCluster& cluster, Duration time, std::initializer_list<std
         }
 }
 
-/// The epoch before which the entry at this node has seen all; 0: it names every actor.
+/// Returns the epoch before which this node's entry covers all actors, or 0 if it still lists each of them.
 std::uint64_t past_at(TestCluster& cluster, std::uint32_t node) {
     const auto found = cluster.at(node).engine->get(EntryKey{kit::hash64("key"), TableId{1}, "key"});
     return kit::past_of(kit::EntryWalk(found->entry()).context());
 }
 
-TEST(PastActors, AKeyThatNamesManyForgetsThoseThatAreOver) {
+TEST(PastActors, AKeyWithManyActorsDropsThoseThatHaveEnded) {
     TestCluster cluster(impatient(3));
     keep_writing(cluster, seconds(20));
     for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_GT(past_at(cluster, node), 0u) << node;
     EXPECT_EQ(cluster.get(2, "key", all).value(), "value");
 }
 
-TEST(PastActors, ANodeThatIsAloneHasEverything) {
+TEST(PastActors, ASingleNodeDropsActorsWithoutAComparison) {
     TestCluster cluster(impatient(1));
-    // An earlier release has named these.
+    // An earlier release has left these actors in the context.
     kit::CausalContext context;
     for (std::uint64_t node = 2; node < 30; ++node) context.raise(Actor{NodeId{node}, 1, 0}, 1);
     kit::StoredVersion version;
@@ -53,7 +53,7 @@ TEST(PastActors, ANodeThatIsAloneHasEverything) {
     EXPECT_GT(past_at(cluster, 1), 0u);
 }
 
-TEST(PastActors, TheyStayWhileAMemberIsAway) {
+TEST(PastActors, AreKeptWhileAMemberIsDown) {
     TestCluster cluster(impatient(5));
     cluster.lose({5});
     keep_writing(cluster, seconds(30));
@@ -64,7 +64,7 @@ TEST(PastActors, TheyStayWhileAMemberIsAway) {
 }
 
 /// The hint may be the only copy of what a past actor wrote.
-TEST(PastActors, TheyStayWhileAHintIsKept) {
+TEST(PastActors, AreKeptWhileAHintIsUndelivered) {
     TestCluster cluster(impatient(5));
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "another", "value", all).ok());
@@ -82,12 +82,12 @@ TEST(PastActors, TheyStayWhileAHintIsKept) {
     for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_GT(past_at(cluster, node), 0u) << node;
 }
 
-/// It could hide every write to come.
-TEST(PastActors, AContextMayNotHaveSeenTheEndOfAnEpochToCome) {
+/// Such a context could hide all future writes.
+TEST(PastActors, AContextThatCoversAFutureEpochIsRejected) {
     TestCluster cluster(impatient(3));
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
     Bytes context = cluster.get(1, "key").item.context;
-    // docs/internals/disk.md, Context: the causal context stands between 17 bytes and a checksum of 8.
+    // The causal context follows a header of 17 bytes and precedes a checksum of 8 (docs/internals/disk.md).
     auto causal = kit::CausalContext::parse(View(context).substr(17, context.size() - 25));
     ASSERT_TRUE(causal);
     causal->see_past(1'000'000);

@@ -1,4 +1,4 @@
-// The request records in front of an entry: what they keep and forget, their join, and bytes that are none.
+// The request records that precede an entry: what they keep and drop, their join, and malformed bytes.
 #include "tables/request_records.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ namespace {
 
 constexpr View any_entry = "\1 stands for an entry";
 
-/// `stored` with the record of one more write, whose fingerprint is its number.
+/// Returns `stored` with the record of one more write, whose fingerprint is `number`.
 Bytes with_record(View stored, std::uint64_t number, std::int64_t at_s = 100, bool in_doubt = false,
                   std::int64_t horizon_s = 0) {
     const NewRecord record{number, Dot{Actor{NodeId{1}, 1, 0}, number}, WallTime{at_s * 1'000'000}, in_doubt};
@@ -24,7 +24,7 @@ Bytes both_records(View a, View b) {
     return RequestRecords(a).joined_before(RequestRecords(b), any_entry);
 }
 
-TEST(RequestRecordsTest, AnEntryWithoutThemStaysAsItIs) {
+TEST(RequestRecordsTest, AnEntryWithoutRecordsIsUnchanged) {
     const RequestRecords none(any_entry);
     EXPECT_EQ(none.plain(), any_entry);
     EXPECT_EQ(none.before(any_entry), any_entry);
@@ -43,7 +43,7 @@ TEST(RequestRecordsTest, HaveTheBytesThatDiskMdDescribes) {
     EXPECT_EQ(View(stored).substr(0, 11), expected.substr(0, 11));
     EXPECT_EQ(View(stored).substr(14, 13), expected.substr(14));
     EXPECT_EQ(View(stored).substr(27), any_entry);
-    // Nodes of all releases must compute the same.
+    // Nodes of all releases must compute the same hashes.
     EXPECT_EQ(RequestRecords(stored)[0].dot_hash(), 0xd3602u);
     RequestId request;
     request.bytes[0] = 1;
@@ -51,7 +51,7 @@ TEST(RequestRecordsTest, HaveTheBytesThatDiskMdDescribes) {
     EXPECT_NE(fingerprint_of(request, false, ""), fingerprint_of(request, true, ""));
 }
 
-TEST(RequestRecordsTest, KeepTheLatestAlsoIfTheClockStandsStillOrGoesBack) {
+TEST(RequestRecordsTest, KeepTheLatestWritesEvenIfTheClockStandsStillOrGoesBack) {
     Bytes stored(any_entry);
     for (std::uint64_t number = 1; number <= 100; ++number)
         stored = with_record(stored, number, number < 80 ? 100 : 50);
@@ -62,7 +62,7 @@ TEST(RequestRecordsTest, KeepTheLatestAlsoIfTheClockStandsStillOrGoesBack) {
         EXPECT_EQ(records.has(number), number > 100 - RequestRecords::latest_most) << number;
 }
 
-TEST(RequestRecordsTest, KeepTheFirstInDoubtHoweverManyFollow) {
+TEST(RequestRecordsTest, KeepTheEarliestWritesInDoubtHoweverManyFollow) {
     Bytes stored(any_entry);
     for (std::uint64_t number = 1; number <= 500; ++number) stored = with_record(stored, number, 100, true);
     const RequestRecords records(stored);
@@ -72,7 +72,7 @@ TEST(RequestRecordsTest, KeepTheFirstInDoubtHoweverManyFollow) {
             << number;
 }
 
-TEST(RequestRecordsTest, KeepThoseInDoubtOfThreeSidesOfACut) {
+TEST(RequestRecordsTest, KeepTheWritesInDoubtFromThreeSidesOfANetworkPartition) {
     Bytes all(any_entry);
     for (std::uint64_t side = 0; side < 4; ++side) {
         EXPECT_EQ(RequestRecords(all).has(1), side != 0);
@@ -85,7 +85,7 @@ TEST(RequestRecordsTest, KeepThoseInDoubtOfThreeSidesOfACut) {
     EXPECT_EQ(RequestRecords(all).size(), RequestRecords::latest_most + 3 * RequestRecords::in_doubt_most);
 }
 
-TEST(RequestRecordsTest, ForgetWhatIsBeforeTheHorizonForGood) {
+TEST(RequestRecordsTest, RecordsBeforeTheHorizonAreDroppedAndDoNotReturnInAJoin) {
     const Bytes old = with_record(with_record(any_entry, 1, 100), 2, 100, true);
     const Bytes later = with_record(with_record(old, 3, 200), 4, 300, false, 200);
     for (const Bytes& stored : {later, both_records(later, old)}) {
@@ -98,7 +98,7 @@ TEST(RequestRecordsTest, ForgetWhatIsBeforeTheHorizonForGood) {
     EXPECT_TRUE(RequestRecords(empty).is_canonical());
 }
 
-TEST(RequestRecordsTest, JoinInAnyOrderAlsoWhenTheyAreFull) {
+TEST(RequestRecordsTest, JoinInAnyOrderEvenWhenTheListsAreFull) {
     base::SeededRandom random(66);
     std::vector<Bytes> pool{Bytes(any_entry)};
     const auto recent = [&] { return pool[pool.size() - 1 - random.below(std::min<std::size_t>(pool.size(), 6))]; };
@@ -124,7 +124,7 @@ TEST(RequestRecordsTest, JoinInAnyOrderAlsoWhenTheyAreFull) {
     }
 }
 
-TEST(RequestRecordsTest, OtherBytesAreRefused) {
+TEST(RequestRecordsTest, MalformedRecordsAreRejected) {
     const Bytes good = with_record(with_record(any_entry, 1), 2);
     for (std::size_t size = 0; size <= 11 + 2 * 16; ++size)
         EXPECT_EQ(kit::tag_of(View(good).substr(0, size)), 0u) << size;

@@ -1,4 +1,4 @@
-// Messages and frames: what is written is read back, and any other bytes are refused.
+// Messages and frames decode to what was encoded, and any other bytes are rejected.
 #include <gtest/gtest.h>
 
 #include "base/seeded_random.h"
@@ -148,7 +148,7 @@ std::vector<Message> one_of_each() {
     };
 }
 
-TEST(WireCodec, EveryMessageComesBackAsItWas) {
+TEST(WireCodec, EveryMessageSurvivesARoundTrip) {
     ASSERT_EQ(one_of_each().size(), std::variant_size_v<Message>);
     for (const Message& message : one_of_each()) {
         Bytes bytes;
@@ -175,7 +175,7 @@ TEST(WireCodec, AShorterOrLongerMessageIsRefused) {
     }
 }
 
-TEST(WireCodec, AGreetingMayHaveLaterFieldsBehindItsOwn) {
+TEST(WireCodec, AGreetingMayEndWithUnknownFields) {
     Greeting said;
     said.cluster = "c";
     said.name = "n";
@@ -205,7 +205,7 @@ TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
     Bytes bytes;
     encode(said, bytes, 1);
     EXPECT_EQ(encoded_bytes(said, 1), bytes.size());
-    // Memory that held a newer one is used again.
+    // The message that is decoded into still holds the fields of a newer protocol.
     Message heard = said;
     ASSERT_TRUE(decode(bytes, heard, 1));
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].node.value, 7u);
@@ -214,7 +214,7 @@ TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
     EXPECT_FALSE(decode(bytes, heard, 2)) << "within a protocol the bytes are exact";
 }
 
-TEST(WireCodec, ListsAndSlicesAreSaidFromProtocol11On) {
+TEST(WireCodec, ListsAndSlicesAreSentOnlyFromProtocol11On) {
     ScanRequest list;
     list.list = list.digest = true;
     list.stop = "ann0";
@@ -285,13 +285,12 @@ TEST(WireCodec, WaitsAreSentOnlyFromProtocol13On) {
     }
 }
 
-/// Releases up to 0.6.0 begin in protocol 1, whichever they go on in.
 TEST(WireCodec, FeedMessagesAreSentOnlyFromProtocol14On) {
     EXPECT_FALSE(is_known(LogRequest{}, 13));
     EXPECT_TRUE(is_known(WriteNotice{}, 14));
 }
 
-TEST(WireFrame, OfAProtocolBeforeTheOldestIsReadIfItHasOnlyGreetingsAndGossip) {
+TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
     for (const Message& message : one_of_each()) {
         const bool is_gossip = std::holds_alternative<Greeting>(message) ||
                                std::holds_alternative<GossipDigest>(message) ||
@@ -317,7 +316,7 @@ TEST(WireFrame, OfAProtocolBeforeTheOldestIsReadIfItHasOnlyGreetingsAndGossip) {
     }
 }
 
-TEST(WireCodec, ACountThatTheBytesCannotHoldCostsNothing) {
+TEST(WireCodec, ACountLargerThanTheMessageIsRefused) {
     Bytes bytes;
     encode(GossipDigest{}, bytes);
     for (int list = 0; list < 2; ++list) {
@@ -374,7 +373,7 @@ Bytes frame_of_all(std::uint64_t cluster) {
     return frame;
 }
 
-TEST(WireFrame, CarriesManyMessagesAndWhoseTheyAre) {
+TEST(WireFrame, CarriesManyMessagesAndTheirSender) {
     std::uint64_t cluster = cluster_mark("ashlar");
     Bytes frame = frame_of_all(cluster);
     ASSERT_EQ(body_length(frame).value(), frame.size() - head_bytes);
@@ -430,7 +429,7 @@ TEST(WireFrame, AnyFlippedBitIsRefused) {
     }
 }
 
-TEST(WireFrame, ASmallAndALargeOneHaveTheSameKindOfChecksum) {
+TEST(WireFrame, SmallAndLargeFramesUseTheSameChecksum) {
     for (const std::size_t size : {0u, 100u, 1990u, 2000u, 2010u, 2020u, 2030u, 9000u}) {
         const Bytes entry(size, 'e');
         FrameWriter writer(Sender{NodeId{7}, 3}, 9);
@@ -442,14 +441,14 @@ TEST(WireFrame, ASmallAndALargeOneHaveTheSameKindOfChecksum) {
     }
 }
 
-TEST(WireFrame, AnAnnouncedGiantIsRefusedByItsHead) {
+TEST(WireFrame, AnOversizedLengthIsRefusedFromTheHeaderAlone) {
     Bytes head = frame_of_all(1).substr(0, head_bytes);
     std::uint32_t giant = frame_bytes_max + 1;
     std::memcpy(head.data() + 4, &giant, sizeof giant);
     EXPECT_FALSE(body_length(head));
 }
 
-TEST(HintRecord, KeysKeepTheirPartsAndOrderByOwner) {
+TEST(HintRecord, KeysSurviveARoundTripAndSortByReplica) {
     tables::HintKey hint{NodeId{0x0102030405060708}, EntryKey{0xfffefdfcfbfaf9f8, TableId{3}, "a key"}};
     Bytes bytes = tables::encode_hint_key(hint);
     auto back = tables::decode_hint_key(bytes);
