@@ -87,11 +87,10 @@ private:
     std::map<NodeId, Memory> memories_;
     std::string duplicate_at_;  ///< The address from which another process with this identity has answered.
     Instant sign_{-1};          ///< When a member last reported a newer heartbeat for this identity.
-    std::map<NodeId, std::string>
-        informed_;             ///< The members that know the announced incarnation, and the address they have for it.
-    WallTime own_showed_{0};   ///< This node's clock when other members last heard from it.
-    WallTime others_show_{0};  ///< The latest time that another member's clock has shown.
-    Epoch epoch_;              ///< The latest epoch that another member has reported.
+    std::map<NodeId, std::string> informed_;  ///< The address that each member knows for the new incarnation.
+    WallTime own_showed_{0};                  ///< This node's clock when other members last heard from it.
+    WallTime others_show_{0};                 ///< The latest time that another member's clock has shown.
+    Epoch epoch_;                             ///< The latest epoch that another member has reported.
     bool announces_ = false;
     Instant began_{-1};  ///< When the question began, and later when the announcement began.
     Instant first_heard_{-1};
