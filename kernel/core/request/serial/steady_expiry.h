@@ -13,12 +13,12 @@
 
 namespace ashlar::request {
 
-/// The TTL that a value was written with, if that was a whole number of seconds. The leader makes sure that the
-/// expiry and the time differ by whole seconds only if both come from one reading of its clock.
+/// The TTL that a value was written with, which is a whole number of milliseconds. The leader makes sure that the
+/// expiry and the time differ by whole milliseconds only if both come from one reading of its clock.
 inline std::optional<Duration> written_ttl(const kit::SerialEntry& entry) {
     if (!entry.has_value || entry.expires <= entry.time) return std::nullopt;
     const Duration ttl{entry.expires.us - entry.time.us};
-    return ttl.us % seconds(1).us == 0 ? std::optional(ttl) : std::nullopt;
+    return ttl.us % milliseconds(1).us == 0 ? std::optional(ttl) : std::nullopt;
 }
 
 class SteadyExpiry {
