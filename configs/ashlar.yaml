@@ -253,6 +253,9 @@ storage:
   # Amount of data that one step of a flush or compaction processes. Steps are smaller while the node serves
   # clients and is not behind with this work. (bytes; 64 KiB to 1 GiB)
   maintenance_slice_bytes: 4 MiB
+  # Whether reads of single blocks bypass the page cache. With auto, they do while the data is more than twice
+  # as large as the memory and few reads would find their block in the cache. (text; auto, always, never)
+  direct_reads: auto
 
 # Logging. The log is written to standard error.
 log:

@@ -15,6 +15,7 @@
 #include "host/security/key_watch.h"
 #include "host/security/renewal.h"
 #include "host/startup/config_reload.h"
+#include "host/startup/memory_need.h"
 #include "kit/text.h"
 #include "node/services.h"
 #include "server/admin_api/admin_handler.h"
@@ -69,6 +70,11 @@ Result<void> StartingNode::open() {
     DataDirectory& directory = process.directory.emplace(std::move(*opened));
     directory.engine->tell_size(process.meter.metric("ashlar_disk_size_bytes",
                                                      "Size of the data disk, excluding the space reserved for root."));
+    const std::string& direct_reads = process.setup.config.section("storage").text("direct_reads");
+    directory.engine->set_direct_reads(direct_reads == "always"  ? DirectReads::always
+                                       : direct_reads == "never" ? DirectReads::never
+                                                                 : DirectReads::automatic,
+                                       memory_share(process.setup.config).bytes);
     auto read = ledger::Ledger::open(*directory.own);
     if (!read) return read.error();
     ledger = std::move(*read);

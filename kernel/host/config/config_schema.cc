@@ -277,6 +277,9 @@ struct MemberRows {
                "Amount of data that one step of a flush or compaction processes. Steps are smaller while the node "
                "serves clients and is not behind with this work.",
                "maintain_slice_bytes"),
+        SettingSpec{"direct_reads", text, "auto", 0, 0, "auto|always|never",
+                    "Whether reads of single blocks bypass the page cache. With auto, they do while the data is more "
+                    "than twice as large as the memory and few reads would find their block in the cache."},
     };
 };
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include "host/files/posix_file.h"
 #include "kit/text.h"
@@ -46,8 +47,9 @@ Result<void> OpenFiles::enter(File& file) {
 }
 
 void OpenFiles::leave(File& file) {
-    Handle closed;  // closing may block: do it after the lock is released
+    Handle closed, closed_direct;  // Closing may block, so it happens after the lock is released.
     std::lock_guard lock(mutex_);
+    closed_direct = release_direct(file);
     closed.swap(file.open);
     (closed && !file.is_pinned ? open_ : rest_).erase(file.at);
 }
@@ -62,6 +64,28 @@ Result<OpenFiles::Handle> OpenFiles::use(File& file) {
     Handle out = file.open;
     bound(most_);
     return out;
+}
+
+OpenFiles::Handle OpenFiles::use_directly(File& file) {
+    std::lock_guard lock(mutex_);
+    if (file.is_pinned || file.open == nullptr) return nullptr;
+    open_.splice(open_.begin(), open_, file.at);
+    if (file.direct != nullptr) return file.direct;
+    auto opened = std::make_shared<const FileDescriptor>(
+        ::openat(place_->directory.get(), file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_DIRECT));
+    if (!opened->is_open() && errno == EINVAL) bypass_.disable();
+    struct stat facts {};
+    if (!opened->is_open() || ::fstat(opened->get(), &facts) != 0) return nullptr;
+    if (file.device != facts.st_dev || file.inode != facts.st_ino) return nullptr;
+    file.direct = opened;
+    ++direct_count_;
+    bound(most_);
+    return opened;
+}
+
+OpenFiles::Handle OpenFiles::release_direct(File& file) {
+    if (file.direct != nullptr) --direct_count_;
+    return std::exchange(file.direct, nullptr);
 }
 
 OpenFiles::Handle OpenFiles::use_if_open(File& file) {
@@ -79,6 +103,7 @@ void OpenFiles::keep(const std::string& path) {
             if (file.path != path || file.is_pinned) continue;
             if (!file.open && !open(file)) continue;  // the next read of this file reports the error
             file.is_pinned = true;
+            release_direct(file);
             rest_.splice(rest_.end(), *list, file.at);
         }
 }
@@ -91,8 +116,9 @@ bool OpenFiles::close_some() {
 }
 
 void OpenFiles::bound(std::size_t most) {
-    while (open_.size() > most) {
+    while (open_.size() + direct_count_ > most) {
         File& oldest = *open_.back();
+        release_direct(oldest);
         oldest.open.reset();
         rest_.splice(rest_.end(), open_, oldest.at);
     }

@@ -34,6 +34,10 @@ public:
     /// From now on free_bytes() sets this to the size of the file system, as far as an ordinary user may fill it.
     /// Storage engines read it there.
     void tell_size(Meter::Counter& size) { size_ = &size; }
+    /// Call this before any file is read. By default, all reads go through the page cache.
+    void set_direct_reads(DirectReads mode, std::uint64_t memory_bytes) {
+        files_->bypass().configure(mode, memory_bytes);
+    }
 
 private:
     PosixDisk(std::shared_ptr<const OpenDirectory> place, std::size_t open_most)

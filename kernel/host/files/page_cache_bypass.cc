@@ -1,0 +1,50 @@
+#include "host/files/page_cache_bypass.h"
+
+#include <algorithm>
+
+#include "kit/hash.h"
+
+namespace ashlar::host {
+namespace {
+
+constexpr std::uint64_t samples_per_decision = 256;
+/// The bypass begins below the first hit rate and ends at the second.
+constexpr std::uint64_t bypass_below_percent = 20, bypass_until_percent = 30;
+
+}  // namespace
+
+void PageCacheBypass::configure(DirectReads mode, std::uint64_t memory_bytes) {
+    mode_.store(mode, std::memory_order_relaxed);
+    memory_bytes_ = memory_bytes;
+}
+
+bool PageCacheBypass::is_active() const {
+    const DirectReads mode = mode_.load(std::memory_order_relaxed);
+    if (mode != DirectReads::automatic) return mode == DirectReads::always;
+    // The prediction ignores that files enter the page cache when they are written, which matters if most of them fit.
+    return are_hits_rare_.load(std::memory_order_relaxed) &&
+           file_bytes_.load(std::memory_order_relaxed) / 2 > memory_bytes_;
+}
+
+void PageCacheBypass::record_read(std::uint64_t file, std::uint64_t offset, std::uint64_t length) {
+    if (mode_.load(std::memory_order_relaxed) != DirectReads::automatic) return;
+    // The simulated cache has half of the memory. A block is sampled with a probability that is proportional to its
+    // size, so that each slot stands for the same number of bytes.
+    const std::uint64_t slot_bytes = std::max<std::uint64_t>(memory_bytes_ / 2 / slot_count, 1);
+    const View place(reinterpret_cast<const char*>(&offset), sizeof offset);
+    if (kit::hash64(place, file) % slot_bytes >= length) return;
+
+    const std::uint64_t hash = kit::hash64(place, ~file);
+    const auto fingerprint = static_cast<std::uint32_t>(hash >> 32) | 1;
+    if (slots_[hash % slot_count].exchange(fingerprint, std::memory_order_relaxed) == fingerprint)
+        hits_.fetch_add(1, std::memory_order_relaxed);
+    const std::uint64_t samples = samples_.fetch_add(1, std::memory_order_relaxed) + 1;
+    if (samples % samples_per_decision != 0) return;
+    const std::uint64_t percent = hits_.exchange(0, std::memory_order_relaxed) * 100 / samples_per_decision;
+    if (samples < slot_count) return;  // The simulated cache is still filling.
+    const bool were_rare = are_hits_rare_.load(std::memory_order_relaxed);
+    are_hits_rare_.store(percent < (were_rare ? bypass_until_percent : bypass_below_percent),
+                         std::memory_order_relaxed);
+}
+
+}  // namespace ashlar::host
