@@ -22,6 +22,15 @@ Duration gather_time(Duration sync) {
     return sync < fast_sync ? std::min(half, fast_wait) : std::min(half, gather_most);
 }
 
+constexpr Duration delay_update_pause = milliseconds(50);
+
+/// The delay grows with the cube of the percentage, from 0.2 ms at 10% to 200 ms at 100%, because the delay that halves
+/// the throughput depends on the number of clients, which varies over orders of magnitude.
+Duration write_delay(std::uint32_t slowdown_percent) {
+    const std::int64_t percent = std::min(slowdown_percent, 100u);
+    return microseconds(percent * percent * percent / 5);
+}
+
 }  // namespace
 
 void GroupCommit::note(const port::Turn& turn, Sync mode) {
@@ -65,7 +74,16 @@ void GroupCommit::pump(const port::Turn& turn) {
         start(turn, SyncDepth::written);
 }
 
+void GroupCommit::update_write_delay(Instant now) {
+    if (now < delay_update_at_) return;
+    delay_update_at_ = now + delay_update_pause;
+    EngineHealth health;
+    engine_.health(health);
+    write_delay_ = write_delay(health.write_slowdown_percent);
+}
+
 void GroupCommit::start(const port::Turn& turn, SyncDepth depth) {
+    update_write_delay(turn.now.steady);
     write_due_ = port::never;
     not_before_ = Instant{0};
     if (depth == SyncDepth::synced) {
@@ -102,8 +120,8 @@ void GroupCommit::finished(const port::Turn& turn, SyncDepth depth, const Result
     if (depth != SyncDepth::synced) return;
     const Sequence before = std::exchange(synced_, engine_.synced());
     kit::invariant(before <= synced_, "the engine's synced sequence number never falls");
-    group_ = waiting_.size();
-    gathers_until_ = turn.now.steady + gather_time(turn.now.steady - began_);
+    group_ = delays_writes() ? SIZE_MAX : waiting_.size();
+    gathers_until_ = turn.now.steady + (delays_writes() ? write_delay_ : gather_time(turn.now.steady - began_));
     release(turn, synced_, outcome);
     std::vector<After> due = std::move(covered_);
     covered_.clear();

@@ -7,6 +7,9 @@
 // final: the engine has stopped writes, every waiter gets the first error, and no other sync is started. Only a full
 // disk is not final: the waiters are told, the engine keeps what it could not write, and the sync is tried again. Loop
 // only.
+//
+// While the engine's maintenance falls behind, every write waits for a sync, and syncs are spaced further and further
+// apart. Clients thus slow down to the rate that the engine can sustain, before it has to reject their writes.
 #pragma once
 
 #include <deque>
@@ -42,6 +45,8 @@ public:
     void note(const port::Turn& turn, Sync mode);
     /// Calls `whom` with this name when all up to `until` is durable. Not needed if synced() has reached it.
     void wait(Listener& whom, base::SlotId name, Sequence until);
+    /// Whether a write has to wait() even if its sync mode does not ask for that.
+    bool delays_writes() const { return write_delay_.us != 0; }
     Sequence synced() const { return synced_; }
     /// Calls back once all that was applied or retired before this call is durable. Never after a failure.
     void after_all(After after);
@@ -62,6 +67,7 @@ private:
         base::SlotId name;
         Sequence until = 0;
     };
+    void update_write_delay(Instant now);
     void start(const port::Turn& turn, SyncDepth depth);
     void finished(const port::Turn& turn, SyncDepth depth, const Result<void>& outcome);
     void disk_full(const port::Turn& turn, const Error& error);
@@ -85,6 +91,8 @@ private:
     std::size_t group_ = 0;     ///< writes that waited when the last sync ended, served by it or not
     Instant gathers_until_{0};  ///< the next sync begins then, or with so many writes
     bool gathers_ = false;
+    Duration write_delay_{0};  ///< The pause between syncs that slows writes down.
+    Instant delay_update_at_{0};
 };
 
 }  // namespace ashlar::tables

@@ -8,6 +8,7 @@ namespace ashlar::lsm {
 namespace {
 
 constexpr std::uint64_t slot_overhead = 128;  // the slot, the string and its control block
+constexpr std::uint64_t recent_part = 16;      // of the budget
 
 /// Holds a shard for one scope, if it was free.
 class Hold {
@@ -28,10 +29,15 @@ private:
 }  // namespace
 
 BlockCache::BlockCache(std::uint64_t budget_bytes, std::uint64_t block_bytes)
-    : shard_budget_(budget_bytes / shard_count), shards_(shard_count) {
+    : shard_budget_(budget_bytes / shard_count),
+      recent_cost_max_(2 * block_bytes + slot_overhead),
+      shards_(shard_count) {
+    const std::uint64_t recent = std::min<std::uint64_t>(shard_budget_ / recent_part / recent_cost_max_, 64);
+    shard_budget_ -= recent * recent_cost_max_;
     std::uint64_t expected = std::clamp<std::uint64_t>(shard_budget_ / (block_bytes + slot_overhead), 8, 1u << 20);
     for (Shard& shard : shards_) {
         shard.buckets.assign(std::bit_ceil(static_cast<std::size_t>(expected)), 0);
+        shard.recent.resize(recent);
         shard.refused.assign(shard.buckets.size(), 0);
     }
 }
@@ -56,6 +62,10 @@ BlockPtr BlockCache::find(std::uint64_t file, std::uint64_t offset) noexcept {
     Shard& shard = shards_[h >> 60];
     Hold hold(shard.taken);
     Slot* slot = hold ? find_in(shard, h, file, offset) : nullptr;
+    if (hold && slot == nullptr && !shard.recent.empty()) {
+        Slot& recent = shard.recent[(h >> 20) % shard.recent.size()];
+        if (recent.block != nullptr && recent.file == file && recent.offset == offset) slot = &recent;
+    }
     if (slot == nullptr) {
         misses_.fetch_add(1, std::memory_order_relaxed);
         return nullptr;
@@ -65,17 +75,22 @@ BlockPtr BlockCache::find(std::uint64_t file, std::uint64_t offset) noexcept {
     return slot->block;
 }
 
-void BlockCache::keep(std::uint64_t file, std::uint64_t offset, const BlockPtr& block, bool is_wanted) noexcept {
+void BlockCache::keep(std::uint64_t file, std::uint64_t offset, const BlockPtr& block, Offer offer) noexcept {
     std::uint64_t cost = block->capacity() + slot_overhead;
     if (cost > shard_budget_) return;
     std::uint64_t h = hash(file, offset);
     Shard& shard = shards_[h >> 60];
     std::vector<BlockPtr> leaving;  // declared before the guard, so freed after it
+    Slot brief;
     Hold hold(shard.taken);
     if (!hold || find_in(shard, h, file, offset) != nullptr) return;
-    if (!is_wanted && shard.bytes + cost > shard_budget_) {
+    if (offer != Offer::wanted && shard.bytes + cost > shard_budget_) {
         const auto mark = static_cast<std::uint16_t>(h >> 40 | 1);
-        if (std::exchange(shard.refused[h & (shard.refused.size() - 1)], mark) != mark) return;
+        if (std::exchange(shard.refused[h & (shard.refused.size() - 1)], mark) != mark) {
+            if (offer != Offer::from_disk || shard.recent.empty() || cost > recent_cost_max_) return;
+            brief = Slot{file, offset, block};
+            return keep_briefly(shard, h, brief);
+        }
     }
     make_room(shard, cost, leaving);
     if (shard.free.empty()) {
@@ -89,6 +104,14 @@ void BlockCache::keep(std::uint64_t file, std::uint64_t offset, const BlockPtr& 
     bucket = index + 1;
     shard.bytes += cost;
     bytes_.fetch_add(cost, std::memory_order_relaxed);
+}
+
+/// Leaves the displaced block in `block`, for the caller to free outside the guard.
+void BlockCache::keep_briefly(Shard& shard, std::uint64_t hash, Slot& block) {
+    const std::uint64_t cost = block.block->capacity() + slot_overhead;
+    std::swap(shard.recent[(hash >> 20) % shard.recent.size()], block);
+    const std::uint64_t freed = block.block == nullptr ? 0 : block.block->capacity() + slot_overhead;
+    bytes_.fetch_add(cost - freed, std::memory_order_relaxed);
 }
 
 void BlockCache::make_room(Shard& shard, std::uint64_t bytes, std::vector<BlockPtr>& leaving) {

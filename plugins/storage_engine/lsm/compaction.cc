@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "level_sizes.h"
+
 namespace ashlar::lsm {
 namespace {
 
@@ -22,6 +24,13 @@ std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, const std:
         if (!before(table->facts().last.view(), low) && !before(high, table->facts().first.view()))
             out.push_back(table);
     return out;
+}
+
+/// The first level below `level` that has keys in the range of the table, or else `level` itself.
+std::uint32_t first_overlap_below(const Version& version, std::uint32_t level, const TablePtr& table) {
+    for (std::uint32_t below = level + 1; below < level_count; ++below)
+        if (!overlapping(version.levels[below], {table}).empty()) return below;
+    return level;
 }
 
 /// By what a file written now would be free of: over data at rest a range tombstone is younger than any file can be.
@@ -73,25 +82,27 @@ std::optional<Compaction> CompactionPicker::by_wear(const Version& version) cons
 }
 
 std::optional<Compaction> CompactionPicker::by_size(const Version& version) {
+    const LevelSizes sizes(version, tuning_);
+    // The tree grows by moving all of its last level one level down, which rewrites nothing.
+    if (const std::uint32_t last = sizes.last(); sizes.load(last) >= 1)
+        return Compaction{Compaction::Kind::move, last, last + 1, version.levels[last], {}};
     std::vector<TablePtr> flushed;
     for (const TablePtr& table : version.levels[0])
         if (!table->damaged()) flushed.push_back(table);
     double best = static_cast<double>(flushed.size()) / static_cast<double>(tuning_.l0_compact_tables);
     std::uint32_t level = 0;
-    double target = static_cast<double>(tuning_.level_base_bytes);
-    for (std::uint32_t i = 1; i + 1 < level_count; ++i, target *= static_cast<double>(tuning_.level_ratio)) {
-        double score = static_cast<double>(bytes_of(version.levels[i])) / target;
-        if (score > best) {
-            best = score;
+    for (std::uint32_t i = 1; i < sizes.last(); ++i) {
+        if (sizes.score(i) > best) {
+            best = sizes.score(i);
             level = i;
         }
     }
     if (best < 1) return {};
-    if (level == 0) return into_next(version, 0, std::move(flushed));
+    if (level == 0) return into_level(version, 0, 1, std::move(flushed));
     // The next files in turn; one whose overlap is damaged waits until that is set aside.
     for (std::size_t n = 0; n < version.levels[level].size(); ++n) {
         TablePtr table = nth_from_cursor(version, level, n);
-        if (auto found = into_next(version, level, {table})) {
+        if (auto found = into_level(version, level, level + 1, {table})) {
             cursors_[level] = table->facts().last;
             return found;
         }
@@ -100,15 +111,25 @@ std::optional<Compaction> CompactionPicker::by_size(const Version& version) {
 }
 
 std::uint64_t CompactionPicker::backlog_percent(const Version& version) const {
-    const std::uint64_t flushed = version.levels[0].size(), due = tuning_.l0_compact_tables;
-    if (tuning_.l0_stop_tables <= due) return 100;
-    std::uint64_t percent = flushed <= due ? 0 : (flushed - due) * 100 / (tuning_.l0_stop_tables - due);
-    // A compaction of level 0 normally doubles level 1. Beyond that, each further multiple of a target counts 25%.
-    double target = static_cast<double>(tuning_.level_base_bytes);
-    for (std::uint32_t i = 1; i + 1 < level_count; ++i, target *= static_cast<double>(tuning_.level_ratio)) {
-        const double excess = static_cast<double>(bytes_of(version.levels[i])) / target - 2;
-        if (excess > 0) percent = std::max(percent, static_cast<std::uint64_t>(excess * 25));
-    }
+    if (tuning_.l0_stop_tables <= tuning_.l0_compact_tables) return 100;
+    // Every compaction of level 0 leaves a surplus. Beyond that, a tenth of the data is reason to compact at full speed.
+    const LevelSizes sizes(version, tuning_);
+    const double surplus =
+        sizes.surplus_bytes() - static_cast<double>(tuning_.l0_compact_tables * tuning_.memtable_bytes);
+    const double wasteful = surplus <= 0 ? 0 : std::min(surplus / sizes.largest_bytes() * 500, 50.0);
+    return std::max(overload_percent(version), static_cast<std::uint64_t>(wasteful));
+}
+
+std::uint64_t CompactionPicker::overload_percent(const Version& version) const {
+    const auto flushed = static_cast<std::uint64_t>(
+        std::ranges::count_if(version.levels[0], [](const TablePtr& table) { return !table->damaged(); }));
+    const std::uint64_t due = tuning_.l0_compact_tables, stop = tuning_.l0_stop_tables;
+    std::uint64_t percent = flushed <= due || stop <= due ? 0 : (flushed - due) * 100 / (stop - due);
+    // A compaction of level 0 normally doubles level 1. Beyond that, each further multiple of a capacity counts 25%. A
+    // large level alone never causes a rejection, so it does not count in full.
+    const LevelSizes sizes(version, tuning_);
+    for (std::uint32_t level = 1; level < sizes.last(); ++level)
+        percent = std::max(percent, static_cast<std::uint64_t>(std::clamp((sizes.load(level) - 2) * 25, 0.0, 75.0)));
     return percent;
 }
 
@@ -120,9 +141,8 @@ TablePtr CompactionPicker::nth_from_cursor(const Version& version, std::uint32_t
     return level[(start + n) % level.size()];
 }
 
-std::optional<Compaction> CompactionPicker::into_next(const Version& version, std::uint32_t level,
-                                                      std::vector<TablePtr> upper) const {
-    std::uint32_t below = std::min<std::uint32_t>(level + 1, level_count - 1);
+std::optional<Compaction> CompactionPicker::into_level(const Version& version, std::uint32_t level, std::uint32_t below,
+                                                       std::vector<TablePtr> upper) const {
     Compaction out{Compaction::Kind::merge, level, below, std::move(upper), {}};
     if (below != level) out.lower = overlapping(version.levels[below], out.upper);
     for (const auto* tables : {&out.upper, &out.lower})
@@ -147,11 +167,8 @@ std::optional<Compaction> CompactionPicker::by_retirement(const Version& version
                 (f.mortal - std::min(f.dead, f.mortal)) * worth_part >= f.entries && f.made + look_for_expired < now;
             if (!dead && !expired) continue;
             // Merged with what lies below, so that what a tombstone covers meets it there.
-            auto found = into_next(version, level, {table});
-            if (!found) continue;
-            found->kind = Compaction::Kind::merge;
-            if (found->lower.empty()) found->output_level = level;
-            return found;
+            if (auto found = into_level(version, level, first_overlap_below(version, level, table), {table}))
+                return found;
         }
     return {};
 }

@@ -1,8 +1,7 @@
 // Which table files to write anew next: leveled compaction, and what retirement asks for.
 //
-// Pure: looks at a version and answers. Level 0 takes flushed files, which overlap; each deeper level is one
-// sorted run `level_ratio` times larger than the one above. Damaged files are set aside to level 0, where
-// overlapping is allowed, so that they never hold up the rest. Loop only.
+// Level 0 takes flushed files, which overlap, and each deeper level is one sorted run (level_sizes.h). Damaged files
+// are set aside to level 0, where overlapping is allowed, so that they never hold up the rest. Loop only.
 #pragma once
 
 #include <array>
@@ -35,6 +34,8 @@ public:
     std::optional<Compaction> pick(const Version& version, const PurgePermits& permits, Sequence applied, WallTime now);
     /// How far compaction is behind. At 100, level 0 has so many tables that writes are rejected.
     std::uint64_t backlog_percent(const Version& version) const;
+    /// The part of that backlog which would end in rejected writes, without the work that only saves space.
+    std::uint64_t overload_percent(const Version& version) const;
     /// The files that may leave unread.
     std::optional<Compaction> drop_hidden(const Version& version) const;
 
@@ -44,7 +45,8 @@ private:
     std::optional<Compaction> by_size(const Version& version);
     std::optional<Compaction> by_retirement(const Version& version, const PurgePermits& permits, Sequence applied,
                                             WallTime now) const;
-    std::optional<Compaction> into_next(const Version& version, std::uint32_t level, std::vector<TablePtr> upper) const;
+    std::optional<Compaction> into_level(const Version& version, std::uint32_t level, std::uint32_t below,
+                                         std::vector<TablePtr> upper) const;
     TablePtr nth_from_cursor(const Version& version, std::uint32_t level, std::size_t n) const;
 
     const Tuning& tuning_;

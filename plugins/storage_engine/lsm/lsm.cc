@@ -221,6 +221,7 @@ void Lsm::health(EngineHealth& out) const noexcept {
     out.is_disk_full = s.fullness() == Fullness::full;
     out.disk_reserve_bytes = context_.tuning.disk_reserve_bytes;
     out.maintenance_backlog_percent = static_cast<std::uint32_t>(maintenance_->backlog_percent());
+    out.write_slowdown_percent = static_cast<std::uint32_t>(maintenance_->slowdown_percent());
     for (const auto& level : s.version->levels)
         for (const TablePtr& table : level) out.damaged_files += table->damaged() ? 1 : 0;
     out.compacted_bytes = maintenance_->figures().compacted_bytes;
@@ -244,6 +245,8 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
          "Memtables waiting to be flushed.");
     take("maintenance_backlog_percent", maintenance_->backlog_percent(), "ashlar_lsm_maintenance_backlog_percent",
          "How far flushes and compactions are behind. From 50 on they are not throttled, and at 100 writes may fail.");
+    take("write_slowdown_percent", now.write_slowdown_percent, "ashlar_lsm_write_slowdown_percent",
+         "How much writes are delayed so that flushes and compactions can catch up. At 100, writes are rejected.");
     take("flushes", u.flushes, "ashlar_lsm_flushes_total", "Memtable flushes.");
     take("flushed_bytes", u.flushed_bytes, "ashlar_lsm_flushed_bytes_total", "Bytes written by flushes.");
     take("compactions", u.compactions, "ashlar_lsm_compactions_total", "Compactions.");

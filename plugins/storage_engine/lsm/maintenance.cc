@@ -1,8 +1,10 @@
 #include "maintenance.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "maintenance_task.h"
 #include "transient_error.h"
@@ -27,6 +29,7 @@ Maintenance::Maintenance(State& state, std::unique_ptr<Manifest> manifest)
     manifest_number_ = manifest_->number();
     manifest_bytes_ = manifest_->bytes();
     log_begun_ = manifest_->contents().log_begun;
+    manifest_floor_ = manifest_->contents().log_floor;
 }
 
 Maintenance::~Maintenance() = default;
@@ -58,12 +61,20 @@ std::uint64_t Maintenance::backlog_percent() const {
     if (starving_ || !worn_.empty() || is_missing_some_ || state_.in_the_way() != nullptr ||
         state_.space.near(tuning.disk_reserve_bytes))
         return 100;
-    // Writes are rejected when frozen_max memtables are waiting and the active one is full, too.
+    return std::min<std::uint64_t>(std::max(unflushed_percent(), picker_.backlog_percent(*state_.version)), 100);
+}
+
+std::uint64_t Maintenance::slowdown_percent() const {
+    const std::uint64_t overload = std::max(unflushed_percent(), picker_.overload_percent(*state_.version));
+    return (std::clamp<std::uint64_t>(overload, 50, 100) - 50) * 2;
+}
+
+/// At 100, frozen_max memtables are waiting and the active one is full, too, so writes are rejected.
+std::uint64_t Maintenance::unflushed_percent() const {
+    const Tuning& tuning = state_.context.tuning;
     const std::uint64_t frozen = state_.version->frozen.size();
-    const std::uint64_t unflushed =
-        frozen == 0 ? 0 : (frozen - 1) * 100 + state_.active->bytes() * 100 / tuning.memtable_bytes;
-    return std::min<std::uint64_t>(std::max(unflushed / tuning.frozen_max, picker_.backlog_percent(*state_.version)),
-                                   100);
+    if (frozen == 0) return 0;
+    return ((frozen - 1) * 100 + state_.active->bytes() * 100 / tuning.memtable_bytes) / tuning.frozen_max;
 }
 
 Maintenance::Task* Maintenance::choose(WallTime now) {
@@ -175,7 +186,10 @@ void Maintenance::find_old_segments() {
     std::uint64_t floor = std::min(log_floor(), log_begun_);
     std::uint64_t open = state_.log->segments().empty() ? 0 : state_.log->segments().back().first;
     for (const auto& [number, bytes] : state_.log->segments())
-        if (number < floor && number != open) graveyard_.bury(number);
+        if (number < floor && number != open) {
+            kit::invariant(number < manifest_floor_, "a log segment is deleted only once the manifest has replaced it");
+            graveyard_.bury(number);
+        }
     state_.log->forget_segments_below(floor);
 }
 
@@ -209,6 +223,7 @@ void Maintenance::finished(Slice& slice) {
     if (slice.error_) return failed(*slice.task_, *slice.error_, slice.final_);
     if (!slice.complete_) return;
     if (slice.edit_.log_begun) log_begun_ = *slice.edit_.log_begun;
+    manifest_floor_ = manifest_->contents().log_floor;
     install(*slice.task_);
 }
 
@@ -219,8 +234,12 @@ void Maintenance::install(const Task& task) {
         bool moved = task.compaction->kind == Compaction::Kind::move;
         std::vector<TablePtr> gone = task.compaction->upper;
         gone.insert(gone.end(), task.compaction->lower.begin(), task.compaction->lower.end());
+        std::set<const Table*> inputs;
+        for (const TablePtr& table : gone) inputs.insert(table.get());
+        std::size_t replaced = 0;
         for (auto& level : next.levels)
-            std::erase_if(level, [&](const TablePtr& table) { return std::ranges::count(gone, table) != 0; });
+            replaced += std::erase_if(level, [&](const TablePtr& table) { return inputs.contains(table.get()); });
+        kit::invariant(replaced == gone.size(), "each input of a compaction is a live SSTable until it ends");
         auto& output = next.levels[task.compaction->output_level];
         for (const TablePtr& table : gone) {
             if (moved)
@@ -229,7 +248,10 @@ void Maintenance::install(const Task& task) {
                 graveyard_.bury(table);
         }
         if (task.rewrite) output.insert(output.end(), task.rewrite->outputs().begin(), task.rewrite->outputs().end());
-        if (task.compaction->output_level != 0) Version::sort_level(output);
+        if (task.compaction->output_level != 0) {
+            Version::sort_level(output);
+            kit::invariant(Version::is_disjoint(output), "the SSTables of a sorted level do not overlap");
+        }
         figures_.compactions += 1;
     }
     if (task.rewrite) {
@@ -247,6 +269,7 @@ void Maintenance::install(const Task& task) {
 }
 
 void Maintenance::install_flush(const Task& task, Version& next) {
+    kit::invariant(!next.frozen.empty() && next.frozen.front() == task.flushed, "memtables are flushed oldest first");
     next.frozen.erase(next.frozen.begin());
     next.levels[0].insert(next.levels[0].end(), task.rewrite->outputs().begin(), task.rewrite->outputs().end());
     graveyard_.bury(task.flushed);
@@ -254,6 +277,8 @@ void Maintenance::install_flush(const Task& task, Version& next) {
     figures_.flushes += 1;
     // It is durable in a table file now, whether its log was ever synced or not.
     const Memtable& oldest = next.frozen.empty() ? *state_.active : *next.frozen.front();
+    kit::invariant(manifest_->contents().flushed + 1 == oldest.first(),
+                   "every write is either flushed according to the manifest or in a memtable");
     state_.buffer.forget_below(oldest.first_segment());
     state_.synced = std::max(state_.synced, oldest.first() - 1);
     state_.written = std::max(state_.written, state_.synced);

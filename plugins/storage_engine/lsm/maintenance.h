@@ -51,6 +51,8 @@ public:
     bool rewrites(const RangeTombstone& range_tombstone) const;
     /// How close the unfinished work is to blocking writes, from 0 to 100. Work that cannot wait counts as 100.
     std::uint64_t backlog_percent() const;
+    /// See EngineHealth::write_slowdown_percent. It rises once compaction runs at full speed and still falls behind.
+    std::uint64_t slowdown_percent() const;
     /// The last slice failed for want of room.
     bool starving() const { return starving_; }
 
@@ -58,6 +60,7 @@ private:
     class Slice;
     struct Task;
 
+    std::uint64_t unflushed_percent() const;
     Task* choose(WallTime now);
     void start_flush(WallTime now);
     void start_compaction(WallTime now);
@@ -89,7 +92,8 @@ private:
     MaintenanceFigures figures_;
     std::uint64_t manifest_number_ = 0;
     std::uint64_t manifest_bytes_ = 0;
-    std::uint64_t log_begun_ = 0;  ///< the highest segment the manifest knows of
+    std::uint64_t log_begun_ = 0;       ///< the highest segment the manifest knows of
+    std::uint64_t manifest_floor_ = 0;  ///< The first segment that a start would replay.
     bool busy_ = false;
     bool look_ = true;
     WallTime looked_;

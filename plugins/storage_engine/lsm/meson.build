@@ -4,6 +4,7 @@ plugin_sources = files(
   'checkpoint.cc',
   'compaction.cc',
   'damage.cc',
+  'level_sizes.cc',
   'log_frame.cc',
   'log_record.cc',
   'log_replay.cc',

@@ -175,7 +175,11 @@ Result<void> Recovery::open_tables() {
                                                         (*table)->broken()->detail);
             version.levels[level].push_back(std::move(*table));
         }
-        if (level != 0) Version::sort_level(version.levels[level]);
+        if (level == 0) continue;
+        Version::sort_level(version.levels[level]);
+        if (!Version::is_disjoint(version.levels[level]))
+            return fail(Code::corrupt,
+                        kit::text("the manifest lists overlapping SSTables in level ", level, damage_advice));
     }
     version.range_tombstones =
         std::make_shared<const RangeTombstones>(RangeTombstones{contents_.retired.range_tombstones});

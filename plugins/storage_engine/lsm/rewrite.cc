@@ -27,6 +27,12 @@ void Rewrite::begin() {
     for (const TablePtr& table : plan_.tables)
         runs.push_back(run_of(std::vector<TablePtr>{table}, range_tombstones, span, rewrite_readahead, nullptr));
     if (!plan_.level.empty()) runs.push_back(run_of(plan_.level, range_tombstones, span, rewrite_readahead, nullptr));
+    const auto& levels = plan_.moment.version->levels;
+    for (std::size_t level = plan_.output_level + 1; below_.empty() && level < level_count; ++level)
+        below_ = levels[level];
+    const std::uint64_t table_bytes = context_.tuning.table_bytes;
+    const std::uint64_t below_bytes = bytes_of(below_);
+    overlap_bytes_max_ = std::clamp(below_bytes / 32, table_bytes / 2, table_bytes * 10);
     merge_ = std::make_unique<Merge>(std::move(runs), false, context_.joiner);
 }
 
@@ -111,10 +117,23 @@ Lasting Rewrite::mortality(TableId table, View entry) const {
     return today && today->empty() ? Lasting::dead : Lasting::mortal;
 }
 
+/// A file also ends early where a file of the level below does, once it overlaps a fair share of that level. Its own
+/// compaction then needs little extra disk space, and rewrites no file for the sake of a few keys at its edge.
+bool Rewrite::is_boundary(const EntryKey& key) {
+    const std::uint64_t earlier = overlap_bytes_;
+    for (; !below_.empty() && before(below_.front()->facts().last.view(), key); below_ = below_.subspan(1))
+        overlap_bytes_ += below_.front()->facts().file_bytes;
+    if (builder_ == nullptr) return false;
+    const std::uint64_t table_bytes = context_.tuning.table_bytes;
+    return builder_->bytes() >= table_bytes ||
+           (overlap_bytes_ != earlier && overlap_bytes_ >= overlap_bytes_max_ && builder_->bytes() >= table_bytes / 64);
+}
+
 Result<void> Rewrite::write(const EntryKey& key, View entry, Lasting lasting) {
-    if (builder_ != nullptr && plan_.split && builder_->bytes() >= context_.tuning.table_bytes)
+    if (plan_.split && is_boundary(key))
         if (auto done = end_file(); !done) return done;
     if (builder_ == nullptr) {
+        overlap_bytes_ = 0;
         std::uint64_t number = context_.next_file.fetch_add(1);
         paths_.push_back(plan_.prefix + table_name(number));
         auto made = TableBuilder::create(context_.disk, paths_.back(), number, context_.directory, context_.tuning,

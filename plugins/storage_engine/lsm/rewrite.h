@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,7 @@ private:
     bool held_elsewhere(const EntryKey& key) const;
     bool is_input(const Table& table) const;
     Lasting mortality(TableId table, View entry) const;
+    bool is_boundary(const EntryKey& key);
     Result<void> write(const EntryKey& key, View entry, Lasting lasting);
     Result<void> end_file();
 
@@ -67,6 +69,9 @@ private:
     std::unique_ptr<TableBuilder> builder_;
     std::vector<TablePtr> outputs_;
     std::vector<std::string> paths_;  ///< every file begun
+    std::span<const TablePtr> below_;  ///< The files of the next occupied level that the output has not passed yet.
+    std::uint64_t overlap_bytes_ = 0;  ///< The size of those that the current output file has passed.
+    std::uint64_t overlap_bytes_max_ = 0;
     std::uint64_t output_bytes_ = 0;
     std::uint64_t forgotten_ = 0;
     bool sync_failed_ = false;

@@ -53,7 +53,8 @@ BlockPlace TableBuilder::seal(View raw, bool compress) {
 Result<void> TableBuilder::end_block(const EntryKey* next) {
     View raw = blocks_.finish();
     BlockPlace place = seal(raw, tuning_.compress);
-    if (block_wanted_) cache_.keep(facts_.number, place.offset, std::make_shared<const Bytes>(raw), true);
+    if (block_wanted_)
+        cache_.keep(facts_.number, place.offset, std::make_shared<const Bytes>(raw), BlockCache::Offer::wanted);
     block_wanted_ = false;
     index_.add(last_.view(), next, place);
     return write_out(write_bytes);

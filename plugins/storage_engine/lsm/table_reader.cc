@@ -165,7 +165,8 @@ Result<Table::Lookup> Table::get(const EntryKey& key, std::uint64_t hash, Reach 
         }
         out.was_read = true;
         out.pin = std::move(*block);
-        cache.keep(facts_.number, place.offset, out.pin);
+        cache.keep(facts_.number, place.offset, out.pin,
+                   reach == Reach::disk ? BlockCache::Offer::from_disk : BlockCache::Offer::from_memory);
     }
     switch (find_in_block(*out.pin, key, out.entry)) {
         case Seen::present:

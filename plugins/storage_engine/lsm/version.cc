@@ -18,4 +18,10 @@ void Version::sort_level(std::vector<TablePtr>& level) {
     });
 }
 
+bool Version::is_disjoint(const std::vector<TablePtr>& level) {
+    return std::ranges::adjacent_find(level, [](const TablePtr& a, const TablePtr& b) {
+               return !before(a->facts().last.view(), b->facts().first.view());
+           }) == level.end();
+}
+
 }  // namespace ashlar::lsm

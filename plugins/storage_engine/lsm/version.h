@@ -6,6 +6,7 @@
 
 #include <array>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "memtable.h"
@@ -18,7 +19,7 @@ inline constexpr std::size_t level_count = 7;
 
 using MemtablePtr = std::shared_ptr<const Memtable>;
 
-inline std::uint64_t bytes_of(const std::vector<TablePtr>& tables) {
+inline std::uint64_t bytes_of(std::span<const TablePtr> tables) {
     std::uint64_t sum = 0;
     for (const TablePtr& table : tables) sum += table->facts().file_bytes;
     return sum;
@@ -39,6 +40,8 @@ struct Version {
     const Table* table_for(std::size_t level, const EntryKey& key) const;
     /// Puts a level below 0 in order.
     static void sort_level(std::vector<TablePtr>& level);
+    /// Whether each table of a sorted level ends before the next one begins.
+    static bool is_disjoint(const std::vector<TablePtr>& level);
 };
 
 using VersionPtr = std::shared_ptr<const Version>;

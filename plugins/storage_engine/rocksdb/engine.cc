@@ -114,6 +114,9 @@ public:
             writer_.memtables().frozen_bytes() * 100 / (max_frozen_memtables * tuning_.memtable_bytes);
         const std::uint64_t compactions = database_->summary()->levels[0].files * 100 / max_level0_files;
         out.maintenance_backlog_percent = std::min<std::uint64_t>(std::max(flushes, compactions), 100);
+        // One memtable that is being flushed is normal, so only level 0 shows early that writes will be rejected.
+        out.write_slowdown_percent =
+            static_cast<std::uint32_t>(std::clamp<std::uint64_t>(compactions, 50, 100) - 50) * 2;
         out.damaged_files = database_->damaged_files();
         out.compacted_bytes = database_->counts().compacted_bytes;
         out.cache_misses = database_->files().block_reads();

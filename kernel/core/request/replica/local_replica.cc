@@ -102,7 +102,7 @@ std::optional<LocalWriteResult> LocalReplica::write(const port::Turn& turn, cons
 std::optional<LocalWriteResult> LocalReplica::confirm(const port::Turn& turn, base::SlotId name, Sequence sequence,
                                                       Sync sync) {
     if (sequence <= syncs_.synced()) return LocalWriteResult{true, {}, true};
-    if (sync == Sync::always) {
+    if (sync == Sync::always || syncs_.delays_writes()) {
         syncs_.wait(*this, name, sequence);
         return std::nullopt;
     }

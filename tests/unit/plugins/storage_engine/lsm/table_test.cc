@@ -254,7 +254,7 @@ TEST(BlockCache, AFullOneTakesABlockThatIsReadAgain) {
     EXPECT_EQ(cache.find(3, 0), nullptr);
     cache.keep(3, 0, block);
     EXPECT_NE(cache.find(3, 0), nullptr);
-    cache.keep(4, 0, block, true);
+    cache.keep(4, 0, block, BlockCache::Offer::wanted);
     EXPECT_NE(cache.find(4, 0), nullptr) << "what a flush knows to be read";
 }
 

@@ -1,0 +1,42 @@
+#include "level_sizes.h"
+
+#include <algorithm>
+
+namespace ashlar::lsm {
+namespace {
+
+/// A level that merely wastes space must not hold up the compaction of level 0 until writes are rejected. Far too large
+/// levels are normal after a large deletion, and in data that was written with other settings.
+constexpr double wasteful_score_max = 2;
+
+}  // namespace
+
+LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
+    const auto ratio = static_cast<double>(tuning.level_ratio);
+    for (std::uint32_t level = 1; level < level_count; ++level) {
+        bytes_[level] = static_cast<double>(bytes_of(version.levels[level]));
+        capacity_[level] = level == 1 ? static_cast<double>(tuning.level_base_bytes) : capacity_[level - 1] * ratio;
+        largest_ = std::max(largest_, bytes_[level]);
+        if (!version.levels[level].empty()) last_ = level;
+    }
+    double target = largest_;
+    for (std::uint32_t level = last_ - 1; level != 0; --level) {
+        target /= ratio;
+        // A tiny level would only cost another rewrite. Its target stays 0, so SSTables just move through it.
+        if (target * ratio >= capacity_[1]) target_[level] = target;
+    }
+}
+
+double LevelSizes::score(std::uint32_t level) const {
+    if (bytes_[level] == 0) return 0;
+    const double waste = target_[level] == 0 ? wasteful_score_max : bytes_[level] / target_[level];
+    return std::max(std::min(waste, wasteful_score_max), load(level));
+}
+
+double LevelSizes::surplus_bytes() const {
+    double surplus = 0;
+    for (std::uint32_t level = 1; level < last_; ++level) surplus += std::max(bytes_[level] - target_[level], 0.0);
+    return surplus;
+}
+
+}  // namespace ashlar::lsm
