@@ -5,22 +5,22 @@
 #include "kit/text.h"
 #include "server/admin_api/admin_method.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
-bool AdminHandler::take(Connection& from, View payload) {
-    const auto head = read_head(payload);
-    if (!head || head->type != message_call) return false;
+bool AdminHandler::take(host::Connection& from, View payload) {
+    const auto head = host::read_head(payload);
+    if (!head || head->type != host::message_call) return false;
     const AdminMethod* method = admin_method(head->method);
     if (method == nullptr) {
-        from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
+        from.answer_now([&](Bytes& out) { host::encode_unknown_method(head->format, head->number, head->method, out); });
         return true;
     }
-    const ReplyTo to{head->format, head->number, method->name};
+    const host::ReplyTo to{head->format, head->number, method->name};
     Taken taken = method->take(to, payload, {info_, from.user()});
-    if (taken.read == ReadOutcome::malformed) return false;
-    if (taken.read == ReadOutcome::too_many)
+    if (taken.read == host::ReadOutcome::malformed) return false;
+    if (taken.read == host::ReadOutcome::too_many)
         taken.verdict = fail(Code::invalid_request,
-                             kit::text("the request contains a list of more than ", container_max, " items"));
+                             kit::text("the request contains a list of more than ", host::container_max, " items"));
     if (!taken.verdict) return refuse_call(from, payload, taken.verdict.error());
     if (!taken.for_node) {
         from.answer_now([&](Bytes& out) { out += taken.reply; });
@@ -32,14 +32,14 @@ bool AdminHandler::take(Connection& from, View payload) {
     return true;
 }
 
-bool AdminHandler::refuse_call(Connection& from, View beginning, const Error& why) {
-    const auto head = read_head(beginning);
-    const AdminMethod* method = head && head->type == message_call ? admin_method(head->method) : nullptr;
+bool AdminHandler::refuse_call(host::Connection& from, View beginning, const Error& why) {
+    const auto head = host::read_head(beginning);
+    const AdminMethod* method = head && head->type == host::message_call ? admin_method(head->method) : nullptr;
     if (method == nullptr) return false;
     port::Failure failure;
     failure.error = why;
-    from.answer_now([&](Bytes& out) { encode_refusal({head->format, head->number, method->name}, failure, out); });
+    from.answer_now([&](Bytes& out) { host::encode_refusal({head->format, head->number, method->name}, failure, out); });
     return true;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

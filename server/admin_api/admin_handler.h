@@ -8,21 +8,21 @@
 #include "host/api/pending_calls.h"
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
-class AdminHandler final : public FrameHandler {
+class AdminHandler final : public host::FrameHandler {
 public:
-    AdminHandler(PendingCalls& calls, EventSink& sink, AdminInfo looks)
+    AdminHandler(host::PendingCalls& calls, host::EventSink& sink, AdminInfo looks)
         : calls_(calls), sink_(sink), info_(std::move(looks)) {}
 
-    bool take(Connection& from, View payload) override;
-    bool refuse_call(Connection& from, View beginning, const Error& why) override;
+    bool take(host::Connection& from, View payload) override;
+    bool refuse_call(host::Connection& from, View beginning, const Error& why) override;
     void forget(port::Ticket ticket) override { calls_.close(ticket); }
 
 private:
-    PendingCalls& calls_;
-    EventSink& sink_;
+    host::PendingCalls& calls_;
+    host::EventSink& sink_;
     AdminInfo info_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 #include "host/thrift/read_outcome.h"
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct Asking {
     const AdminInfo& node;
@@ -19,20 +19,20 @@ struct Asking {
 
 /// The result of decoding a call: an error, a finished reply, or a call for the node.
 struct Taken {
-    ReadOutcome read = ReadOutcome::fine;
+    host::ReadOutcome read = host::ReadOutcome::fine;
     Result<void> verdict{};
     Bytes reply{};  ///< A complete reply frame.
     std::optional<port::AdminCall> for_node{};
     Duration time{0};  ///< The timeout of the call for the node.
 };
 
-class AdminMethod : public AnswerEncoder {
+class AdminMethod : public host::AnswerEncoder {
 public:
     explicit constexpr AdminMethod(View called) : name(called) {}
     const View name;
     /// Decodes and handles a call. `payload` is the whole message.
-    virtual Taken take(const ReplyTo& to, View payload, const Asking& asking) const = 0;
-    void tell(const ReplyTo&, const port::AdminAnswer&, Bytes&) const override {}
+    virtual Taken take(const host::ReplyTo& to, View payload, const Asking& asking) const = 0;
+    void tell(const host::ReplyTo&, const port::AdminAnswer&, Bytes&) const override {}
 
 protected:
     ~AdminMethod() = default;
@@ -56,4 +56,4 @@ inline const AdminMethod* admin_method(View name) {
     return nullptr;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

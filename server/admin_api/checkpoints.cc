@@ -2,7 +2,7 @@
 #include "kit/hash.h"
 #include "server/admin_api/method_kinds.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 Result<port::AdminCall> checkpoint_call(const thrift::CheckpointRequest& asked) {
@@ -59,4 +59,4 @@ constexpr const AdminMethod* checkpoint_list[] = {&checkpoint_method, &piece_met
 
 const AdminMethods checkpoint_methods = checkpoint_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

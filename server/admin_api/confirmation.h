@@ -4,7 +4,7 @@
 #include "ashlar_admin_types.h"
 #include "port/admin_calls.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 template <class Response>
 void fill_confirmation(const port::Confirmation& from, Response& answer) {
@@ -14,4 +14,4 @@ void fill_confirmation(const port::Confirmation& from, Response& answer) {
     answer.confirmation.notes = from.notes;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 #include "server/admin_api/method_kinds.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// The configured name of a node in an explanation.
@@ -18,8 +18,8 @@ std::string name_in(const port::Explanation& all, NodeId node, std::string other
 thrift::ExplainedVersion described(const port::ExplainedVersion& from) {
     thrift::ExplainedVersion out;
     out.what = name_of(from.kind);
-    char dot[dot_text_max];
-    out.dot.assign(dot, write_dot(from.dot, dot));
+    char dot[host::dot_text_max];
+    out.dot.assign(dot, host::write_dot(from.dot, dot));
     out.writer = from.writer;
     out.written_us = from.wall.us;
     if (from.expires.us != 0) out.__set_expires_us(from.expires.us);
@@ -94,4 +94,4 @@ constexpr const AdminMethod* explain_list[] = {&explain_method};
 
 const AdminMethods explain_methods = explain_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

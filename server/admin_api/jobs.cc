@@ -3,10 +3,10 @@
 
 #include "server/admin_api/method_kinds.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
-using node::AdminJob;
+using AdminJob;
 
 const char* name_of(AdminJob::Kind kind) {
     return std::array{"scrub", "repair", "verify"}.at(static_cast<std::size_t>(kind));
@@ -16,7 +16,7 @@ const char* name_of(AdminJob::State state) {
     return std::array{"running", "done", "failed", "cancelled"}.at(static_cast<std::size_t>(state));
 }
 
-const char* name_of(node::Healing healing) {
+const char* name_of(Healing healing) {
     return std::array{"kept", "refilling", "refilled", "rewriting", "rewritten"}.at(static_cast<std::size_t>(healing));
 }
 
@@ -24,12 +24,12 @@ std::int64_t number(std::uint64_t of) {
     return static_cast<std::int64_t>(of);
 }
 
-thrift::ScrubReport described(const node::ScrubReport& from) {
+thrift::ScrubReport described(const ScrubReport& from) {
     thrift::ScrubReport out;
     out.blocks = number(from.blocks);
     out.bytes = number(from.bytes);
     out.bytes_in_all = number(from.bytes_in_all);
-    for (const node::ScrubReport::Bad& one : from.bad) {
+    for (const ScrubReport::Bad& one : from.bad) {
         thrift::BadBlock& bad = out.bad.emplace_back();
         bad.file = one.block.file;
         bad.offset = number(one.block.offset);
@@ -136,4 +136,4 @@ constexpr const AdminMethod* job_list[] = {&scrub_method, &repair_method, &cance
 
 const AdminMethods job_methods = job_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

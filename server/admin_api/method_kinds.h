@@ -15,7 +15,7 @@
 #include "kit/text.h"
 #include "server/admin_api/admin_method.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 using Api = thrift::AshlarAdminIf;
 
@@ -67,14 +67,14 @@ public:
                            std::type_identity_t<Act> act)
         : AdminMethod(called), right_(right), what_(what), act_(act) {}
 
-    Taken take(const ReplyTo& to, View payload, const Asking& asking) const override {
+    Taken take(const host::ReplyTo& to, View payload, const Asking& asking) const override {
         Arguments<Request> asked;
-        Taken out{read_args(to.format, payload, asked)};
-        if (out.read != ReadOutcome::fine) return out;
+        Taken out{host::read_args(to.format, payload, asked)};
+        if (out.read != host::ReadOutcome::fine) return out;
         Success<Response> success;
         out.verdict = asking.node.admit(asking.user, {right_, std::string(what_)});
         if (out.verdict) out.verdict = act_(asking, asked.request, success.response);
-        if (out.verdict) write_message(to, message_reply, success, out.reply);
+        if (out.verdict) host::write_message(to, host::message_reply, success, out.reply);
         return out;
     }
 
@@ -95,10 +95,10 @@ public:
                           Duration usual = seconds(10))
         : AdminMethod(called), call_(call), fill_(fill), usual_(usual) {}
 
-    Taken take(const ReplyTo& to, View payload, const Asking&) const override {
+    Taken take(const host::ReplyTo& to, View payload, const Asking&) const override {
         Arguments<Request> asked;
-        Taken out{read_args(to.format, payload, asked)};
-        if (out.read != ReadOutcome::fine) return out;
+        Taken out{host::read_args(to.format, payload, asked)};
+        if (out.read != host::ReadOutcome::fine) return out;
         out.time = usual_;
         if constexpr (requires { asked.request.timeout_ms; }) {
             const std::int32_t ms = asked.request.timeout_ms;
@@ -110,10 +110,10 @@ public:
         if (out.verdict) out.for_node = std::move(*call);
         return out;
     }
-    void tell(const ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const override {
+    void tell(const host::ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const override {
         Success<Response> success;
         fill_(std::get<Answer>(answer), success.response);
-        write_message(to, message_reply, success, out);
+        host::write_message(to, host::message_reply, success, out);
     }
 
 private:
@@ -122,4 +122,4 @@ private:
     Duration usual_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 #include "server/admin_api/method_kinds.h"
 #include "setting_facts.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 Result<port::AdminCall> set_cluster_call(const thrift::SetClusterRequest& asked) {
@@ -67,4 +67,4 @@ constexpr const AdminMethod* rights_list[] = {&set_cluster_method, &cluster_meth
 
 const AdminMethods rights_methods = rights_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

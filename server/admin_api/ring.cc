@@ -5,7 +5,7 @@
 #include "server/admin_api/method_kinds.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 thrift::PlannedNode described(const port::PlannedNode& from) {
@@ -43,7 +43,7 @@ thrift::HotKey described(const port::HotKeyReport& from) {
 thrift::CapacityAdvice described(const port::CapacityAdvice& from) {
     thrift::CapacityAdvice out;
     out.datacentre = from.datacentre;
-    out.state = host::name_of(from.state);
+    out.state = name_of(from.state);
     out.have = static_cast<std::int32_t>(from.have);
     out.wanted = static_cast<std::int32_t>(from.wanted);
     out.busy_milli = static_cast<std::int32_t>(from.busy_milli);
@@ -201,4 +201,4 @@ constexpr const AdminMethod* ring_list[] = {&ring_method};
 
 const AdminMethods ring_methods = ring_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

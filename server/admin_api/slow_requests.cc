@@ -2,7 +2,7 @@
 #include "port/trace_context.h"
 #include "server/admin_api/method_kinds.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 Result<port::AdminCall> slow_requests_call(const thrift::SlowRequestsRequest& asked) {
@@ -63,4 +63,4 @@ constexpr const AdminMethod* slow_list[] = {&slow_requests_method};
 
 const AdminMethods slow_methods = slow_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

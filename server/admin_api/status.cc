@@ -9,7 +9,7 @@
 #include "server/admin_api/method_kinds.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 thrift::Fact fact(std::string name, std::string text) {
@@ -34,7 +34,7 @@ const char* name_of(wire::DiskRoom room) {
     return room == enough ? "enough" : room == little ? "nearly full" : room == none ? "full" : "";
 }
 
-void write_counter(const Figure& counter, std::vector<thrift::Fact>& out) {
+void write_counter(const host::Figure& counter, std::vector<thrift::Fact>& out) {
     out.push_back(fact(counter.name, kit::text(counter.value)));
     if (counter.formerly.empty()) return;
     out.push_back(fact(std::string(counter.formerly), kit::text(counter.value)));
@@ -54,7 +54,7 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.incarnation = static_cast<std::int32_t>(ledger::incarnation_of(from.entry.incarnation));
     out.epoch = static_cast<std::int64_t>(from.entry.epoch.value);
     out.heard_ms_ago = from.heard_ms_ago;
-    for (Channel channel : from.against) out.against.emplace_back(host::name_of(channel));
+    for (Channel channel : from.against) out.against.emplace_back(name_of(channel));
     out.accused_by = from.accusers;
     out.load_milli = static_cast<std::int32_t>(from.entry.load_milli);
     out.hints_kept = static_cast<std::int64_t>(from.entry.hints);
@@ -135,12 +135,12 @@ Result<void> fill_status(const Asking& asking, const thrift::StatusRequest& aske
         client.seen_s_ago = one.seen_ago.us / 1'000'000;
     }
     write_engine(facts.engine, status.engine);
-    for (const Figure& counter : facts.counters) write_counter(counter, status.counters);
+    for (const host::Figure& counter : facts.counters) write_counter(counter, status.counters);
     return {};
 }
 
 Result<void> fill_config(const Asking& asking, const thrift::ConfigRequest&, thrift::ConfigResponse& answer) {
-    for (const Config::Entry& from : asking.node.config()) {
+    for (const host::Config::Entry& from : asking.node.config()) {
         thrift::ConfigEntry& entry = answer.entries.emplace_back();
         entry.name = from.name;
         entry.text = from.text;
@@ -152,7 +152,7 @@ Result<void> fill_config(const Asking& asking, const thrift::ConfigRequest&, thr
 Result<void> fill_plugins(const Asking& asking, const thrift::PluginsRequest&, thrift::PluginsResponse& answer) {
     for (const PluginStatus& from : asking.node.plugins()) {
         thrift::PluginCard& card = answer.plugins.emplace_back();
-        card.kind = kind_name(from.item->kind);
+        card.kind = host::kind_name(from.item->kind);
         card.name = from.item->name;
         card.path = from.item->path;
         card.loaded = from.used;
@@ -218,4 +218,4 @@ constexpr const AdminMethod* status_list[] = {&status_method, &config_method, &p
 
 const AdminMethods status_methods = status_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -9,7 +9,7 @@
 #include "server/admin_api/method_kinds.h"
 #include "setting_facts.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// `engine` is this node's storage engine.
@@ -37,7 +37,7 @@ thrift::TableDescription described(const port::Table& table, const std::string& 
 }
 
 Result<void> read_table_consistency(const thrift::Consistency& from, Consistency& into) {
-    auto taken = consistency_of(from.level, from.__isset.replicas ? from.replicas : 0);
+    auto taken = host::consistency_of(from.level, from.__isset.replicas ? from.replicas : 0);
     if (!taken) return taken.error();
     into = *taken;
     return {};
@@ -193,4 +193,4 @@ constexpr const AdminMethod* table_list[] = {&create_method,   &alter_method,   
 
 const AdminMethods table_methods = table_list;
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -9,7 +9,7 @@
 #include "kit/text.h"
 #include "server/backup/entry_file.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 namespace {
 
 constexpr std::uint64_t end_bytes = 64 * 1024;
@@ -169,4 +169,4 @@ std::unique_ptr<Work> remove_checkpoints(Disk& disk, const std::string& director
     });
 }
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

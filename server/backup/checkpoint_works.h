@@ -11,7 +11,7 @@
 #include "ashlar/storage_engine.h"
 #include "port/checkpoint.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 
 /// The prefix of the names of checkpoint directories.
 inline constexpr std::string_view directory_prefix = "backup-";
@@ -48,4 +48,4 @@ std::unique_ptr<Work> find_last_backup(Disk& disk, std::shared_ptr<WallTime> out
 /// Removes one checkpoint, or all checkpoints if `directory` is empty.
 std::unique_ptr<Work> remove_checkpoints(Disk& disk, const std::string& directory);
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

@@ -6,7 +6,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 
 Checkpoints::One* Checkpoints::find(const port::Turn& turn, port::Ticket ticket, std::uint64_t number) {
     auto found = all_.find(number);
@@ -252,4 +252,4 @@ Instant Checkpoints::due() const {
     return out;
 }
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

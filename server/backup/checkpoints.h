@@ -22,7 +22,7 @@
 #include "node/services.h"
 #include "server/backup/checkpoint_works.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 
 class Checkpoints final : public node::Module {
 public:
@@ -100,4 +100,4 @@ private:
     std::shared_ptr<std::atomic<bool>> stopping_ = std::make_shared<std::atomic<bool>>(false);
 };
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

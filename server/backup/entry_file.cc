@@ -7,7 +7,7 @@
 #include "kit/hash.h"
 #include "kit/text.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 namespace {
 
 constexpr std::uint64_t magic = 0x31544e454c485341;  // "ASHLENT1" in little-endian order.
@@ -175,4 +175,4 @@ Result<std::unique_ptr<Cursor>> read_entry_files(Disk& disk, const std::string& 
     return std::unique_ptr<Cursor>(std::make_unique<EntryFiles>(disk, directory, std::move(*names)));
 }
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

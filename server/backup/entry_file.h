@@ -12,7 +12,7 @@
 #include "ashlar/disk.h"
 #include "ashlar/storage_engine.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 
 /// Writes the entries of `snapshot` to files in a new directory. Fails with closed once `cancelled` is set.
 Result<void> write_entry_files(Disk& disk, const std::string& directory, const Snapshot& snapshot,
@@ -22,4 +22,4 @@ Result<void> write_entry_files(Disk& disk, const std::string& directory, const S
 /// following call continues after that piece.
 Result<std::unique_ptr<Cursor>> read_entry_files(Disk& disk, const std::string& directory);
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

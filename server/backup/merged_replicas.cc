@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace ashlar::backup {
+namespace ashlar::server {
 namespace {
 
 /// After this many consecutive errors, the engine is assumed not to get past the damage.
@@ -59,4 +59,4 @@ Result<bool> MergedReplicas::next() noexcept {
     return !first;
 }
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

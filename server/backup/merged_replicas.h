@@ -14,7 +14,7 @@
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
 
-namespace ashlar::backup {
+namespace ashlar::server {
 
 class MergedReplicas final : public Cursor {
 public:
@@ -51,4 +51,4 @@ private:
     Bytes entry_;
 };
 
-}  // namespace ashlar::backup
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 inline std::string asked_text(const boost::json::object& asked, const char* name) {
     const boost::json::value* found = asked.if_contains(name);
@@ -37,4 +37,4 @@ inline std::optional<std::string> from_hex(View text) {
     return out;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -9,7 +9,7 @@
 #include "server/console/asked_fields.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
@@ -87,7 +87,7 @@ json::object change_json(const ConsoleFacts& facts) {
     json::array advice, members;
     for (const port::CapacityAdvice& one : facts.status.capacity)
         advice.push_back({{"datacentre", one.datacentre},
-                          {"state", host::name_of(one.state)},
+                          {"state", name_of(one.state)},
                           {"text", one.sentence},
                           {"have", one.have},
                           {"wanted", one.wanted},
@@ -104,4 +104,4 @@ json::object change_json(const ConsoleFacts& facts) {
             {"members", std::move(members)}};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "port/ring_request.h"
 #include "server/console/console_routes.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Accepts {"action": "plan", "join": ["n4"]}, with leave, dead or balance as alternatives to join, and {"action":
 /// "commit", "plan": "0123..."}. The actions pause, resume and cancel take no arguments.
@@ -18,4 +18,4 @@ boost::json::object plan_json(const port::RingReport& plan);
 /// Returns the nodes that are waiting to join, the capacity advice and the members.
 boost::json::object change_json(const ConsoleFacts& facts);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <numeric>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr double steps = 8;  ///< Encoding steps per doubling of the count.
@@ -39,15 +39,15 @@ std::uint64_t count_of(const LatencyCounts& counts) {
 std::int64_t slowest_hundredth_us(const LatencyCounts& counts) {
     const std::uint64_t all = count_of(counts);
     std::uint64_t left = all * 99 / 100;
-    for (std::size_t i = 0; i < latency_bounds_us.size(); ++i) {
+    for (std::size_t i = 0; i < host::latency_bounds_us.size(); ++i) {
         if (counts[i] > left) {
-            const std::int64_t begin = i == 0 ? 0 : latency_bounds_us[i - 1];
-            const std::int64_t width = latency_bounds_us[i] - begin;
+            const std::int64_t begin = i == 0 ? 0 : host::latency_bounds_us[i - 1];
+            const std::int64_t width = host::latency_bounds_us[i] - begin;
             return begin + width * static_cast<std::int64_t>(left) / static_cast<std::int64_t>(counts[i]);
         }
         left -= counts[i];
     }
-    return all == 0 ? 0 : latency_bounds_us.back();
+    return all == 0 ? 0 : host::latency_bounds_us.back();
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

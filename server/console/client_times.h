@@ -10,9 +10,9 @@
 #include "ashlar/types.h"
 #include "host/metrics/latency_buckets.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
-using LatencyCounts = std::array<std::uint64_t, latency_buckets>;
+using LatencyCounts = std::array<std::uint64_t, host::latency_buckets>;
 
 /// Encodes `counts`, which were collected over `time`. The result is empty if there were no requests.
 std::string pack_times(const LatencyCounts& counts, Duration time);
@@ -23,4 +23,4 @@ std::uint64_t count_of(const LatencyCounts& counts);
 /// Returns the 99th percentile, interpolating linearly within its bucket.
 std::int64_t slowest_hundredth_us(const LatencyCounts& counts);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

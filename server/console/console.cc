@@ -18,7 +18,7 @@
 #include "server/console/rights_json.h"
 #include "server/console/slow_json.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
@@ -76,7 +76,7 @@ std::optional<json::object> parse_body(View body) {
 
 }  // namespace
 
-Console::Console(const NodeInfo& node, PendingCalls& calls)
+Console::Console(const NodeInfo& node, host::PendingCalls& calls)
     : node_(node),
       info_(admin_info(node)),
       calls_(calls),
@@ -214,8 +214,8 @@ std::optional<json::object> Console::made(View route, const Query& query, View a
     const std::vector<TrafficPoint> traffic = route == "overview"
                                                   ? traffic_.points_until(node_.clock.now().steady, calls_.requests())
                                                   : std::vector<TrafficPoint>();
-    const balance::RingView& ring = node_.modules->ring_view.get();
-    const bool tls = node_.security.mode() == SecurityMode::required;
+    const RingView& ring = node_.modules->ring_view.get();
+    const bool tls = node_.security.mode() == host::SecurityMode::required;
     const ConsoleFacts facts{status, info_.tables(), sizes, ring, change, traffic, asked_at, tls};
     if (route == "overview") return overview_json(facts);
     if (route == "ring") return ring_json(facts);
@@ -296,4 +296,4 @@ void Console::change_ring(const port::User& user, const json::object& asked, con
     });
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

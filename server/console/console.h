@@ -20,12 +20,12 @@
 #include "server/http/http_server.h"
 #include "server/status/node_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class Console {
 public:
     /// The objects that `node` refers to must outlive the console.
-    Console(const NodeInfo& node, PendingCalls& calls);
+    Console(const NodeInfo& node, host::PendingCalls& calls);
 
     /// Handles a request. Returns false if the path does not belong to the console.
     bool serve(const HttpRequest& request, const HttpServer::Answer& answer);
@@ -63,7 +63,7 @@ private:
 
     const NodeInfo node_;
     AdminInfo info_;
-    PendingCalls& calls_;
+    host::PendingCalls& calls_;
     NodeCalls node_calls_;
     TrafficHistory traffic_;
     std::vector<std::string> names_;                 ///< The host names under which the console is served.
@@ -73,4 +73,4 @@ private:
     std::map<std::string, Ticket> tickets_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -3,7 +3,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct ConsoleFile {
     View path;  ///< The URL path, such as "/js/app.js". "/" is index.html.
@@ -14,4 +14,4 @@ struct ConsoleFile {
 /// Returns the file at `path`, or nullptr if there is none.
 const ConsoleFile* console_file(View path);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

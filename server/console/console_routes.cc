@@ -13,7 +13,7 @@
 #include "server/console/request_guard.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
@@ -116,7 +116,7 @@ std::vector<Column<NodeStatus>> ring_columns(const ConsoleFacts& facts) {
         {"against",
          [](const NodeStatus& node) {
              json::array out;
-             for (const Channel channel : node.against) out.emplace_back(host::name_of(channel));
+             for (const Channel channel : node.against) out.emplace_back(name_of(channel));
              return json::value(std::move(out));
          }},
         {"accused_by",
@@ -232,10 +232,10 @@ json::array warnings_json(const StatusFacts& status) {
 /// Whether the browser can reach the console of another node. A console on a loopback address is reachable only if both
 /// nodes run on the browser's machine, which is assumed if the browser used this node's real port rather than a tunnel.
 bool is_console_reachable(const wire::RosterEntry& other, const wire::RosterEntry& self, View asked_at) {
-    const auto there = parse_address(other.http_at);
+    const auto there = host::parse_address(other.http_at);
     if (!there || !there->loopback) return true;
-    const auto asked = parse_address(asked_at);
-    const auto here = parse_address(self.http_at);
+    const auto asked = host::parse_address(asked_at);
+    const auto here = host::parse_address(self.http_at);
     const auto machine = [](View at) { return at.substr(0, at.rfind(':')); };
     return asked && here && asked->loopback && asked->port == here->port &&
            machine(other.background_at) == machine(self.background_at);
@@ -334,7 +334,7 @@ json::object ring_json(const ConsoleFacts& facts) {
         const auto found = std::ranges::find(facts.status.nodes, id, [](const NodeStatus& n) { return n.entry.node; });
         return found == facts.status.nodes.end() ? kit::hex16(id.value) : found->entry.name;
     };
-    for (const balance::DataFlow& flow : facts.ring.flows)
+    for (const DataFlow& flow : facts.ring.flows)
         moves.push_back(json::array{name(flow.from), name(flow.to), flow.share});
     out["moves"] = std::move(moves);
     return out;
@@ -444,4 +444,4 @@ json::object tables_json(const ConsoleFacts& facts, const Query& query) {
     return out;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -15,13 +15,13 @@
 #include "server/planning/ring_view.h"
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct ConsoleFacts {
     const StatusFacts& status;
     const std::vector<port::Table>& tables;
     const std::optional<TableSizes>& sizes;
-    const balance::RingView& ring;
+    const RingView& ring;
     const port::RingReport& change;  ///< The progress of the current rebalancing.
     const std::vector<TrafficPoint>& traffic;
     View asked_at = {};  ///< The host:port by which the browser addressed this node.
@@ -37,4 +37,4 @@ boost::json::object ring_json(const ConsoleFacts& facts);
 boost::json::object nodes_json(const ConsoleFacts& facts, const Query& query);
 boost::json::object tables_json(const ConsoleFacts& facts, const Query& query);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

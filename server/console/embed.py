@@ -14,7 +14,7 @@ HEAD = """// Made by embed.py.
 
 #include <array>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 """
@@ -25,7 +25,7 @@ const ConsoleFile* console_file(View path) {
     return nullptr;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server
 """
 PIECE = 12_000  # compilers need not take longer literals than 64 KiB
 

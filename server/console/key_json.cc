@@ -8,7 +8,7 @@
 #include "member/down_verdict.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
@@ -25,10 +25,10 @@ bool has(const Replica& replica, const port::ExplainedVersion& version) {
 
 json::object version_json(const port::ExplainedVersion& version, const port::Explanation& explanation,
                           const std::vector<FoundValue>& values) {
-    json::object out{{"what", host::name_of(version.kind)},
+    json::object out{{"what", name_of(version.kind)},
                      {"value_bytes", version.bytes},
                      {"writer", version.writer.empty() ? kit::hex16(version.dot.actor.node.value) : version.writer},
-                     {"written", iso_text(version.wall)},
+                     {"written", host::iso_text(version.wall)},
                      {"dot", kit::text(kit::hex16(version.dot.actor.node.value), ":", version.dot.actor.incarnation,
                                        ":", version.dot.counter)}};
     const auto value = std::ranges::find(values, version.hash, &FoundValue::hash);
@@ -47,7 +47,7 @@ json::object replica_json(const Replica& replica, const port::Explanation& expla
                      {"rank", replica.rank},
                      {"owner", replica.owner},
                      {"state", member::name_of(replica.state)},
-                     {"said", host::name_of(replica.said)},
+                     {"said", name_of(replica.said)},
                      {"lacks", replica.lacks},
                      {"outdated", replica.outdated},
                      {"owes", std::move(owes)}};
@@ -77,4 +77,4 @@ json::object key_json(const port::Explanation& explanation, const std::string& k
             {"replicas", std::move(replicas)}};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

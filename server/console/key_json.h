@@ -7,7 +7,7 @@
 
 #include "port/explanation.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// The beginning of a value that a read returned, with the hash that matches it to a version in the explanation.
 struct FoundValue {
@@ -20,4 +20,4 @@ inline constexpr std::size_t value_shown_max = 4096;
 boost::json::object key_json(const port::Explanation& explanation, const std::string& key,
                              const std::vector<FoundValue>& values);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

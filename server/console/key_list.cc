@@ -6,7 +6,7 @@
 #include "kit/text.h"
 #include "server/console/asked_fields.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
@@ -86,4 +86,4 @@ void remove_listed(NodeCalls& calls, const port::User& user, const json::object&
     });
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

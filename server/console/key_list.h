@@ -8,7 +8,7 @@
 #include "port/user.h"
 #include "server/console/node_calls.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Receives the JSON response or the error.
 using Listed = std::function<void(const Result<boost::json::object>&)>;
@@ -22,4 +22,4 @@ void list_keys(NodeCalls& calls, const port::User& user, const boost::json::obje
 void remove_listed(NodeCalls& calls, const port::User& user, const boost::json::object& asked, Instant until,
                    Listed then);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

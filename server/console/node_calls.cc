@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 void NodeCalls::ask(port::AdminRequest request, Then then) {
     request.ticket = calls_.open(*this);
@@ -24,4 +24,4 @@ void NodeCalls::pass(port::Ticket ticket, const Told& told) {
     then(told);
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

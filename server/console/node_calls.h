@@ -8,15 +8,15 @@
 #include "host/api/event_sink.h"
 #include "host/api/pending_calls.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
-class NodeCalls final : public Asker {
+class NodeCalls final : public host::Asker {
 public:
     /// The node's answer. The pointers are valid only during the callback.
     using Told = std::variant<const port::Failure*, const port::Reply*, const port::AdminAnswer*>;
     using Then = std::function<void(const Told&)>;
 
-    NodeCalls(PendingCalls& calls, EventSink& node) : calls_(calls), node_(node) {}
+    NodeCalls(host::PendingCalls& calls, host::EventSink& node) : calls_(calls), node_(node) {}
 
     /// `then` may be called before this returns.
     void ask(port::AdminRequest request, Then then);
@@ -36,9 +36,9 @@ public:
 private:
     void pass(port::Ticket ticket, const Told& told);
 
-    PendingCalls& calls_;
-    EventSink& node_;
+    host::PendingCalls& calls_;
+    host::EventSink& node_;
     std::map<port::Ticket, Then> waiting_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

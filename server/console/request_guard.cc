@@ -7,7 +7,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// Returns the host name of a Host header, without the port and IPv6 brackets.
@@ -70,4 +70,4 @@ void harden(HttpResponse& response) {
         "Cross-Origin-Resource-Policy: same-origin\r\n";
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -12,7 +12,7 @@
 
 #include "server/http/http_message.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Returns the response that rejects the request, or nothing if the request is allowed. `names` are the accepted host
 /// names, in addition to IP addresses and localhost.
@@ -24,4 +24,4 @@ void harden(HttpResponse& response);
 /// Converts ASCII letters to lower case, for comparing host names.
 std::string lowered(View text);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

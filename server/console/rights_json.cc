@@ -5,7 +5,7 @@
 #include "access/rights.h"
 #include "kit/setting_text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 boost::json::object rights_json(const ledger::Agreed& state, const port::User& you) {
     namespace json = boost::json;
@@ -42,4 +42,4 @@ boost::json::object unnamed_json(const port::UnnamedUses& found) {
         {"uses", std::move(uses)}, {"silent", boost::json::value_from(found.silent)}, {"counted", found.are_counted}};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

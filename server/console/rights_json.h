@@ -6,9 +6,9 @@
 #include "ledger/agreed.h"
 #include "port/admin_calls.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 boost::json::object rights_json(const ledger::Agreed& state, const port::User& you);
 boost::json::object unnamed_json(const port::UnnamedUses& found);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

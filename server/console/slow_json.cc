@@ -5,7 +5,7 @@
 #include "kit/quantity.h"
 #include "port/trace_context.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// Keys and library names are arbitrary bytes from clients, and a key may have been cut within a character.
@@ -79,4 +79,4 @@ boost::json::object slow_json(const port::SlowReport& report) {
             {"notes", boost::json::value_from(report.notes)}};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

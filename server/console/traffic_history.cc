@@ -1,6 +1,6 @@
 #include "server/console/traffic_history.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 using Buckets = LatencyCounts;
@@ -21,22 +21,22 @@ Buckets difference(const Buckets& later, const Buckets& earlier) {
 
 }  // namespace
 
-TrafficHistory::Sums TrafficHistory::sums_of(std::int64_t at, const RequestMetrics& requests) {
+TrafficHistory::Sums TrafficHistory::sums_of(std::int64_t at, const host::RequestMetrics& requests) {
     Sums out;
     out.at = at;
     for (const port::Call call : read_calls) add(out.reads, requests.latency(call).buckets);
     for (const port::Call call : write_calls) add(out.writes, requests.latency(call).buckets);
-    for (const RequestResult result : store_failures) out.failed += requests.count(result);
+    for (const host::RequestResult result : host::store_failures) out.failed += requests.count(result);
     return out;
 }
 
-void TrafficHistory::keep(std::int64_t at, const RequestMetrics& requests) {
+void TrafficHistory::keep(std::int64_t at, const host::RequestMetrics& requests) {
     latest_ = at;
     sums_.push_back(sums_of(at, requests));
     while (sums_.front().at < at - static_cast<std::int64_t>(points)) sums_.pop_front();
 }
 
-std::vector<TrafficPoint> TrafficHistory::points_until(Instant now, const RequestMetrics& requests) const {
+std::vector<TrafficPoint> TrafficHistory::points_until(Instant now, const host::RequestMetrics& requests) const {
     std::vector<TrafficPoint> out(points);
     const std::int64_t end = now.us / step.us;
     const auto first = end - static_cast<std::int64_t>(points);
@@ -55,7 +55,7 @@ std::vector<TrafficPoint> TrafficHistory::points_until(Instant now, const Reques
     return out;
 }
 
-const wire::ClientTimes& TrafficHistory::since_last(Instant now, const RequestMetrics& requests) {
+const wire::ClientTimes& TrafficHistory::since_last(Instant now, const host::RequestMetrics& requests) {
     const Sums sums = sums_of(0, requests);
     const Duration passed = now - reported_at_;
     reported_.reads = pack_times(difference(sums.reads, reported_sums_.reads), passed);
@@ -66,4 +66,4 @@ const wire::ClientTimes& TrafficHistory::since_last(Instant now, const RequestMe
     return reported_;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

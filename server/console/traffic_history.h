@@ -13,7 +13,7 @@
 #include "server/console/client_times.h"
 #include "wire/roster_entry.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// The traffic of one step. Counts are per second.
 struct TrafficPoint {
@@ -30,14 +30,14 @@ public:
     static constexpr std::size_t points = 150;
 
     /// Call this in each turn in which requests were answered, before they are added to the metrics.
-    void note(Instant now, const RequestMetrics& requests) {
+    void note(Instant now, const host::RequestMetrics& requests) {
         if (now.us / step.us != latest_) keep(now.us / step.us, requests);
     }
     /// Returns the points, oldest first. The current step is omitted because it is incomplete.
-    std::vector<TrafficPoint> points_until(Instant now, const RequestMetrics& requests) const;
+    std::vector<TrafficPoint> points_until(Instant now, const host::RequestMetrics& requests) const;
 
     /// Returns the latencies and failures since the last call, for gossip.
-    const wire::ClientTimes& since_last(Instant now, const RequestMetrics& requests);
+    const wire::ClientTimes& since_last(Instant now, const host::RequestMetrics& requests);
 
 private:
     struct Sums {
@@ -45,8 +45,8 @@ private:
         LatencyCounts reads{}, writes{};
         std::uint64_t failed = 0;
     };
-    static Sums sums_of(std::int64_t at, const RequestMetrics& requests);
-    void keep(std::int64_t at, const RequestMetrics& requests);
+    static Sums sums_of(std::int64_t at, const host::RequestMetrics& requests);
+    void keep(std::int64_t at, const host::RequestMetrics& requests);
 
     std::deque<Sums> sums_;  ///< Oldest first. Steps without requests have no entry.
     std::int64_t latest_ = -1;
@@ -55,4 +55,4 @@ private:
     Instant reported_at_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -12,7 +12,7 @@
 #include "server/http/request_target.h"
 #include "server/http/response_text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace http = boost::beast::http;
@@ -34,7 +34,7 @@ HttpConnection::HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket 
     : server_(server), socket_(std::move(socket)), since_(server.now()) {
     error_code ignored;
     socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
-    from_ = remote_address(socket_, ignored);
+    from_ = host::remote_address(socket_, ignored);
     user_.address = from_.to_string();
 }
 
@@ -53,7 +53,7 @@ bool HttpConnection::can_make_room() const {
 }
 
 void HttpConnection::start() {
-    if (server_.security_mode() == SecurityMode::off) return read();
+    if (server_.security_mode() == host::SecurityMode::off) return read();
     socket_.async_wait(boost::asio::ip::tcp::socket::wait_read, [self = shared_from_this()](const error_code& error) {
         if (self->closed_) return;
         if (error) return self->close();
@@ -63,11 +63,11 @@ void HttpConnection::start() {
 
 void HttpConnection::find_protocol() {
     enter(Stage::request);
-    PortSecurity& security = *server_.security();
-    if (first_byte(socket_.native_handle()) != FirstByte::tls) return read();
+    host::PortSecurity& security = *server_.security();
+    if (host::first_byte(socket_.native_handle()) != host::FirstByte::tls) return read();
     handshake_ = security.handshakes().begin(
         socket_, security.keys(),
-        [self = shared_from_this()](std::unique_ptr<TlsSession> session, const std::string& why) {
+        [self = shared_from_this()](std::unique_ptr<host::TlsSession> session, const std::string& why) {
             self->handshake_.reset();
             if (!session) self->tell(why);
             if (!session) return self->close();
@@ -75,7 +75,7 @@ void HttpConnection::find_protocol() {
         });
 }
 
-void HttpConnection::handshake_ended(std::unique_ptr<TlsSession> session) {
+void HttpConnection::handshake_ended(std::unique_ptr<host::TlsSession> session) {
     tls_ = std::move(session);
     user_ = server_.security()->encrypted(tls_->peer(), from_);
     decrypt_input({});
@@ -87,7 +87,7 @@ void HttpConnection::tell(View what) {
 
 void HttpConnection::decrypt_input(View received) {
     Bytes& plain = server_.plain_scratch();
-    const TlsSession::Plain got = tls_->read(received, plain);
+    const host::TlsSession::Plain got = tls_->read(received, plain);
     in_.append(plain, 0, got.bytes);
     if (got.failed) return close();
     sends_no_more_ = got.ended;
@@ -141,7 +141,7 @@ void HttpConnection::parse_input() {
     if (error == http::error::body_limit)
         return refuse({413, kit::text("the request body is larger than ", limits.body_bytes, " bytes\n")});
     if (error && error != http::error::need_more) {
-        if (begins_tls(in_)) tell(PortSecurity::no_tls);
+        if (host::begins_tls(in_)) tell(host::PortSecurity::no_tls);
         return refuse({400, "malformed HTTP request\n"});
     }
     if (!parser_->is_header_done()) return read();
@@ -180,9 +180,9 @@ void HttpConnection::send_continue() {
 
 /// Returns why the client is not authenticated, or nothing if it may request every page.
 std::optional<Error> HttpConnection::refusal() const {
-    if (server_.security_mode() != SecurityMode::required) return std::nullopt;
-    if (!tls_) return PortSecurity::tls_only();
-    PortSecurity& security = *server_.security();
+    if (server_.security_mode() != host::SecurityMode::required) return std::nullopt;
+    if (!tls_) return host::PortSecurity::tls_only();
+    host::PortSecurity& security = *server_.security();
     return tls_->peer().is_proven() ? security.revoked(*tls_) : security.without_proof(tls_->peer());
 }
 
@@ -248,7 +248,7 @@ void HttpConnection::write(Bytes text, std::function<void()> then) {
 /// connection, and the client could lose the response.
 void HttpConnection::end() {
     enter(Stage::ending);
-    if (tls_) send_close_notify(*tls_, socket_.native_handle());
+    if (tls_) host::send_close_notify(*tls_, socket_.native_handle());
     error_code ignored;
     socket_.shutdown(boost::asio::ip::tcp::socket::shutdown_send, ignored);
     discard();
@@ -273,4 +273,4 @@ void HttpConnection::close() {
     server_.closed(*this);
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

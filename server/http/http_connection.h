@@ -19,7 +19,7 @@
 #include "port/user.h"
 #include "server/http/http_message.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class HttpServer;
 
@@ -35,7 +35,7 @@ public:
     /// Whether closing the connection now would lose no request.
     bool can_make_room() const;
     /// Returns nullptr if the connection is not encrypted.
-    const ProvenPeer* peer() const { return tls_ ? &tls_->peer() : nullptr; }
+    const host::ProvenPeer* peer() const { return tls_ ? &tls_->peer() : nullptr; }
     /// Closes the connection if a time limit has passed.
     void sweep(Instant now);
     void close();
@@ -46,7 +46,7 @@ private:
 
     void enter(Stage stage);
     void find_protocol();
-    void handshake_ended(std::unique_ptr<TlsSession> session);
+    void handshake_ended(std::unique_ptr<host::TlsSession> session);
     template <class Then>
     void receive(Then then);
     void read();
@@ -67,8 +67,8 @@ private:
     boost::asio::ip::tcp::socket socket_;
     boost::asio::ip::address from_;  ///< Cached, because the socket loses it once the peer has gone.
     port::User user_;
-    std::shared_ptr<Handshake> handshake_;  ///< Set during the TLS handshake, which then uses the socket.
-    std::unique_ptr<TlsSession> tls_;       ///< Null for a plaintext connection.
+    std::shared_ptr<host::Handshake> handshake_;  ///< Set during the TLS handshake, which then uses the socket.
+    std::unique_ptr<host::TlsSession> tls_;       ///< Null for a plaintext connection.
     std::optional<Parser> parser_;
     Bytes received_;              ///< The buffer of the latest read.
     Bytes in_;                    ///< Received bytes that have not been parsed. At most the header limit plus one read.
@@ -81,4 +81,4 @@ private:
     bool closed_ = false;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@ namespace ashlar::port {
 struct User;
 }
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// The limit on a request's header. It is large because browsers send the cookies of all programs on `localhost` to
 /// every port, which can be dozens of up to 4 KB each. Boost.Beast cannot handle a single field of 64 KiB.
@@ -39,4 +39,4 @@ struct HttpResponse {
     std::string headers{};  ///< Additional header lines, each ending in CRLF.
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "host/net/port_counters.h"
 #include "server/http/http_connection.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration tick_each = milliseconds(250);
@@ -15,15 +15,15 @@ constexpr Duration admit_retry = milliseconds(10);
 
 }  // namespace
 
-HttpServer::HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits, PortSecurity* security)
+HttpServer::HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits, host::PortSecurity* security)
     : reactor_(reactor),
       pages_(std::move(pages)),
       limits_(limits),
       security_(security),
-      accepted_(PortCounters(meter, "http").accepted()),
-      refused_(PortCounters(meter, "http").refused("connections")),
-      failed_(PortCounters(meter, "http").accept_failed()),
-      open_(PortCounters(meter, "http").open()),
+      accepted_(host::PortCounters(meter, "http").accepted()),
+      refused_(host::PortCounters(meter, "http").refused("connections")),
+      failed_(host::PortCounters(meter, "http").accept_failed()),
+      open_(host::PortCounters(meter, "http").open()),
       acceptor_(reactor.io()),
       ticker_(reactor),
       retry_(reactor) {}
@@ -35,16 +35,16 @@ HttpServer::~HttpServer() {
 
 Bytes& HttpServer::plain_scratch() {
     constexpr std::size_t read_most = 16 * 1024;
-    if (plain_scratch_.empty()) plain_scratch_.resize(read_most + TlsSession::more_room);
+    if (plain_scratch_.empty()) plain_scratch_.resize(read_most + host::TlsSession::more_room);
     return plain_scratch_;
 }
 
-Result<std::string> HttpServer::bind(const ListenAddress& address) {
-    return bind_port(acceptor_, address, "http");
+Result<std::string> HttpServer::bind(const host::ListenAddress& address) {
+    return host::bind_port(acceptor_, address, "http");
 }
 
 Result<void> HttpServer::serve() {
-    if (auto listening = listen_port(acceptor_, "http"); !listening) return listening;
+    if (auto listening = host::listen_port(acceptor_, "http"); !listening) return listening;
     accept();
     tick();
     return {};
@@ -54,7 +54,7 @@ HttpPort HttpServer::release() {
     boost::system::error_code ignored;
     HttpPort out;
     out.protocol = acceptor_.local_endpoint(ignored).protocol();
-    out.socket = FileDescriptor(acceptor_.release(ignored));
+    out.socket = host::FileDescriptor(acceptor_.release(ignored));
     return out;
 }
 
@@ -132,4 +132,4 @@ void HttpServer::tick() {
     });
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

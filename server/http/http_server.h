@@ -21,7 +21,7 @@
 #include "host/security/port_security.h"
 #include "server/http/http_message.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct HttpLimits {
     std::size_t connections = 64;  ///< One browser opens up to six.
@@ -35,7 +35,7 @@ struct HttpLimits {
 
 /// A listening socket that is being passed from one server to another.
 struct HttpPort {
-    FileDescriptor socket;
+    host::FileDescriptor socket;
     boost::asio::ip::tcp protocol = boost::asio::ip::tcp::v4();
 };
 
@@ -51,7 +51,7 @@ public:
     using Site = std::function<bool(const HttpRequest&, const Answer&)>;
 
     /// The references must outlive the server. If `security` is null, only plaintext connections are served.
-    HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits = {}, PortSecurity* security = nullptr);
+    HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits = {}, host::PortSecurity* security = nullptr);
     ~HttpServer();
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
@@ -59,7 +59,7 @@ public:
     void also_serve(Site site) { site_ = std::move(site); }
 
     /// Binds the port without serving it yet. Returns the bound address, which matters for port 0. Fails with io.
-    Result<std::string> bind(const ListenAddress& address);
+    Result<std::string> bind(const host::ListenAddress& address);
     Result<void> serve();
     /// Stops accepting connections and returns the listening socket. Open connections are still served.
     HttpPort release();
@@ -73,8 +73,8 @@ public:
         if (!site_ || !site_(request, answer)) answer(pages_(request.path));
     }
     const HttpLimits& limits() const { return limits_; }
-    PortSecurity* security() const { return security_; }
-    SecurityMode security_mode() const { return security_ == nullptr ? SecurityMode::off : security_->mode(); }
+    host::PortSecurity* security() const { return security_; }
+    host::SecurityMode security_mode() const { return security_ == nullptr ? host::SecurityMode::off : security_->mode(); }
     /// A shared buffer for the decrypted bytes of one read. It is valid only within one event handler.
     Bytes& plain_scratch();
     Instant now() { return reactor_.now().steady; }
@@ -88,23 +88,23 @@ private:
     bool make_room();
     void tick();
 
-    Reactor& reactor_;
+    host::Reactor& reactor_;
     Pages pages_;
     Site site_;
     HttpLimits limits_;
-    PortSecurity* security_;
+    host::PortSecurity* security_;
     Bytes plain_scratch_;
     Meter::Counter& accepted_;
     Meter::Counter& refused_;
     Meter::Counter& failed_;
     Meter::Counter& open_;
     boost::asio::ip::tcp::acceptor acceptor_;
-    Timer ticker_;
-    Timer retry_;
+    host::Timer ticker_;
+    host::Timer retry_;
     std::optional<boost::asio::ip::tcp::socket> waiting_;  ///< An accepted connection that is waiting for room.
     Instant waiting_since_;
     std::vector<std::shared_ptr<HttpConnection>> connections_;
     bool accepting_ = false;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -4,7 +4,7 @@
 
 #include <strings.h>
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 std::optional<RequestTarget> read_target(View text) {
     RequestTarget out;
@@ -23,4 +23,4 @@ std::optional<RequestTarget> read_target(View text) {
     return out;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// The members are views into the request.
 struct RequestTarget {
@@ -17,4 +17,4 @@ struct RequestTarget {
 /// Accepts a path, or an absolute URL as proxies send it. Returns nothing for anything else.
 std::optional<RequestTarget> read_target(View text);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "host/os/clocks.h"
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 std::string response_text(const HttpResponse& response, const ResponseFrame& frame) {
     const auto reason = boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(response.status));
@@ -15,10 +15,10 @@ std::string response_text(const HttpResponse& response, const ResponseFrame& fra
                             : frame.is_old    ? "Connection: keep-alive\r\n"
                                               : "";
     return kit::text("HTTP/1.1 ", response.status, " ", View(reason.data(), reason.size()),
-                     "\r\nDate: ", utc_text(frame.date, "%a, %d %b %Y %H:%M:%S GMT"),
+                     "\r\nDate: ", host::utc_text(frame.date, "%a, %d %b %Y %H:%M:%S GMT"),
                      "\r\nContent-Type: ", response.type, "\r\nContent-Length: ", response.body.size(),
                      "\r\nCache-Control: no-store\r\n", response.headers, connection, "\r\n",
                      frame.has_body ? View(response.body) : View());
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 
 #include "server/http/http_message.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct ResponseFrame {
     WallTime date;
@@ -16,4 +16,4 @@ struct ResponseFrame {
 
 std::string response_text(const HttpResponse& response, const ResponseFrame& frame);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 #include "ashlar/types.h"
 #include "repair/repair_request.h"
 
-namespace ashlar::node {
+namespace ashlar::server {
 
 /// What happens to the tokens of a bad block.
 enum class Healing : std::uint8_t {
@@ -51,4 +51,4 @@ struct AdminJob {
     std::uint64_t partitions_elsewhere = 0;  ///< partitions in its range, by table, that this node does not own
 };
 
-}  // namespace ashlar::node
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::node {
+namespace ashlar::server {
 
 bool AdminJobs::administer(const port::Turn& turn, const port::AdminRequest& request) {
     const auto audit = [&](const auto& call) { guard_.audit().asked(request.user, call.need().what); };
@@ -217,4 +217,4 @@ std::vector<AdminJob> AdminJobs::all() const {
     return out;
 }
 
-}  // namespace ashlar::node
+}  // namespace ashlar::server

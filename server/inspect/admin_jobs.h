@@ -19,9 +19,9 @@
 #include "server/inspect/admin_job.h"
 #include "tables/catalogue.h"
 
-namespace ashlar::node {
+namespace ashlar::server {
 
-class AdminJobs final : public Module {
+class AdminJobs final : public node::Module {
 public:
     static constexpr std::size_t remembered = 32;
 
@@ -71,4 +71,4 @@ private:
     std::uint64_t last_ = 0;  ///< The last job number used.
 };
 
-}  // namespace ashlar::node
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "request/replica/local_replica.h"
 #include "server/inspect/key_lookup.h"
 
-namespace ashlar::request {
+namespace ashlar::server {
 namespace {
 
 /// Operators ask for one key at a time.
@@ -245,7 +245,7 @@ void KeyExplain::compare(const ConflictResolver& resolver, WallTime now, Questio
         if (replica.said != Said::entry && replica.said != Said::nothing) continue;
         replica.lacks = missing_in(replica.entry, out.joined);
         replica.outdated = missing_in(out.joined, replica.entry);
-        replica.repaired = replica.owner && is_behind(replica.entry.hash, out.joined.hash, shows_value);
+        replica.repaired = replica.owner && request::is_behind(replica.entry.hash, out.joined.hash, shows_value);
     }
 }
 
@@ -307,4 +307,4 @@ void KeyExplain::say(const port::Turn& turn, NodeId to, const wire::Message& mes
     (void)turn.effects.send(members_.peer(to, port::Channel::link), port::Channel::link, message);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::server

@@ -18,7 +18,7 @@
 #include "tables/catalogue.h"
 #include "tables/replica_selection.h"
 
-namespace ashlar::request {
+namespace ashlar::server {
 
 class KeyExplain final : public node::Module {
 public:
@@ -76,4 +76,4 @@ private:
     bool closed_ = false;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::server

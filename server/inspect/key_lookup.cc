@@ -2,7 +2,7 @@
 
 #include "tables/hint_record.h"
 
-namespace ashlar::request {
+namespace ashlar::server {
 
 Result<void> KeyLookup::look() {
     const EntryKey key{token_, table_, key_};
@@ -21,4 +21,4 @@ Result<void> KeyLookup::look() {
     return {};
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::server

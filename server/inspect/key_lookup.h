@@ -7,7 +7,7 @@
 
 #include "ashlar/storage_engine.h"
 
-namespace ashlar::request {
+namespace ashlar::server {
 
 class KeyLookup final : public Work {
 public:
@@ -36,4 +36,4 @@ private:
     Result<void> outcome_;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::server

@@ -37,10 +37,8 @@
 #include "server/offline/setup_json.h"
 #include "server/systemd/service_manager.h"
 
+namespace ashlar::server {
 namespace {
-
-using namespace ashlar;
-using namespace ashlar::host;
 
 std::uint64_t random_seed() {
     std::uint64_t seed = 0;
@@ -49,13 +47,13 @@ std::uint64_t random_seed() {
 }
 
 int refuse_config(const Error& error, ServiceManager* service = nullptr) {
-    print_lines(LogLevel::error, error.detail);
+    host::print_lines(LogLevel::error, error.detail);
     if (service != nullptr) service->status("cannot start: " + error.detail);
     return 2;
 }
 
 /// Reports why the node cannot start, and returns an exit status that says whether a retry may succeed.
-int refuse_start(const Error& error, ConsoleLog& log, ServiceManager& service) {
+int refuse_start(const Error& error, host::ConsoleLog& log, ServiceManager& service) {
     const bool may_pass = error.code == Code::no_space || error.code == Code::overloaded ||
                           error.code == Code::unavailable || error.code == Code::timed_out;
     log.last_word(LogLevel::error, "cannot serve: " + error.detail);
@@ -69,40 +67,40 @@ int refuse_start(const Error& error, ConsoleLog& log, ServiceManager& service) {
 }
 
 /// Implements --check-config: reports the errors that would prevent a start, without changing anything.
-int check(const Setup& setup, PluginSet& plugins) {
+int check(const host::Setup& setup, host::PluginSet& plugins) {
     std::vector<std::string> warnings = setup.warnings;
-    const auto fits = check_data(setup, plugins, warnings);
+    const auto fits = host::check_data(setup, plugins, warnings);
     for (const std::string& warning : warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
     if (!fits) return refuse_config(fits.error());
     std::puts("ok");
     return 0;
 }
 
-int start(const Flags& flags) {
-    const bool checks = flags.act == Flags::Act::check_config;
+int start(const host::Flags& flags) {
+    const bool checks = flags.act == host::Flags::Act::check_config;
     ReadyFile ready_file(checks ? std::string() : flags.ready_file);
     std::optional<ServiceManager> service;
     if (!checks) service.emplace();
-    auto setup = read_setup(flags);
+    auto setup = host::read_setup(flags);
     if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
     // Pin the process before any thread starts, so that all threads inherit the CPU set.
-    const std::string cores_note = checks ? "" : bind_to_cores(setup->config.section("node").text("cores"));
-    const std::size_t descriptors = raise_descriptor_limit();
-    const DescriptorShares shares = share_descriptors(setup->config, descriptors, setup->clustered);
-    auto meter = std::make_shared<Metrics>();
-    ConsoleLog log(log_level_of(setup->config.section("log").text("level")), meter);
+    const std::string cores_note = checks ? "" : host::bind_to_cores(setup->config.section("node").text("cores"));
+    const std::size_t descriptors = host::raise_descriptor_limit();
+    const host::DescriptorShares shares = host::share_descriptors(setup->config, descriptors, setup->clustered);
+    auto meter = std::make_shared<host::Metrics>();
+    host::ConsoleLog log(host::log_level_of(setup->config.section("log").text("level")), meter);
     base::SeededRandom random(random_seed());
-    std::optional<DataDirectory> directory;
-    auto plugins = PluginSet::make(*setup, log, *meter, random);
+    std::optional<host::DataDirectory> directory;
+    auto plugins = host::PluginSet::make(*setup, log, *meter, random);
     if (!plugins) return refuse_config(plugins.error(), service ? &*service : nullptr);
     auto keys = read_own_keys(setup->config, setup->config.section("node").text("name"),
-                              checks ? KeyUse::check : KeyUse::serve);
+                              checks ? host::KeyUse::check : host::KeyUse::serve);
     if (checks && !keys && keys.error().code == Code::not_found)
         setup->warnings.push_back(keys.error().detail);
     else if (!keys)
         return refuse_config(keys.error(), service ? &*service : nullptr);
     if (keys && *keys && setup->clustered)
-        if (std::string note = owner_note(setup->config, **keys); !note.empty()) setup->warnings.push_back(note);
+        if (std::string note = host::owner_note(setup->config, **keys); !note.empty()) setup->warnings.push_back(note);
     if (checks) return check(*setup, **plugins);
 
     for (const std::string& warning : setup->warnings) log.write(LogLevel::warn, warning);
@@ -112,7 +110,7 @@ int start(const Flags& flags) {
                   "listen.insecure_without_tls is set");
     for (const std::string& note :
          {shares.note, cores_note,
-          memory_note(memory_needed(setup->config, setup->clustered), memory_share(setup->config), setup->config)})
+          host::memory_note(host::memory_needed(setup->config, setup->clustered), host::memory_share(setup->config), setup->config)})
         if (!note.empty()) log.write(LogLevel::warn, note);
     ::umask(0077);
     auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,
@@ -120,18 +118,18 @@ int start(const Flags& flags) {
     return ended ? 0 : refuse_start(ended.error(), log, *service);
 }
 
-int print_setup(const Flags& flags) {
-    const auto setup = read_setup(flags);
+int print_setup(const host::Flags& flags) {
+    const auto setup = host::read_setup(flags);
     if (!setup) return refuse_config(setup.error());
     // A user who cannot read the TLS files may still see the settings.
-    const auto keys = read_keys(setup->config, KeyUse::check);
-    std::puts(setup_json(*setup, keys && *keys ? keys->get() : nullptr, wall_now()).c_str());
+    const auto keys = host::read_keys(setup->config, host::KeyUse::check);
+    std::puts(setup_json(*setup, keys && *keys ? keys->get() : nullptr, host::wall_now()).c_str());
     return 0;
 }
 
 /// Implements --give-to, which the systemd service and the container run as root before the node starts.
-int give(const Flags& flags) {
-    const auto setup = read_setup(flags);
+int give(const host::Flags& flags) {
+    const auto setup = host::read_setup(flags);
     if (!setup) return 2;  // The start that follows reports the error.
     ::umask(0022);         // The node must be able to traverse the parent directories.
     const auto given = hand_over(setup->config, flags.user);
@@ -141,48 +139,53 @@ int give(const Flags& flags) {
 
 /// Prints the text that `make` generates from the whole schema. Returns 1, with a message, if a part of the schema was
 /// not found.
-int print_whole(const Flags& flags, std::string (*make)(const ConfigSchema&)) {
+int print_whole(const host::Flags& flags, std::string (*make)(const host::ConfigSchema&)) {
     std::string missing;
-    std::fputs(make(whole_schema(flags, missing)).c_str(), stdout);
+    std::fputs(make(host::whole_schema(flags, missing)).c_str(), stdout);
     if (missing.empty()) return 0;
     std::fprintf(stderr, "ashlard: %s\n", missing.c_str());
     return 1;
 }
 
-}  // namespace
-
-int main(int count, char** arguments) {
-    hold_standard_descriptors();
-    ignore_stray_signals();
-    auto flags = parse_flags({arguments + 1, arguments + count});
+int run_program(int count, char** arguments) {
+    host::hold_standard_descriptors();
+    host::ignore_stray_signals();
+    auto flags = host::parse_flags({arguments + 1, arguments + count});
     if (!flags) {
         ServiceManager service;
         return refuse_config(flags.error(), &service);
     }
     switch (flags->act) {
-        case Flags::Act::help:
-            std::fputs(usage, stdout);
+        case host::Flags::Act::help:
+            std::fputs(host::usage, stdout);
             return 0;
-        case Flags::Act::version:
+        case host::Flags::Act::version:
             std::puts("ashlard " ASHLAR_VERSION);
             return 0;
-        case Flags::Act::explain:
-            return print_whole(*flags, manual);
-        case Flags::Act::print_default_config:
-            return print_whole(*flags, default_config);
-        case Flags::Act::read_backup:
+        case host::Flags::Act::explain:
+            return print_whole(*flags, host::manual);
+        case host::Flags::Act::print_default_config:
+            return print_whole(*flags, host::default_config);
+        case host::Flags::Act::read_backup:
             return read_backup(*flags);
-        case Flags::Act::simulate_ring:
+        case host::Flags::Act::simulate_ring:
             return simulate_ring(*flags);
-        case Flags::Act::config_json:
+        case host::Flags::Act::config_json:
             return print_setup(*flags);
-        case Flags::Act::give_to:
+        case host::Flags::Act::give_to:
             return give(*flags);
-        case Flags::Act::convert_engine:
+        case host::Flags::Act::convert_engine:
             return run_convert_command(*flags, random_seed());
-        case Flags::Act::serve:
-        case Flags::Act::check_config:
+        case host::Flags::Act::serve:
+        case host::Flags::Act::check_config:
             break;
     }
     return start(*flags);
+}
+
+}  // namespace
+}  // namespace ashlar::server
+
+int main(int count, char** arguments) {
+    return ashlar::server::run_program(count, arguments);
 }

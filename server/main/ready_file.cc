@@ -9,7 +9,7 @@
 
 #include "host/files/posix_file.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 bool is_same(int a, int b) {
@@ -19,8 +19,8 @@ bool is_same(int a, int b) {
            first.st_ino == second.st_ino;
 }
 
-FileDescriptor open_plain(const std::string& path) {
-    FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+host::FileDescriptor open_plain(const std::string& path) {
+    host::FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     struct stat facts {};
     // Special files such as /dev/stdout are only written to, never removed.
     if (!file.is_open() || ::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode)) return {};
@@ -31,19 +31,19 @@ FileDescriptor open_plain(const std::string& path) {
 
 ReadyFile::ReadyFile(std::string path) : path_(std::move(path)) {
     if (path_.empty()) return;
-    FileDescriptor old = open_plain(path_);
+    host::FileDescriptor old = open_plain(path_);
     if (old.is_open() && ::flock(old.get(), LOCK_EX | LOCK_NB) == 0) (void)::unlink(path_.c_str());
 }
 
 Result<void> ReadyFile::write(const std::string& line) {
     if (path_.empty()) return {};
     const std::string aside = path_ + ".new";
-    FileDescriptor file(::open(aside.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
-    if (!file.is_open()) return disk_error("write", aside, errno);
+    host::FileDescriptor file(::open(aside.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
+    if (!file.is_open()) return host::disk_error("write", aside, errno);
     const std::string text = line + "\n";
     const bool is_whole = ::write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
     if (!is_whole || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0 || std::rename(aside.c_str(), path_.c_str()) != 0) {
-        Error refused = disk_error("write", path_, errno);
+        Error refused = host::disk_error("write", path_, errno);
         (void)::unlink(aside.c_str());
         return refused;
     }
@@ -54,9 +54,9 @@ Result<void> ReadyFile::write(const std::string& line) {
 void ReadyFile::remove() {
     if (!file_.is_open()) return;
     // Another node may have written its own ready file there.
-    if (FileDescriptor there = open_plain(path_); there.is_open() && is_same(there.get(), file_.get()))
+    if (host::FileDescriptor there = open_plain(path_); there.is_open() && is_same(there.get(), file_.get()))
         (void)::unlink(path_.c_str());
-    file_ = FileDescriptor();
+    file_ = host::FileDescriptor();
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 #include "ashlar/result.h"
 #include "host/files/descriptor.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class ReadyFile {
 public:
@@ -26,7 +26,7 @@ public:
 
 private:
     std::string path_;
-    FileDescriptor file_;  ///< Open and locked once the file has been written.
+    host::FileDescriptor file_;  ///< Open and locked once the file has been written.
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -27,16 +27,16 @@
 #include "server/systemd/service_report.h"
 #include "server/systemd/start_progress.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
-using Keys = std::shared_ptr<const TlsKeys>;
+using Keys = std::shared_ptr<const host::TlsKeys>;
 
 /// Applies the configured security mode and `keys` to new connections.
-void secure(PortSecurity& security, const Config& config, Keys keys) {
+void secure(host::PortSecurity& security, const host::Config& config, Keys keys) {
     const Settings& wanted = config.section("security");
-    security.use(security_mode_of(wanted.text("mode")), std::move(keys), RenewalAdvice(config));
-    if (security.mode() == SecurityMode::required && wanted.text("core_dumps") == "no") forbid_core_dumps();
+    security.use(host::security_mode_of(wanted.text("mode")), std::move(keys), host::RenewalAdvice(config));
+    if (security.mode() == host::SecurityMode::required && wanted.text("core_dumps") == "no") host::forbid_core_dumps();
 }
 
 /// The parts that are created first, so that health checks are answered while the data is loaded, which may take
@@ -47,10 +47,10 @@ struct StartingNode {
     Result<void> open();
 
     const Process& process;
-    const Instant began = steady_now();
+    const Instant began = host::steady_now();
     StartProgress progress{process.meter, process.service};
-    Reactor reactor;
-    PortSecurity security{reactor, process.log};
+    host::Reactor reactor;
+    host::PortSecurity security{reactor, process.log};
     MonitoringPort http{process.setup, reactor, process.meter, process.log, security};
     WallTime written{0};  ///< When the data was last written before this start.
     std::unique_ptr<ledger::Ledger> ledger;
@@ -61,20 +61,20 @@ Result<void> StartingNode::open() {
     progress.enter("loading the data in " + data);
     secure(security, process.setup.config, process.keys);
     const auto answers = http.open([this] { return progress.sentence(); });
-    written = last_written(data);
-    auto opened = DataDirectory::open(data, process.open_files);
+    written = host::last_written(data);
+    auto opened = host::DataDirectory::open(data, process.open_files);
     // Report the data directory's error first. If another process holds the directory, it also holds the port, and the
     // port's error would be misleading.
     if (!opened) return opened.error();
     if (!answers) return answers;
-    DataDirectory& directory = process.directory.emplace(std::move(*opened));
+    host::DataDirectory& directory = process.directory.emplace(std::move(*opened));
     directory.engine->tell_size(process.meter.metric("ashlar_disk_size_bytes",
                                                      "Size of the data disk, excluding the space reserved for root."));
     const std::string& direct_reads = process.setup.config.section("storage").text("direct_reads");
-    directory.engine->set_direct_reads(direct_reads == "always"  ? DirectReads::always
-                                       : direct_reads == "never" ? DirectReads::never
-                                                                 : DirectReads::automatic,
-                                       memory_share(process.setup.config).bytes);
+    directory.engine->set_direct_reads(direct_reads == "always"  ? host::DirectReads::always
+                                       : direct_reads == "never" ? host::DirectReads::never
+                                                                 : host::DirectReads::automatic,
+                                       host::memory_share(process.setup.config).bytes);
     auto read = ledger::Ledger::open(*directory.own);
     if (!read) return read.error();
     ledger = std::move(*read);
@@ -102,20 +102,20 @@ private:
 
     AdminInfo for_operators();
     std::string health() const;
-    KeyWatch::Handlers on_renewal();
-    ConfigReload::Handlers on_reload();
+    host::KeyWatch::Handlers on_renewal();
+    host::ConfigReload::Handlers on_reload();
     // Both return a description of how the credentials changed, for the log.
     std::string use_keys(Keys keys);
     std::string use_settings(Keys keys);
 
     StartingNode& start_;
     const Process& process_ = start_.process;
-    Setup& setup_ = process_.setup;
-    const Config& config_ = setup_.config;
-    ConsoleLog& log_ = process_.log;
-    Metrics& meter_ = process_.meter;
-    Reactor& reactor_ = start_.reactor;
-    PortSecurity& security_ = start_.security;
+    host::Setup& setup_ = process_.setup;
+    const host::Config& config_ = setup_.config;
+    host::ConsoleLog& log_ = process_.log;
+    host::Metrics& meter_ = process_.meter;
+    host::Reactor& reactor_ = start_.reactor;
+    host::PortSecurity& security_ = start_.security;
     ledger::Ledger& ledger_ = *start_.ledger;
 
     std::string admin_at_;
@@ -125,12 +125,12 @@ private:
         "ashlar_reloads_refused_total",
         "Configuration reloads that were rejected because of an error. A restart would fail with the same error.");
 
-    NodeHost host_{setup_, process_.plugins, *process_.directory, ledger_, reactor_, security_,
+    host::NodeHost host_{setup_, process_.plugins, *process_.directory, ledger_, reactor_, security_,
                    log_,   meter_,           process_.random};
-    NodeLoop& loop_ = host_.loop();
-    std::optional<server::OperatorModules> modules_;
-    std::optional<DiskProbe> disk_probe_;
-    std::optional<NodeAlarms> alarms_;
+    host::NodeLoop& loop_ = host_.loop();
+    std::optional<OperatorModules> modules_;
+    std::optional<host::DiskProbe> disk_probe_;
+    std::optional<host::NodeAlarms> alarms_;
     NodeInfo info_{setup_,
                    ledger_,
                    host_.node(),
@@ -145,21 +145,21 @@ private:
     // The handler and the budget outlive the listener, which closes its connections when it is destroyed.
     AdminHandler admin_handler_{host_.calls(), loop_, for_operators()};
     /// A separate budget: operators must be able to connect when clients have used up theirs.
-    BufferBudget admin_budget_{16 << 20};
-    Listener admin_{
-        {reactor_, admin_handler_, admin_budget_, meter_, log_, &security_}, "admin", admin_limits(config_)};
+    host::BufferBudget admin_budget_{16 << 20};
+    host::Listener admin_{
+        {reactor_, admin_handler_, admin_budget_, meter_, log_, &security_}, "admin", host::admin_limits(config_)};
     /// Reports the node's state to systemd from the event loop, so that a stuck loop trips the watchdog and is
     /// restarted.
     ServiceReport report_{reactor_, process_.service, [this] { return health(); }};
     // These two modify the parts above while the node runs, so they are destroyed first.
-    KeyWatch renewals_{reactor_, log_, on_renewal()};
-    ConfigReload reload_{reactor_, process_.flags, setup_, process_.descriptors, log_, on_reload()};
+    host::KeyWatch renewals_{reactor_, log_, on_renewal()};
+    host::ConfigReload reload_{reactor_, process_.flags, setup_, process_.descriptors, log_, on_reload()};
 };
 
 Result<void> RunningNode::run() {
     // Bind the ports first, so that a port in use prevents the start before any data changes.
     if (auto bound = bind_ports(); !bound) return bound;
-    const NodeHost::Start start{start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
+    const host::NodeHost::Start start{start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
                                 [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); },
                                 admin_at_};
     if (auto started = host_.start(start); !started) return started;
@@ -189,7 +189,7 @@ Result<void> RunningNode::bind_ports() {
 }
 
 void RunningNode::watch_for_alarms() {
-    DiskProbe& disk = disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
+    host::DiskProbe& disk = disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
     alarms_.emplace(reactor_, disk, meter_, log_, host_.node()->services().members.self());
     modules_->stop_check->test_disk_with([&disk](Instant moment) { return disk.confirms(moment); });
 }
@@ -230,7 +230,7 @@ Result<void> RunningNode::serve_ports() {
     if (auto served = start_.http.serve(info_, host_.calls(), [this] { return loop_.is_stopping(); }); !served)
         return served;
     log_.write(LogLevel::info, start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
-                                          host_.node()->services().engine.figures(), steady_now() - start_.began));
+                                          host_.node()->services().engine.figures(), host::steady_now() - start_.began));
     return {};
 }
 
@@ -265,9 +265,9 @@ std::string RunningNode::health() const {
     return health_line(info_) + (config_error_.empty() ? "" : "; a restart would fail: " + config_error_);
 }
 
-KeyWatch::Handlers RunningNode::on_renewal() {
+host::KeyWatch::Handlers RunningNode::on_renewal() {
     return {.reader = [this]() -> std::function<Result<Keys>()> {
-                if (security_.mode() == SecurityMode::off) return {};
+                if (security_.mode() == host::SecurityMode::off) return {};
                 // Capture a copy, because a reload may change the configuration while the files are read.
                 return [this, config = config_] { return read_own_keys(config, host_.name()); };
             },
@@ -280,8 +280,8 @@ KeyWatch::Handlers RunningNode::on_renewal() {
                 }};
 }
 
-ConfigReload::Handlers RunningNode::on_reload() {
-    return {.read_keys = [this](const Config& config) { return read_own_keys(config, host_.name()); },
+host::ConfigReload::Handlers RunningNode::on_reload() {
+    return {.read_keys = [this](const host::Config& config) { return read_own_keys(config, host_.name()); },
             .changed = [this](Keys keys) { return use_settings(std::move(keys)); },
             .ended =
                 [this](const std::string& mistake) {
@@ -292,8 +292,8 @@ ConfigReload::Handlers RunningNode::on_reload() {
 }
 
 std::string RunningNode::use_keys(Keys keys) {
-    KeyChange change;
-    if (keys && security_.keys()) change = change_of(*security_.keys(), *keys, RenewalAdvice(config_));
+    host::KeyChange change;
+    if (keys && security_.keys()) change = host::change_of(*security_.keys(), *keys, host::RenewalAdvice(config_));
     secure(security_, config_, std::move(keys));
     host_.security_changed();
     admin_.security_changed();
@@ -304,9 +304,9 @@ std::string RunningNode::use_keys(Keys keys) {
 std::string RunningNode::use_settings(Keys keys) {
     renewals_.forget();
     std::string told = use_keys(std::move(keys));
-    log_.set_least(log_level_of(config_.section("log").text("level")));
+    log_.set_least(host::log_level_of(config_.section("log").text("level")));
     host_.limits_changed();
-    admin_.limit(admin_limits(config_));
+    admin_.limit(host::admin_limits(config_));
     return told;
 }
 
@@ -318,11 +318,11 @@ Result<void> serve(const Process& process) {
     return RunningNode(starting).run();
 }
 
-Result<Keys> read_own_keys(const Config& config, const std::string& node, KeyUse use) {
-    auto keys = read_keys(config, use);
+Result<Keys> read_own_keys(const host::Config& config, const std::string& node, host::KeyUse use) {
+    auto keys = host::read_keys(config, use);
     if (!keys || !*keys) return keys;
-    if (auto own = check_owner(config, **keys, node); !own) keys = own.error();
+    if (auto own = host::check_owner(config, **keys, node); !own) keys = own.error();
     return keys;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -2,7 +2,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 LastStop last_stop(const ledger::Ledger& ledger) {
     if (!ledger.has_state()) return LastStop::none;
@@ -21,4 +21,4 @@ std::string start_line(LastStop before, std::uint32_t incarnation, const EngineS
     return out;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

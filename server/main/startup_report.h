@@ -8,7 +8,7 @@
 #include "ashlar/storage_engine.h"
 #include "ledger/ledger.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// How the node's last run ended.
 enum class LastStop : std::uint8_t {
@@ -23,4 +23,4 @@ LastStop last_stop(const ledger::Ledger& ledger);
 std::string start_line(LastStop before, std::uint32_t incarnation, const EngineStats& engine,
                        const EngineFigures& figures, Duration took);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 namespace {
 
 constexpr std::ptrdiff_t lag_reporters = 5;
@@ -117,4 +117,4 @@ void LagWatch::failed(port::Ticket, const Error&) {
     is_waiting_ = false;
 }
 
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

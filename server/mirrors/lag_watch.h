@@ -13,7 +13,7 @@
 #include "node/services.h"
 #include "server/mirrors/table_lag.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 
 class LagWatch final : public node::Module, private tables::FeedListener {
 public:
@@ -59,4 +59,4 @@ private:
     Bytes reading_;
 };
 
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

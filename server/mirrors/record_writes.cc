@@ -5,7 +5,7 @@
 #include "kit/setting_text.h"
 #include "request/admin/mirror_role.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t held_writes_most = 1024;
@@ -107,4 +107,4 @@ void RecordWrites::close(const port::Turn& turn) {
         refuse_record_write(turn, held.request.ticket, Code::closed, "this node is stopping; use another node");
 }
 
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

@@ -12,7 +12,7 @@
 #include "node/module.h"
 #include "node/services.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 
 class RecordWrites final : public node::Module, private request::MirrorRecordWrites {
 public:
@@ -46,4 +46,4 @@ private:
     bool is_resuming_ = false;
 };
 
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 namespace {
 
 constexpr std::int64_t shares_most = 65'536, record_number_most = std::int64_t{1} << 52;
@@ -81,4 +81,4 @@ TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Ins
     return out;
 }
 
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 
 struct TableLag {
     std::string table;
@@ -36,4 +36,4 @@ std::optional<ShareProgress> parse_progress(View record);
 /// bound, so the lag of a dead mirror grows even if the wall clocks disagree.
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady);
 
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

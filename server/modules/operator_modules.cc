@@ -26,18 +26,18 @@ Module& attach(node::Node& node, Arguments&... arguments) {
 OperatorModules::OperatorModules(node::Node& node)
     : ring_view(node.services().changes, node.services().members, node.services().replicators) {
     const node::Services at = node.services();
-    auto& watch = attach<balance::CapacityWatch>(node, at.changes, at.members, at.replicators, *at.parts.log);
+    auto& watch = attach<CapacityWatch>(node, at.changes, at.members, at.replicators, *at.parts.log);
     capacity = &watch;
-    attach<balance::RingChanges>(node, at.ring_mover, at.load_survey, watch, at.guard);
-    attach<request::KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
-    attach<backup::Checkpoints>(node, at);
-    attach<quota::UsageExchange>(node, at);
-    attach<mirrors::RecordWrites>(node, at);
-    mirror_lags = &attach<mirrors::LagWatch>(node, at);
+    attach<RingChanges>(node, at.ring_mover, at.load_survey, watch, at.guard);
+    attach<KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
+    attach<Checkpoints>(node, at);
+    attach<UsageExchange>(node, at);
+    attach<RecordWrites>(node, at);
+    mirror_lags = &attach<LagWatch>(node, at);
     stop_check = &attach<StopCheck>(node, at);
-    jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
+    jobs = &attach<AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
                                     at.missing, at.changes, at.guard);
-    const auto& slow = attach<slow_log::SlowLog>(node, at);
+    const auto& slow = attach<SlowLog>(node, at);
     watch.explain_slowness([&slow] { return slow.recent_cause(); });
 }
 

@@ -7,23 +7,20 @@
 #include "server/planning/capacity_watch.h"
 #include "server/planning/ring_view.h"
 
-namespace ashlar::mirrors {
-class LagWatch;
-}
-
 namespace ashlar::server {
 
+class LagWatch;
 class StopCheck;
 
 /// The node owns the modules. The members here give access to their state for as long as the node exists.
 struct OperatorModules {
     explicit OperatorModules(node::Node& node);
 
-    const node::AdminJobs* jobs = nullptr;
-    const balance::CapacityWatch* capacity = nullptr;
+    const AdminJobs* jobs = nullptr;
+    const CapacityWatch* capacity = nullptr;
     StopCheck* stop_check = nullptr;
-    const mirrors::LagWatch* mirror_lags = nullptr;
-    balance::CachedRingView ring_view;
+    const LagWatch* mirror_lags = nullptr;
+    CachedRingView ring_view;
 };
 
 }  // namespace ashlar::server

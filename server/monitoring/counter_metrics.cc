@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// A time series: the metric's name, and its labels without the braces.
@@ -36,10 +36,10 @@ bool are_labels(View text) {
     }
 }
 
-std::optional<Series> series_of(const Figure& figure) {
+std::optional<Series> series_of(const host::Figure& figure) {
     const View metric = figure.metric;
     const View name = metric.substr(0, metric.find('{'));
-    if (!name.starts_with("ashlar_") || name == plugin_value || !is_metric_word(name) || !is_plain_ascii(metric) ||
+    if (!name.starts_with("ashlar_") || name == host::plugin_value || !is_metric_word(name) || !is_plain_ascii(metric) ||
         !is_plain_ascii(figure.help))
         return std::nullopt;
     if (name == metric) return Series{name, {}};
@@ -49,10 +49,10 @@ std::optional<Series> series_of(const Figure& figure) {
 
 }  // namespace
 
-void write_counters(std::span<const Figure> figures, MetricText& out) {
-    std::map<Series, const Figure*> described;  // Sorted, because all values of a metric must be adjacent.
-    std::vector<const Figure*> others;
-    for (const Figure& figure : figures) {
+void write_counters(std::span<const host::Figure> figures, MetricText& out) {
+    std::map<Series, const host::Figure*> described;  // Sorted, because all values of a metric must be adjacent.
+    std::vector<const host::Figure*> others;
+    for (const host::Figure& figure : figures) {
         if (figure.metric.empty()) continue;
         const auto series = series_of(figure);
         if (!series || out.has(series->first) || !described.emplace(*series, &figure).second) others.push_back(&figure);
@@ -62,8 +62,8 @@ void write_counters(std::span<const Figure> figures, MetricText& out) {
         out.value(figure->value, series.second);
     }
     if (!others.empty())
-        out.metric(plugin_value, "Plugin counters, under the names that `ashlar status --counters` shows.");
-    for (const Figure* figure : others) out.value(figure->value, label_text({{"name", figure->name}}));
+        out.metric(host::plugin_value, "Plugin counters, under the names that `ashlar status --counters` shows.");
+    for (const host::Figure* figure : others) out.value(figure->value, label_text({{"name", figure->name}}));
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -3,7 +3,7 @@
 
 #include "server/http/http_server.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 inline constexpr const char* metrics_type = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -13,4 +13,4 @@ inline HttpResponse fixed_page(View path) {
     return {404, "page not found: try /metrics, /health or /ready\n"};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

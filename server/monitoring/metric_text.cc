@@ -2,7 +2,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 std::string label_text(std::initializer_list<Label> labels) {
     std::string out;
@@ -55,4 +55,4 @@ MetricText& MetricText::add(View suffix, View labels, const std::string& number)
     return *this;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

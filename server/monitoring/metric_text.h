@@ -14,7 +14,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// A label's name and value. The value may contain any characters.
 using Label = std::pair<View, View>;
@@ -54,4 +54,4 @@ private:
 /// Formats a duration in seconds, such as "0.0025".
 std::string seconds_text(Duration time);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,13 +10,13 @@
 #include "server/status/cluster_health.h"
 #include "server/status/names.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 using port::call_names;
 
 /// The names are in the order of RequestResult.
-constexpr std::array<View, RequestMetrics::results> result_names{
+constexpr std::array<View, host::RequestMetrics::results> result_names{
     "ok",       "invalid_request", "unavailable", "timed_out",   "overloaded", "not_authorized", "no_space",
     "io_error", "corrupt",         "conflict",    "unsupported", "not_found",  "closed",         "disconnected"};
 /// The names are in the order of PeerState.
@@ -24,26 +24,26 @@ constexpr std::array<View, 4> state_names{"alive", "slow", "suspect", "down"};
 
 /// Whether a series is exported. The common results are exported even at zero, so that their first occurrence shows as
 /// an increase.
-bool is_reported(Level level, RequestResult result, std::uint64_t count) {
-    return count != 0 || (level == Level::table_default && result != result_of(Code::not_authorized) &&
-                          result != result_of(Code::unsupported));
+bool is_reported(Level level, host::RequestResult result, std::uint64_t count) {
+    return count != 0 || (level == Level::table_default && result != host::result_of(Code::not_authorized) &&
+                          result != host::result_of(Code::unsupported));
 }
 
-void write_latency(const Latency& latency, const std::string& label, MetricText& out) {
+void write_latency(const host::Latency& latency, const std::string& label, MetricText& out) {
     std::uint64_t below = 0;
     for (std::size_t i = 0; i < latency.buckets.size(); ++i) {
         below += latency.buckets[i];
-        const std::string bound = i == latency_bounds_us.size() ? "+Inf" : seconds_text(Duration{latency_bounds_us[i]});
+        const std::string bound = i == host::latency_bounds_us.size() ? "+Inf" : seconds_text(Duration{host::latency_bounds_us[i]});
         out.value(below, kit::text(label, label.empty() ? "" : ",", label_text({{"le", bound}})), "_bucket");
     }
     out.value(microseconds(static_cast<std::int64_t>(latency.sum_us)), label, "_sum").value(below, label, "_count");
 }
 
-void write_requests(const RequestMetrics& from, MetricText& out) {
+void write_requests(const host::RequestMetrics& from, MetricText& out) {
     out.metric("ashlar_requests_total", "Client requests by call, consistency level and result.");
     for (std::size_t call = 0; call < call_names.size(); ++call)
         for (std::size_t level = 0; level < level_names.size(); ++level)
-            for (RequestResult result = 0; result < result_names.size(); ++result) {
+            for (host::RequestResult result = 0; result < result_names.size(); ++result) {
                 const auto count = from.count(static_cast<port::Call>(call), static_cast<Level>(level), result);
                 if (!is_reported(static_cast<Level>(level), result, count)) continue;
                 out.value(count, label_text({{"call", call_names[call]},
@@ -57,7 +57,7 @@ void write_requests(const RequestMetrics& from, MetricText& out) {
             write_latency(from.latency(static_cast<port::Call>(call)), label_text({{"call", call_names[call]}}), out);
     out.metric("ashlar_request_failures_total",
                "Failed requests by result, excluding client errors. Every result is exported from startup.");
-    for (const RequestResult result : store_failures)
+    for (const host::RequestResult result : host::store_failures)
         out.value(from.count(result), label_text({{"result", result_names[result]}}));
 }
 
@@ -89,17 +89,17 @@ void write_quotas(const MetricsFacts& facts, MetricText& out) {
         out.value(*facts.usage->of(table->id), label_text({{"table", table->name}}));
 }
 
-void write_mirrors(const std::vector<mirrors::TableLag>& mirrors, MetricText& out) {
+void write_mirrors(const std::vector<TableLag>& mirrors, MetricText& out) {
     if (mirrors.empty()) return;
     out.metric("ashlar_mirror_lag_seconds",
                "Age of a mirror target's recovery point, or +Inf while the table is not a complete copy.");
-    for (const mirrors::TableLag& one : mirrors) {
+    for (const TableLag& one : mirrors) {
         const std::string label = label_text({{"table", one.table}});
         one.lag ? out.value(*one.lag, label) : out.infinity(label);
     }
     out.metric("ashlar_mirror_stopped",
                "1 if a mirror has stopped because its source may have lost data, otherwise 0.");
-    for (const mirrors::TableLag& one : mirrors) out.value(one.is_stopped ? 1 : 0, label_text({{"table", one.table}}));
+    for (const TableLag& one : mirrors) out.value(one.is_stopped ? 1 : 0, label_text({{"table", one.table}}));
 }
 
 void write_tables(const MetricsFacts& facts, MetricText& out) {
@@ -179,7 +179,7 @@ void write_replication(const MetricsFacts& facts, MetricText& out) {
     if (!status.capacity.empty())
         out.metric("ashlar_capacity_advice_info", "The state reported by `ashlar cluster advice`, as a label.");
     for (const port::CapacityAdvice& advice : status.capacity)
-        out.value(1, label_text({{"datacentre", advice.datacentre}, {"state", host::name_of(advice.state)}}));
+        out.value(1, label_text({{"datacentre", advice.datacentre}, {"state", name_of(advice.state)}}));
     repair::Convergence::Table sum;
     for (const ConvergenceFacts& table : status.convergence) {
         sum.partitions += table.figures.partitions;
@@ -243,4 +243,4 @@ std::string metrics_page(const MetricsFacts& facts) {
     return out.text();
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -14,25 +14,25 @@
 #include "server/monitoring/process_figures.h"
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Only this many tables, the first by name, have per-table metrics.
 inline constexpr std::size_t reported_tables_max = 100;
 
 struct MetricsFacts {
     const StatusFacts& status;
-    const RequestMetrics& requests;
+    const host::RequestMetrics& requests;
     const std::vector<port::Table>& tables;  ///< Sorted by name.
     const std::optional<TableSizes>& sizes;
     std::int64_t hint_bytes_max = 0;
     bool ready = false;
     WallTime started;
     ProcessFigures process;
-    Latency syncs;  ///< The latency of commit log syncs.
+    host::Latency syncs;  ///< The latency of commit log syncs.
     const tables::TableUsage* usage = nullptr;
-    std::vector<mirrors::TableLag> mirrors = {};
+    std::vector<TableLag> mirrors = {};
 };
 
 std::string metrics_page(const MetricsFacts& facts);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -3,9 +3,9 @@
 #include "host/startup/advertised.h"
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
-MonitoringPort::MonitoringPort(const Setup& setup, Reactor& reactor, Meter& meter, Log& log, PortSecurity& security)
+MonitoringPort::MonitoringPort(const host::Setup& setup, host::Reactor& reactor, Meter& meter, Log& log, host::PortSecurity& security)
     : setup_(setup),
       meter_(meter),
       log_(log),
@@ -21,7 +21,7 @@ Result<void> MonitoringPort::open(std::function<std::string()> progress) {
     return {};
 }
 
-Result<void> MonitoringPort::serve(const NodeInfo& node, PendingCalls& calls, std::function<bool()> stopping) {
+Result<void> MonitoringPort::serve(const NodeInfo& node, host::PendingCalls& calls, std::function<bool()> stopping) {
     if (at_.empty()) return {};
     pages_.emplace(node, calls.requests(), std::move(stopping));
     console_.emplace(node, calls);
@@ -43,7 +43,7 @@ Result<void> MonitoringPort::without(const Error& error) {
 }
 
 std::string MonitoringPort::reached_at(const std::string& clients_at) const {
-    return on_host_of(clients_at, at_);
+    return host::on_host_of(clients_at, at_);
 }
 
 Result<ConsoleLink> MonitoringPort::open_console(const port::User& user) {
@@ -51,11 +51,11 @@ Result<ConsoleLink> MonitoringPort::open_console(const port::User& user) {
         return fail(
             Code::unavailable,
             "the console is disabled on this node: listen.http is empty, or its port was in use when the node started");
-    return ConsoleLink{at_, console_->new_ticket(user), server_.security_mode() == SecurityMode::required};
+    return ConsoleLink{at_, console_->new_ticket(user), server_.security_mode() == host::SecurityMode::required};
 }
 
 std::string MonitoringPort::told() const {
     return at_.empty() ? std::string() : " http " + at_;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -14,18 +14,18 @@
 #include "server/monitoring/node_pages.h"
 #include "server/monitoring/starting_pages.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class MonitoringPort {
 public:
     /// The arguments must outlive this object.
-    MonitoringPort(const Setup& setup, Reactor& reactor, Meter& meter, Log& log, PortSecurity& security);
+    MonitoringPort(const host::Setup& setup, host::Reactor& reactor, Meter& meter, Log& log, host::PortSecurity& security);
 
     /// Starts to serve the startup pages. `progress` describes the current stage of startup, and is called on another
     /// thread. Fails with io if an explicitly configured port cannot be bound.
     Result<void> open(std::function<std::string()> progress);
     /// Moves the port to the event loop and serves all pages. See NodePages for `node` and `stopping`.
-    Result<void> serve(const NodeInfo& node, PendingCalls& calls, std::function<bool()> stopping);
+    Result<void> serve(const NodeInfo& node, host::PendingCalls& calls, std::function<bool()> stopping);
     /// Call this in each turn in which requests were answered, before they are added to the metrics.
     void note_traffic(Instant now) {
         if (console_) console_->note_traffic(now);
@@ -43,10 +43,10 @@ public:
 private:
     Result<void> without(const Error& error);
 
-    const Setup& setup_;
+    const host::Setup& setup_;
     Meter& meter_;
     Log& log_;
-    PortSecurity& security_;
+    host::PortSecurity& security_;
     std::optional<StartingPages> starting_;
     std::optional<NodePages> pages_;
     std::optional<Console> console_;
@@ -54,4 +54,4 @@ private:
     std::string at_;  ///< The bound address. Empty if the port is off.
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -6,7 +6,7 @@
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metrics_page.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration made_for = milliseconds(100);
@@ -42,7 +42,7 @@ Readiness readiness_of(const StatusFacts& status, bool stopping) {
     return {true, "the node is serving requests"};
 }
 
-NodePages::NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping)
+NodePages::NodePages(const NodeInfo& node, const host::RequestMetrics& requests, std::function<bool()> stopping)
     : node_(node),
       info_(admin_info(node)),
       requests_(requests),
@@ -108,4 +108,4 @@ HttpResponse NodePages::ready() const {
     return {found.ready ? 200 : unavailable, kit::text(found.ready ? "ready: " : "not ready: ", found.reason, "\n")};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -11,7 +11,7 @@
 #include "server/monitoring/process_figures.h"
 #include "server/status/node_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Whether the node can answer clients now, and why or why not.
 struct Readiness {
@@ -27,7 +27,7 @@ class NodePages {
 public:
     /// The objects that `node` refers to must outlive the pages. `stopping` returns whether the node has been asked to
     /// stop.
-    NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping);
+    NodePages(const NodeInfo& node, const host::RequestMetrics& requests, std::function<bool()> stopping);
 
     /// Returns a 403 response if the user may not see the requested page.
     std::optional<HttpResponse> refusal(const HttpRequest& request) const;
@@ -46,7 +46,7 @@ private:
 
     const NodeInfo node_;
     AdminInfo info_;
-    const RequestMetrics& requests_;
+    const host::RequestMetrics& requests_;
     std::function<bool()> stopping_;
     const WallTime started_;
     DescriptorCount descriptors_;
@@ -55,4 +55,4 @@ private:
     bool has_caught_up_ = false;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

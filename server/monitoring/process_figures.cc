@@ -7,7 +7,7 @@
 
 #include <fstream>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr const char* descriptor_directory = "/proc/self/fd";
@@ -60,4 +60,4 @@ ProcessFigures process_figures(DescriptorCount& descriptors) {
             resident_pages() * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)), descriptors.now(), limit.rlim_cur};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

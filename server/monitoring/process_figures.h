@@ -7,7 +7,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct ProcessFigures {
     Duration cpu{0};                      ///< The CPU time of all threads since the start.
@@ -31,4 +31,4 @@ private:
 
 ProcessFigures process_figures(DescriptorCount& descriptors);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metric_text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// Uses a short idle timeout, because every connection here closes after its first response.
@@ -25,7 +25,7 @@ std::string metrics() {
 
 }  // namespace
 
-StartingPages::StartingPages(Meter& meter, Log& log, const PortSecurity& as, std::function<std::string()> progress)
+StartingPages::StartingPages(Meter& meter, Log& log, const host::PortSecurity& as, std::function<std::string()> progress)
     : progress_(std::move(progress)),
       security_(reactor_, log),
       server_(
@@ -45,12 +45,12 @@ StartingPages::~StartingPages() {
     thread_.join();
 }
 
-Result<std::string> StartingPages::serve(const ListenAddress& address) {
+Result<std::string> StartingPages::serve(const host::ListenAddress& address) {
     auto bound = server_.bind(address);
     if (!bound) return bound.error();
     if (auto served = server_.serve(); !served) return served.error();
     thread_ = std::thread([this] {
-        enter_thread("starting");
+        host::enter_thread("starting");
         reactor_.run();
     });
     return bound;
@@ -77,4 +77,4 @@ HttpResponse StartingPages::page(View path) const {
     return out;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

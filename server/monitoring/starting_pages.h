@@ -13,19 +13,19 @@
 
 #include "server/http/http_server.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class StartingPages {
 public:
     /// The security mode and credentials are copied from `as`. `progress` describes the current stage of startup, and
     /// is called on the serving thread.
-    StartingPages(Meter& meter, Log& log, const PortSecurity& as, std::function<std::string()> progress);
+    StartingPages(Meter& meter, Log& log, const host::PortSecurity& as, std::function<std::string()> progress);
     ~StartingPages();
     StartingPages(const StartingPages&) = delete;
     StartingPages& operator=(const StartingPages&) = delete;
 
     /// Starts to serve and returns the bound address. Fails with io or unavailable, in which case nothing is served.
-    Result<std::string> serve(const ListenAddress& address);
+    Result<std::string> serve(const host::ListenAddress& address);
     /// Releases the listening socket. Call this only once.
     HttpPort hand_over();
 
@@ -34,8 +34,8 @@ private:
     void woken();
 
     std::function<std::string()> progress_;
-    Reactor reactor_;
-    PortSecurity security_;
+    host::Reactor reactor_;
+    host::PortSecurity security_;
     HttpServer server_;
     std::promise<HttpPort> port_;
     bool is_handed_over_ = false;  ///< Used only by the serving thread.
@@ -43,4 +43,4 @@ private:
     std::thread thread_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

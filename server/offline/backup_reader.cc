@@ -38,7 +38,7 @@
 #include "server/offline/object_disk.h"
 #include "server/offline/reading_plan.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 enum class Frame : std::uint8_t { key = 1, damage, end, failure, count };
@@ -77,51 +77,51 @@ struct OpenNode {
     OpenNode(Disk& disk, const ReadingPlan::Node& node) : wanted(node), objects(disk, node.objects), disk(objects) {}
     const ReadingPlan::Node& wanted;
     ObjectDisk objects;
-    ReadOnlyDisk disk;
-    std::optional<PluginInstance<StorageEngine>> engine;
+    host::ReadOnlyDisk disk;
+    std::optional<host::PluginInstance<StorageEngine>> engine;
     std::shared_ptr<const Snapshot> snapshot;
     bool is_exact = true;  ///< Whether the files contain no write later than the node's count of its entries.
 };
 
 class BackupReader {
 public:
-    BackupReader(const Setup& setup, ReadingPlan plan, Disk& disk)
+    BackupReader(const host::Setup& setup, ReadingPlan plan, Disk& disk)
         : setup_(setup),
           plan_(std::move(plan)),
           disk_(disk),
-          meter_(std::make_shared<Metrics>()),
+          meter_(std::make_shared<host::Metrics>()),
           log_(LogLevel::error, meter_) {}
 
     Result<void> run(FrameWriter& out);
 
 private:
     template <class Contract>
-    Result<PluginInstance<Contract>> make(PluginKind kind, const std::string& name, Disk* disk);
+    Result<host::PluginInstance<Contract>> make(PluginKind kind, const std::string& name, Disk* disk);
     Result<void> load_resolvers();
     Result<void> open(OpenNode& node);
     Result<std::unique_ptr<Cursor>> scan(OpenNode& node) const;
     void narrow_scan_to(View key);
     bool write_key(const Cursor& cursor, const Reading& reading, FrameWriter& out) const;
 
-    const Setup& setup_;
+    const host::Setup& setup_;
     ReadingPlan plan_;
     Disk& disk_;
-    std::shared_ptr<Metrics> meter_;
-    ConsoleLog log_;
-    std::map<std::string, PluginInstance<ConflictResolver>> resolvers_;
+    std::shared_ptr<host::Metrics> meter_;
+    host::ConsoleLog log_;
+    std::map<std::string, host::PluginInstance<ConflictResolver>> resolvers_;
     std::optional<node::EntryJoiner> joiner_;
     std::vector<std::unique_ptr<OpenNode>> nodes_;
 };
 
 template <class Contract>
-Result<PluginInstance<Contract>> BackupReader::make(PluginKind kind, const std::string& name, Disk* disk) {
+Result<host::PluginInstance<Contract>> BackupReader::make(PluginKind kind, const std::string& name, Disk* disk) {
     auto descriptor = setup_.registry.find(kind, name);
     if (!descriptor)
-        return fail(Code::not_found, kit::text("reading the backup requires the plugin ", kind_name(kind), " ", name,
+        return fail(Code::not_found, kit::text("reading the backup requires the plugin ", host::kind_name(kind), " ", name,
                                                " on this machine: ", descriptor.error().detail));
-    const std::string section = kit::text(kind_name(kind), ".", name);
-    auto host = std::make_unique<PluginHost>(log_, section, *meter_, 1, disk, disk != nullptr ? &*joiner_ : nullptr);
-    return PluginInstance<Contract>::make(**descriptor, std::move(host), setup_.config.section(section));
+    const std::string section = kit::text(host::kind_name(kind), ".", name);
+    auto host = std::make_unique<host::PluginHost>(log_, section, *meter_, 1, disk, disk != nullptr ? &*joiner_ : nullptr);
+    return host::PluginInstance<Contract>::make(**descriptor, std::move(host), setup_.config.section(section));
 }
 
 Result<void> BackupReader::load_resolvers() {
@@ -166,7 +166,7 @@ Result<void> BackupReader::open(OpenNode& node) {
 }
 
 Result<std::unique_ptr<Cursor>> BackupReader::scan(OpenNode& node) const {
-    if (node.wanted.entries) return backup::read_entry_files(node.disk, "");
+    if (node.wanted.entries) return read_entry_files(node.disk, "");
     ScanRange range = plan_.range;
     // Count from the beginning, because the count must include the entries that an interrupted restore has already
     // stored.
@@ -187,7 +187,7 @@ bool may_have_placed(const Partitioner& partitioner, const EntryKey& at) {
 void BackupReader::narrow_scan_to(View key) {
     // Sample many entries, because two partitioners may agree on a single key.
     constexpr int shown_most = 100;
-    std::list<PluginInstance<Partitioner>> left;
+    std::list<host::PluginInstance<Partitioner>> left;
     for (const std::string& name : setup_.registry.names(PluginKind::partitioner))
         if (auto partitioner = make<Partitioner>(PluginKind::partitioner, name, nullptr))
             left.push_back(std::move(*partitioner));
@@ -239,7 +239,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
     if (plan_.resolvers.size() == 1) plan_.range.table = plan_.resolvers.begin()->first;
     std::vector<std::unique_ptr<Cursor>> cursors;
     std::vector<std::string> names;
-    auto report_damage = [&](const std::string& node, const backup::MergedReplicas::Damage& damage) {
+    auto report_damage = [&](const std::string& node, const MergedReplicas::Damage& damage) {
         (void)out.add(Frame::damage, [&](kit::Writer& writer) {
             writer.blob(node);
             writer.varint(damage.blocks);
@@ -266,7 +266,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
         names.push_back(node->wanted.id);
         are_exact.push_back(node->is_exact);
     }
-    backup::MergedReplicas merged(std::move(cursors), *joiner_);
+    MergedReplicas merged(std::move(cursors), *joiner_);
     const WallTime now{
         std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
             .count()};
@@ -304,25 +304,25 @@ Result<void> BackupReader::run(FrameWriter& out) {
     return {};
 }
 
-Result<void> read_all(Flags flags, FrameWriter& out) {
+Result<void> read_all(host::Flags flags, FrameWriter& out) {
     // Use this program's plugins with their defaults, because a node's own configuration may not even be readable.
     if (flags.config_file.empty()) flags.config_file = "/dev/null";
-    auto setup = read_setup(flags);
+    auto setup = host::read_setup(flags);
     if (!setup) return setup.error();
     auto plan = read_plan(std::cin);
     if (!plan) return plan.error();
-    auto disk = PosixDisk::on(flags.backup_directory, open_files);
+    auto disk = host::PosixDisk::on(flags.backup_directory, open_files);
     if (!disk) return disk.error();
     return BackupReader(*setup, std::move(*plan), **disk).run(out);
 }
 
 }  // namespace
 
-int read_backup(const Flags& flags) {
+int read_backup(const host::Flags& flags) {
     FrameWriter out;
     const auto done = read_all(flags, out);
     if (!done) (void)out.add(Frame::failure, [&](kit::Writer& writer) { writer.blob(done.error().detail); });
     return out.flush() && done ? 0 : 1;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -8,9 +8,9 @@
 
 #include "host/config/flags.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Returns the exit code. An error is reported as the last frame of the output.
-int read_backup(const Flags& flags);
+int read_backup(const host::Flags& flags);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

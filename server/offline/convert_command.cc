@@ -25,7 +25,7 @@
 #include "kit/text.h"
 #include "server/offline/engine_conversion.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration progress_interval = seconds(2);
@@ -52,7 +52,7 @@ private:
 /// The installed engines, each with the settings that the node would give it.
 class InstalledEngines final : public ConversionHost {
 public:
-    InstalledEngines(const Flags& flags, const Setup& setup, std::size_t open_files, std::uint64_t seed)
+    InstalledEngines(const host::Flags& flags, const host::Setup& setup, std::size_t open_files, std::uint64_t seed)
         : flags_(flags), setup_(setup), open_files_(open_files), random_(seed) {}
 
     /// Call this before the process drops root privileges, which reading the configuration may need.
@@ -66,14 +66,14 @@ public:
 private:
     Result<const Settings*> settings_of(const std::string& engine) const;
 
-    const Flags& flags_;
-    const Setup& setup_;
+    const host::Flags& flags_;
+    const host::Setup& setup_;
     const std::size_t open_files_;
     base::SeededRandom random_;
-    std::shared_ptr<Metrics> meter_ = std::make_shared<Metrics>();
-    ConsoleLog log_{LogLevel::warn, meter_};
-    std::map<std::string, Result<Setup>> setups_;  ///< One setup for each engine, with that engine selected.
-    std::map<std::string, PluginInstance<ConflictResolver>> resolvers_;
+    std::shared_ptr<host::Metrics> meter_ = std::make_shared<host::Metrics>();
+    host::ConsoleLog log_{LogLevel::warn, meter_};
+    std::map<std::string, Result<host::Setup>> setups_;  ///< One setup for each engine, with that engine selected.
+    std::map<std::string, host::PluginInstance<ConflictResolver>> resolvers_;
     std::optional<VerbatimJoiner> joiner_;
     Instant next_report_;
 };
@@ -81,15 +81,15 @@ private:
 /// A configuration reports the disk reserve only of its selected engine, so each engine gets its own configuration.
 void InstalledEngines::read_settings() {
     for (const std::string& engine : setup_.registry.names(PluginKind::storage_engine)) {
-        Flags flags = flags_;
+        host::Flags flags = flags_;
         flags.set.push_back("storage_engine.use=" + engine);
-        setups_.emplace(engine, read_setup_again(flags, setup_.registry));
+        setups_.emplace(engine, host::read_setup_again(flags, setup_.registry));
     }
 }
 
 Result<const Settings*> InstalledEngines::settings_of(const std::string& engine) const {
     if (auto found = setup_.registry.find(PluginKind::storage_engine, engine); !found) return found.error();
-    const Result<Setup>& setup = setups_.at(engine);
+    const Result<host::Setup>& setup = setups_.at(engine);
     if (!setup) return setup.error();
     return &setup->config.section("storage_engine." + engine);
 }
@@ -103,8 +103,8 @@ Result<void> InstalledEngines::load_resolvers(const ledger::Agreed& agreed) {
             return fail(Code::unsupported,
                         kit::text("table '", table.name, "' needs its conflict resolver: ", descriptor.error().detail));
         const std::string section = "conflict_resolver." + table.resolver;
-        auto made = PluginInstance<ConflictResolver>::make(
-            **descriptor, std::make_unique<PluginHost>(log_, section, *meter_, random_.next(), nullptr, nullptr),
+        auto made = host::PluginInstance<ConflictResolver>::make(
+            **descriptor, std::make_unique<host::PluginHost>(log_, section, *meter_, random_.next(), nullptr, nullptr),
             setup_.config.section(section));
         if (!made) return made.error();
         loaded[table.resolver] = resolvers_.emplace(table.resolver, std::move(*made)).first->second.get();
@@ -117,7 +117,7 @@ Result<ConversionHost::Traits> InstalledEngines::traits(const std::string& engin
     if (const auto settings = settings_of(engine); !settings) return settings.error();
     const Descriptor& descriptor = **setup_.registry.find(PluginKind::storage_engine, engine);
     Traits traits{(descriptor.capabilities & persistent) != 0};
-    const Config& config = setups_.at(engine)->config;
+    const host::Config& config = setups_.at(engine)->config;
     for (const auto* reserve : config.engine_resources(Resource::Kind::disk_reserve))
         traits.disk_reserve_bytes += static_cast<std::uint64_t>(config.number(reserve->name));
     return traits;
@@ -125,17 +125,17 @@ Result<ConversionHost::Traits> InstalledEngines::traits(const std::string& engin
 
 Result<std::shared_ptr<StorageEngine>> InstalledEngines::open(const std::string& engine, const std::string& directory) {
     struct Opened {
-        std::unique_ptr<PosixDisk> disk;
-        PluginInstance<StorageEngine> engine;
+        std::unique_ptr<host::PosixDisk> disk;
+        host::PluginInstance<StorageEngine> engine;
     };
     const auto settings = settings_of(engine);
     if (!settings) return settings.error();
     const std::string& data = setup_.config.section("node").text("data_directory");
-    auto disk = PosixDisk::on(kit::text(data, "/engine", directory.empty() ? "" : "/", directory), open_files_);
+    auto disk = host::PosixDisk::on(kit::text(data, "/engine", directory.empty() ? "" : "/", directory), open_files_);
     if (!disk) return disk.error();
-    auto made = PluginInstance<StorageEngine>::make(
+    auto made = host::PluginInstance<StorageEngine>::make(
         **setup_.registry.find(PluginKind::storage_engine, engine),
-        std::make_unique<PluginHost>(log_, "storage_engine." + engine, *meter_, random_.next(), disk->get(), &*joiner_),
+        std::make_unique<host::PluginHost>(log_, "storage_engine." + engine, *meter_, random_.next(), disk->get(), &*joiner_),
         **settings);
     if (!made) return made.error();
     const auto opened = std::make_shared<Opened>(Opened{std::move(*disk), std::move(*made)});
@@ -143,8 +143,8 @@ Result<std::shared_ptr<StorageEngine>> InstalledEngines::open(const std::string&
 }
 
 void InstalledEngines::report(Stage stage, std::uint64_t entries, std::uint64_t total) {
-    if (entries % entries_per_clock_reading != 0 || (entries != 0 && steady_now() < next_report_)) return;
-    next_report_ = steady_now() + progress_interval;
+    if (entries % entries_per_clock_reading != 0 || (entries != 0 && host::steady_now() < next_report_)) return;
+    next_report_ = host::steady_now() + progress_interval;
     std::string line = "replacing the old files";
     if (stage != Stage::replacing) {
         line = kit::text(stage == Stage::copying ? "copying: " : "verifying: ", entries);
@@ -164,7 +164,7 @@ Result<void> become_owner(const std::string& data) {
             return fail(Code::not_found,
                         kit::text("no node has stored data in ", data,
                                   ". Check node.data_directory; a new node only needs the setting storage_engine.use"));
-        if (errno != EACCES) return disk_error("examine", path, errno);
+        if (errno != EACCES) return host::disk_error("examine", path, errno);
         return fail(Code::not_authorized,
                     kit::text("you may not read ", data, ": run the command as root or as the node's user"));
     }
@@ -179,21 +179,21 @@ Result<void> become_owner(const std::string& data) {
 /// A node takes the latest modification time of its files as a lower bound for its clock. The old files will be
 /// deleted, so the lock file inherits their time in case the clock has been set back.
 void keep_modification_time(const std::string& data, WallTime written) {
-    if (written <= wall_now()) return;
+    if (written <= host::wall_now()) return;
     const timespec times[] = {{0, UTIME_OMIT}, {written.us / 1'000'000, written.us % 1'000'000 * 1000}};
     (void)::utimensat(AT_FDCWD, (data + "/lock").c_str(), times, AT_SYMLINK_NOFOLLOW);
 }
 
-Result<Conversion> convert_directory(const Flags& flags, const Setup& setup, std::uint64_t seed) {
+Result<Conversion> convert_directory(const host::Flags& flags, const host::Setup& setup, std::uint64_t seed) {
     const std::string& data = setup.config.section("node").text("data_directory");
     // Two engines are open at once, so each gets only a part of the descriptors.
-    const std::size_t open_files = raise_descriptor_limit() / 4;
+    const std::size_t open_files = host::raise_descriptor_limit() / 4;
     InstalledEngines engines(flags, setup, open_files, seed);
     engines.read_settings();
     if (auto became = become_owner(data); !became) return became.error();
     ::umask(0077);
-    const WallTime written = last_written(data);
-    auto directory = DataDirectory::open(data, open_files);
+    const WallTime written = host::last_written(data);
+    auto directory = host::DataDirectory::open(data, open_files);
     if (!directory && directory.error().code == Code::closed)
         return fail(Code::closed,
                     "the node must be stopped, and only one conversion can run: " + directory.error().detail);
@@ -224,12 +224,12 @@ std::string outcome_text(const Conversion& conversion, const std::string& target
 
 }  // namespace
 
-int run_convert_command(const Flags& flags, std::uint64_t seed) {
+int run_convert_command(const host::Flags& flags, std::uint64_t seed) {
     const auto refuse = [](const Error& error, int exit_code) {
         std::fprintf(stderr, "ashlard: %s\n", error.detail.c_str());
         return exit_code;
     };
-    const auto setup = read_setup(flags);
+    const auto setup = host::read_setup(flags);
     if (!setup) return refuse(setup.error(), 2);
     if (auto found = setup->registry.find(PluginKind::storage_engine, flags.engine); !found)
         return refuse(found.error(), 2);
@@ -241,4 +241,4 @@ int run_convert_command(const Flags& flags, std::uint64_t seed) {
     return 0;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,10 +5,10 @@
 
 #include "host/config/flags.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Prints the progress to standard error and the result to standard output, and returns the exit code. `seed` is for
 /// the engines' random numbers.
-int run_convert_command(const Flags& flags, std::uint64_t seed);
+int run_convert_command(const host::Flags& flags, std::uint64_t seed);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

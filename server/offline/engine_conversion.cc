@@ -9,7 +9,7 @@
 #include "repair/hash_tree/tree_file.h"
 #include "server/backup/checkpoint_works.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 using ledger::StoredEngine;
@@ -27,7 +27,7 @@ Result<void> remove_tree(Disk& disk, const std::string& path) {
 
 /// Whether a name in engine/ belongs to neither engine. Checkpoints hold files of the old engine, so they go with it.
 bool outlives_engine(const std::string& name) {
-    return name == conversion_directory || name == "lost+found" || name.starts_with(backup::last_backup_prefix);
+    return name == conversion_directory || name == "lost+found" || name.starts_with(last_backup_prefix);
 }
 
 std::uint64_t whole_mebibytes(std::uint64_t bytes) {
@@ -100,7 +100,7 @@ Result<void> Converter::make_copy(Conversion& conversion) {
                                                  "it, start the node with an empty data directory"));
     if (!source_traits->is_persistent) conversion.outcome = Conversion::Outcome::nothing_stored;
     const auto keeps = source_traits->is_persistent ? node::EngineKeeps::all : node::EngineKeeps::nothing;
-    if (auto present = check_engine(ledger_, keeps, files_); !present) return present;
+    if (auto present = host::check_engine(ledger_, keeps, files_); !present) return present;
 
     {
         const auto source = host_.open(conversion.source, "");
@@ -207,4 +207,4 @@ Result<bool> discard_unfinished_copy(const ledger::Ledger& ledger, Disk& files) 
     return true;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

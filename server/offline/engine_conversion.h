@@ -14,7 +14,7 @@
 #include "ledger/ledger.h"
 #include "server/offline/entry_copy.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// The subdirectory of engine/ that holds the copy.
 inline constexpr const char* conversion_directory = "conversion";
@@ -57,4 +57,4 @@ Result<Conversion> convert_engine(ledger::Ledger& ledger, Disk& data, Disk& file
 /// Deletes a copy that was never committed, and returns whether there was one.
 Result<bool> discard_unfinished_copy(const ledger::Ledger& ledger, Disk& files);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 #include "kit/text.h"
 #include "tables/hint_record.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t copy_batch_entries = 1024;
@@ -166,4 +166,4 @@ Result<void> verify_entries(StorageEngine& target, const CopiedEntries& copied, 
     return {};
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 #include "ashlar/storage_engine.h"
 #include "node/entry_joiner.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct CopiedEntries {
     std::uint64_t entries = 0;
@@ -29,4 +29,4 @@ Result<CopiedEntries> copy_entries(StorageEngine& source, StorageEngine& target,
 /// Fails with corrupt unless `target` holds exactly what was copied.
 Result<void> verify_entries(StorageEngine& target, const CopiedEntries& copied, const EntryProgress& progress);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -16,7 +16,7 @@
 #include "host/files/descriptor.h"
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr const char* config_folder = "/etc/ashlar";
@@ -74,7 +74,7 @@ Result<void> give_directory(const std::string& path, uid_t user) {
 Result<void> give_secret(const std::string& path, const std::string& folder, uid_t user) {
     const std::string inner = std::filesystem::path(path).lexically_normal();
     if (!inner.starts_with(folder + "/")) return {};
-    const FileDescriptor file(::open(inner.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    const host::FileDescriptor file(::open(inner.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!file.is_open()) return {};  // The node's start will report the problem.
     struct stat facts {};
     const bool is_secret = ::fstat(file.get(), &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & 0077) == 0;
@@ -82,7 +82,7 @@ Result<void> give_secret(const std::string& path, const std::string& folder, uid
     return refused(inner);
 }
 
-Result<void> hand_over(const Config& config, const std::string& user) {
+Result<void> hand_over(const host::Config& config, const std::string& user) {
     const auto number = user_of(user);
     if (!number) return number.error();
     for (const char* setting : {"bundle", "key", "certificate", "authority"})
@@ -91,4 +91,4 @@ Result<void> hand_over(const Config& config, const std::string& user) {
     return give_directory(config.section("node").text("data_directory"), *number);
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

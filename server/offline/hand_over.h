@@ -8,7 +8,7 @@
 
 #include "host/config/config.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Resolves a user name or a numeric user ID. Fails with not_found.
 Result<uid_t> user_of(const std::string& name);
@@ -19,6 +19,6 @@ Result<void> give_directory(const std::string& path, uid_t user);
 /// elsewhere may be shared with other programs. Fails with io.
 Result<void> give_secret(const std::string& path, const std::string& folder, uid_t user);
 /// Transfers the configured TLS files and the data directory to `user`.
-Result<void> hand_over(const Config& config, const std::string& user);
+Result<void> hand_over(const host::Config& config, const std::string& user);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

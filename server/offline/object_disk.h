@@ -11,7 +11,7 @@
 #include "ashlar/disk.h"
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class ObjectDisk final : public Disk {
 public:
@@ -48,4 +48,4 @@ private:
     bool was_read_ = false;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

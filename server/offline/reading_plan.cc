@@ -7,7 +7,7 @@
 #include "kit/text.h"
 #include "ring/key_groups.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t line_bytes_max = 64 * 1024;
@@ -88,4 +88,4 @@ Result<ReadingPlan> read_plan(std::istream& from) {
     return fail(Code::invalid_request, "the reading plan on standard input is truncated");
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

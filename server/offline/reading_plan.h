@@ -24,7 +24,7 @@
 
 #include "ashlar/storage_engine.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 struct ReadingPlan {
     struct Node {
@@ -46,4 +46,4 @@ struct ReadingPlan {
 
 Result<ReadingPlan> read_plan(std::istream& from);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -13,7 +13,7 @@
 #include "kit/text.h"
 #include "server/planning/ring_simulation.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr std::uint32_t nodes_max = 4096;
@@ -31,8 +31,8 @@ Result<std::uint32_t> described_number(View word, View& name) {
 }
 
 struct Description {
-    balance::DescribedCluster cluster;
-    balance::Lost lost = balance::Lost::nothing;
+    DescribedCluster cluster;
+    Lost lost = Lost::nothing;
 };
 
 Result<Description> read_description(View text) {
@@ -58,8 +58,8 @@ Result<Description> read_description(View text) {
             out.cluster.table.replication.replicas = *number;
         else if (name == "level" && *number <= static_cast<std::uint32_t>(Level::each_quorum))
             out.cluster.table.read = out.cluster.table.write = Consistency{static_cast<Level>(*number), 0};
-        else if (name == "lost" && *number <= static_cast<std::uint32_t>(balance::Lost::datacentre))
-            out.lost = static_cast<balance::Lost>(*number);
+        else if (name == "lost" && *number <= static_cast<std::uint32_t>(Lost::datacentre))
+            out.lost = static_cast<Lost>(*number);
         else
             return fail(Code::invalid_request,
                         kit::text("invalid item in the cluster description: ", name, " ", *number));
@@ -67,23 +67,23 @@ Result<Description> read_description(View text) {
     return out;
 }
 
-Result<balance::Simulation> simulate_described(Flags flags) {
+Result<Simulation> simulate_described(host::Flags flags) {
     if (flags.config_file.empty()) flags.config_file = "/dev/null";
     auto described = read_description(flags.described);
     if (!described) return described.error();
-    auto setup = read_setup(flags);
+    auto setup = host::read_setup(flags);
     if (!setup) return setup.error();
-    auto meter = std::make_shared<Metrics>();
-    ConsoleLog log(LogLevel::error, meter);
+    auto meter = std::make_shared<host::Metrics>();
+    host::ConsoleLog log(LogLevel::error, meter);
     base::SeededRandom random(1);
-    auto plugins = PluginSet::make(*setup, log, *meter, random);
+    auto plugins = host::PluginSet::make(*setup, log, *meter, random);
     if (!plugins) return plugins.error();
-    return balance::simulate(described->cluster, described->lost, (*plugins)->partitioner(), (*plugins)->replicator());
+    return simulate(described->cluster, described->lost, (*plugins)->partitioner(), (*plugins)->replicator());
 }
 
 }  // namespace
 
-int simulate_ring(const Flags& flags) {
+int simulate_ring(const host::Flags& flags) {
     const auto simulated = simulate_described(flags);
     if (!simulated) {
         std::fprintf(stderr, "%s\n", simulated.error().detail.c_str());
@@ -115,4 +115,4 @@ int simulate_ring(const Flags& flags) {
     return 0;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -2,15 +2,15 @@
 // prints how they would lay out a hypothetical cluster.
 //
 // The description is a comma-separated list of NAME=NUMBER, with the names nodes, datacentres, racks, joining, leaving,
-// replicas, level (as in port::Level) and lost (as in balance::Lost). The output consists of lines of the form NAME
+// replicas, level (as in port::Level) and lost (as in Lost). The output consists of lines of the form NAME
 // VALUE.
 #pragma once
 
 #include "host/config/flags.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Returns the exit code.
-int simulate_ring(const Flags& flags);
+int simulate_ring(const host::Flags& flags);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -6,7 +6,7 @@
 #include "host/startup/memory_need.h"
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 /// Quotes a JSON string. Settings are UTF-8 without control characters, but file names may contain some, which become
@@ -23,30 +23,30 @@ std::string json_text(std::string_view text) {
 
 }  // namespace
 
-std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now) {
-    const Config& config = setup.config;
-    const MemoryLimit memory = memory_limit();
+std::string setup_json(const host::Setup& setup, const host::TlsKeys* keys, WallTime now) {
+    const host::Config& config = setup.config;
+    const host::MemoryLimit memory = host::memory_limit();
     const auto reserves = config.engine_resources(Resource::Kind::disk_reserve);
     std::string out =
         kit::text("{\"clustered\": ", setup.clustered,
-                  ", \"needs\": {\"descriptors\": ", descriptors_needed(config, setup.clustered),
-                  ", \"memory_bytes\": ", memory_needed(config, setup.clustered),
-                  ", \"memory_remedy\": ", json_text(memory_remedy(config)),
+                  ", \"needs\": {\"descriptors\": ", host::descriptors_needed(config, setup.clustered),
+                  ", \"memory_bytes\": ", host::memory_needed(config, setup.clustered),
+                  ", \"memory_remedy\": ", json_text(host::memory_remedy(config)),
                   ", \"disk_reserve_bytes\": ", reserves.empty() ? 0 : config.number(reserves.front()->name),
                   "}, \"memory_limit\": {\"bytes\": ", memory.bytes, ", \"is_of_cgroup\": ", memory.is_of_cgroup, "}");
     if (keys != nullptr) {
-        const CertificateNote note = note_of(keys->own(), keys->first_to_end(), RenewalAdvice(config), now);
+        const host::CertificateNote note = host::note_of(keys->own(), keys->first_to_end(), host::RenewalAdvice(config), now);
         out += kit::text(", \"certificate\": {\"name\": ", json_text(keys->own().name),
                          ", \"ends\": ", keys->first_to_end().ends.us / 1'000'000,
                          ", \"remedy\": ", json_text(note.is_problem ? note.remedy : ""), "}");
     }
-    if (const auto stored = stored_node(config))
+    if (const auto stored = host::stored_node(config))
         out += kit::text(", \"stored\": {\"cluster\": ", json_text(stored->cluster),
                          ", \"name\": ", json_text(stored->name), ", \"has_ring\": ", stored->agreed.epoch().value != 0,
                          "}");
     out += ", \"settings\": {";
     bool is_first = true;
-    for (const Config::Entry& entry : config.entries()) {
+    for (const host::Config::Entry& entry : config.entries()) {
         const bool is_memory = entry.resource != nullptr && entry.resource->kind == Resource::Kind::memory;
         out += kit::text(is_first ? "" : ", ", json_text(entry.name), ": {\"value\": ", json_text(entry.text),
                          ", \"number\": ", config.number(entry.name), ", \"origin\": ", json_text(entry.origin),
@@ -56,4 +56,4 @@ std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now) {
     return out + "}}";
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 #include "kit/text.h"
 #include "server/planning/copy_bytes.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 using port::CapacityAdvice;
@@ -355,4 +355,4 @@ CapacityAdvice advise(const CapacityGroup& group, const CapacityHistory& history
     return Judge(group, history, rules).advice();
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -12,7 +12,7 @@
 
 #include "server/planning/capacity_history.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 struct CapacityNode {
     std::string name;
@@ -51,4 +51,4 @@ std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, st
 port::CapacityAdvice advise(const CapacityGroup& group, const CapacityHistory& history,
                             const port::CapacityRules& rules);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration samples_kept = seconds(3600), minutes_kept = seconds(48 * 3600);
@@ -91,4 +91,4 @@ std::vector<CapacitySample> CapacityHistory::all(Duration window) const {
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -11,7 +11,7 @@
 
 #include "port/capacity.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// The totals of all nodes of a group, either at one moment or averaged over time.
 struct CapacitySample {
@@ -59,4 +59,4 @@ private:
     std::optional<Before> before_;
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -9,13 +9,13 @@
 #include "kit/text.h"
 #include "server/planning/group_notes.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t note_bytes_max = 64 * 1024;
 
 /// Counts the units (see count_units) among the members in `datacentre`.
-std::uint32_t units_among(const std::vector<Member>& members, const NamedMachines& machines,
+std::uint32_t units_among(const std::vector<Member>& members, const balance::NamedMachines& machines,
                           const std::string& datacentre) {
     CapacityGroup group;
     for (const Member& member : members) {
@@ -27,9 +27,9 @@ std::uint32_t units_among(const std::vector<Member>& members, const NamedMachine
     return count_units(group);
 }
 
-CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const NamedMachines& machines,
+CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const balance::NamedMachines& machines,
                          const std::string& datacentre, Instant now) {
-    const SharedDisks disks(members);
+    const balance::SharedDisks disks(members);
     CapacitySample out;
     out.at = now;
     std::uint64_t capacity = 0;
@@ -57,7 +57,7 @@ CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& me
 bool CapacityWatch::has_datacentres() const {
     const Ring& ring = agreed().ring;
     const auto needs = replicators_.of(agreed().replicator)
-                           .needs(Consistency{Level::each_quorum, 0}, ring, widest_replication(agreed().tables),
+                           .needs(Consistency{Level::each_quorum, 0}, ring, balance::widest_replication(agreed().tables),
                                   ring.members.front().datacentre);
     return needs && std::ranges::any_of(*needs, [](const Need& need) { return !need.datacentre.empty(); });
 }
@@ -72,7 +72,7 @@ void CapacityWatch::pump(const port::Turn& turn) {
     const bool is_divided = has_datacentres();
     for (const Member& member : ring.members) have.insert(is_divided ? member.datacentre : "");
     std::erase_if(watched_, [&have](const auto& one) { return !have.contains(one.first); });
-    const NamedMachines machines(changes_, members_);
+    const balance::NamedMachines machines(changes_, members_);
     for (const std::string& datacentre : have)
         watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
                                          units_among(ring.members, machines, datacentre), agreed().move.any());
@@ -104,12 +104,12 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     out.datacentre = datacentre;
     out.moves = agreed().move.any();
     out.slow_cause = slow_cause_;
-    const Replication widest = widest_replication(agreed().tables);
+    const Replication widest = balance::widest_replication(agreed().tables);
     out.replicas = widest.replicas;
     for (const auto& [name, replicas] : widest.per_datacentre)
         if (name == datacentre) out.replicas = replicas;
     const auto refused = members_.refused();
-    const NamedMachines machines(changes_, members_);
+    const balance::NamedMachines machines(changes_, members_);
     for (const Member& member : agreed().members()) {
         if (!datacentre.empty() && member.datacentre != datacentre) continue;
         if (std::ranges::binary_search(agreed().move.dead, member.node)) continue;
@@ -134,8 +134,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     }
     // Ignore waiting nodes on a machine that is already in the cluster, since they add no cores, and those on a machine
     // whose nodes have not all started yet.
-    const NamedMachines::Entries all = names_.waiting();
-    NamedMachines::Entries waiting;
+    const balance::NamedMachines::Entries all = names_.waiting();
+    balance::NamedMachines::Entries waiting;
     for (const wire::RosterEntry* entry : all) {
         if (!datacentre.empty() && entry->datacentre != datacentre) continue;
         if (entry->machine.empty() ||
@@ -173,4 +173,4 @@ Result<void> CapacityWatch::keep(port::AutoscaleNote note, Instant now) {
     return {};
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -18,7 +18,7 @@
 #include "ring/replicators.h"
 #include "server/planning/capacity_advice.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 class CapacityWatch final : public node::Module {
 public:
@@ -56,7 +56,7 @@ private:
     const member::Members& members_;
     const ring::Replicators& replicators_;
     Log& log_;
-    NamedEdits names_;
+    balance::NamedEdits names_;
     std::function<std::string()> slow_cause_;
     std::map<std::string, Watched> watched_;  ///< Indexed by data centre, or by "" for the whole cluster.
     Instant look_at_{0};
@@ -64,4 +64,4 @@ private:
     Instant noted_at_{0};
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -4,7 +4,7 @@
 #include <bit>
 #include <set>
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// Counters that cover a shorter time are ignored as unreliable.
@@ -27,14 +27,14 @@ std::uint64_t each_minute(const wire::PartitionLoad& load, Duration counted) {
 
 }  // namespace
 
-ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<MeasuredNode>& measured) {
+ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<balance::MeasuredNode>& measured) {
     const Ring& ring = owners.ring;
     ClaimLoads out;
     out.loads.resize(ring.claims.size());
     std::set<NodeId> known;
     std::vector<std::uint64_t> served(ring.claims.size());
     out.copies.resize(ring.claims.size());
-    for (const MeasuredNode& node : measured) {
+    for (const balance::MeasuredNode& node : measured) {
         // Take the largest reported size as the partition's size. Other nodes may be missing data, or hold only
         // leftovers from a rebalancing.
         std::map<std::size_t, std::uint64_t> held;
@@ -93,4 +93,4 @@ std::map<NodeId, std::uint32_t> load_shares(const KeyOwners& owners, const Ring&
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

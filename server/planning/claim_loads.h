@@ -10,7 +10,7 @@
 #include "ashlar/replicator.h"
 #include "balance/load_survey.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 struct ClaimLoads {
     std::vector<ClaimLoad> loads;  ///< The load of each claim, with requests counted per minute.
@@ -39,10 +39,10 @@ struct KeyOwners {
 /// served them, so that the result reflects a rebalancing as soon as it finishes. Each owner's part is attributed to
 /// its next claim along the ring, which is the claim that puts it on the preference list. An owner without measurements
 /// is assumed to serve the average of the others.
-ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<MeasuredNode>& measured);
+ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<balance::MeasuredNode>& measured);
 
 /// Returns each member's share of the total load, in parts per million, under the placement `owners`. `measured` is the
 /// ring on which `loads` was measured.
 std::map<NodeId, std::uint32_t> load_shares(const KeyOwners& owners, const Ring& measured, const ClaimLoads& loads);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

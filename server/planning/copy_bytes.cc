@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr std::uint64_t ppm_whole = 1'000'000;
@@ -18,7 +18,7 @@ std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm) {
     return bytes / ppm_whole * ppm + bytes % ppm_whole * ppm / ppm_whole;
 }
 
-CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const std::vector<MeasuredNode>& measured) {
+CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread, const std::vector<balance::MeasuredNode>& measured) {
     CopyBytes out;
     std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // Shares by replication.
     for (const port::Table& table : placed.tables) {
@@ -31,7 +31,7 @@ CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const
                 held_shares({placed.ring, one, placed.replicator, {placed.lists(table.replication)}}, spread));
         }
         std::vector<std::uint64_t> found;
-        for (const MeasuredNode& node : measured) {
+        for (const balance::MeasuredNode& node : measured) {
             const auto share = same->second.find(node.node);
             const auto said = std::ranges::find(node.tables, table.id, &wire::TableBytes::table);
             if (said == node.tables.end() || share == same->second.end() || share->second == 0) continue;
@@ -44,4 +44,4 @@ CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

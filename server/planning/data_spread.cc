@@ -5,7 +5,7 @@
 #include <bit>
 #include <numeric>
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// Less data than this is treated as evenly spread.
@@ -69,4 +69,4 @@ std::uint64_t DataSpread::end_of(Token token) const {
     return before_[at] + (before_[at + 1] - before_[at]) * part / parts;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

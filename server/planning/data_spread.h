@@ -8,7 +8,7 @@
 
 #include "ashlar/ring.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 class DataSpread {
 public:
@@ -39,4 +39,4 @@ private:
     std::vector<std::uint64_t> before_;  ///< The amount of data before each partition, followed by the total.
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

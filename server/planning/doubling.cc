@@ -6,7 +6,7 @@
 #include "balance/cut_ring.h"
 #include "kit/text.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// The limit of equal_partitions. A ring of this size still fits into the cluster metadata during a rebalancing.
@@ -20,7 +20,7 @@ Token first_token(std::size_t partition, std::size_t partitions) {
 }
 
 bool has_equal_partitions(const Ring& ring, const Partitioner& partitioner) {
-    if (!std::has_single_bit(ring.claims.size()) || keeps_order(partitioner)) return false;
+    if (!std::has_single_bit(ring.claims.size()) || balance::keeps_order(partitioner)) return false;
     for (std::size_t i = 0; i < ring.claims.size(); ++i)
         if (ring.claims[i].first != first_token(i, ring.claims.size())) return false;
     return true;
@@ -42,7 +42,7 @@ Result<void> check_partition_count(std::size_t now, std::size_t wanted) {
 
 }  // namespace
 
-Result<WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions, const Partitioner& partitioner,
+Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions, const Partitioner& partitioner,
                                  const ring::Replicators& replicators) {
     const Error unsupported =
         fail(Code::unsupported,
@@ -54,19 +54,19 @@ Result<WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t part
         return fail(Code::conflict,
                     "the number of partitions cannot change during rebalancing: wait until `ashlar cluster status` "
                     "shows that it has finished");
-    WantedRing out;
+    balance::WantedRing out;
     out.ring.members = state.ring.members;
     const std::size_t parts = partitions / state.ring.claims.size();
     for (std::size_t i = 0; i < partitions; ++i)
         out.ring.claims.push_back({first_token(i, partitions), state.ring.claims[i / parts].owner});
     // Reject a partitioner that takes the number of partitions from its own settings. It would undo the change in the
     // next plan and move all data.
-    const auto next = partitioner.plan({out.ring.members, &out.ring, {}, neighbours_of(state.tables)});
+    const auto next = partitioner.plan({out.ring.members, &out.ring, {}, balance::neighbours_of(state.tables)});
     if (!next || !std::ranges::equal(next->claims, out.ring.claims, {}, &Claim::first, &Claim::first))
         return unsupported;
     out.replicator = state.replicator;
     out.usual_replicator = replicators.name_of("");
-    out.plan = plan_number(state, out);
+    out.plan = balance::plan_number(state, out);
     return out;
 }
 
@@ -82,4 +82,4 @@ std::optional<std::string> few_partitions_warning(const Ring& ring, const Partit
                      std::min(std::bit_ceil(nodes * per_node_advised), doubled_max), "` before you add nodes");
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -9,7 +9,7 @@
 #include "kit/text.h"
 #include "ring/key_groups.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t groups_named_most = 5;
@@ -80,4 +80,4 @@ GroupNotes group_notes(const ledger::Agreed& agreed, const std::vector<member::M
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

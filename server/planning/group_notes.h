@@ -10,7 +10,7 @@
 #include "ledger/agreed.h"
 #include "member/members.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 struct GroupNotes {
     std::vector<std::string> large, hot;  ///< One sentence for each group.
@@ -23,4 +23,4 @@ GroupNotes group_notes(const ledger::Agreed& agreed, const std::vector<member::M
 /// Whether the hot key represents a whole key group.
 bool is_group(const wire::HotKey& hot, const port::Table& table);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// The cluster metadata cannot hold more nodes than this.
@@ -21,7 +21,7 @@ std::map<std::pair<View, View>, std::vector<const Member*>> racks_of(const Ring&
 
 }  // namespace
 
-Result<void> imagine(const Ring& ring, std::uint32_t joining, std::uint32_t leaving, RingEdit& edit) {
+Result<void> imagine(const Ring& ring, std::uint32_t joining, std::uint32_t leaving, balance::RingEdit& edit) {
     auto racks = racks_of(ring);
     std::size_t holders = 0;
     for (const auto& [place, members] : racks) holders += members.size();
@@ -46,9 +46,9 @@ Result<void> imagine(const Ring& ring, std::uint32_t joining, std::uint32_t leav
     return {};
 }
 
-std::string imagined_name(const RingEdit& edit, NodeId node) {
+std::string imagined_name(const balance::RingEdit& edit, NodeId node) {
     const bool is_imagined = node.value <= imagined_max && std::ranges::count(edit.join, node, &Member::node) != 0;
     return is_imagined ? kit::text("new", node.value) : std::string();
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

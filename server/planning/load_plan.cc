@@ -5,7 +5,7 @@
 #include "kit/text.h"
 #include "server/planning/plan_figures.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// The minimum requests per minute in the whole cluster. With fewer, the distribution is mostly random.
@@ -97,8 +97,8 @@ std::string judge_requests(const port::RingReport& report) {
 
 }  // namespace
 
-RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks) {
-    RingEdit out;
+balance::RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks) {
+    balance::RingEdit out;
     const Disks all = sum_of(disks);
     // Pass only the scarcer resource, because a partitioner gives requests and bytes equal weight.
     if (!all.scarce()) {
@@ -137,4 +137,4 @@ void judge_balance(port::RingReport& report, const KeyOwners& now, const KeyOwne
     report.no_gain = report.by_disk ? judge_disks(report) : judge_requests(report);
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -9,7 +9,7 @@
 #include "port/ring_request.h"
 #include "server/planning/claim_loads.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// A member's disk usage, as reported in gossip.
 struct DiskUse {
@@ -19,11 +19,11 @@ struct DiskUse {
 };
 
 /// Returns the edit that evens out either disk usage or requests.
-RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks);
+balance::RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks);
 
 /// Adds each member's load and disk usage before and after the plan to `report`. Sets `no_gain` to the reason if the
 /// plan is not worth carrying out.
 void judge_balance(port::RingReport& report, const KeyOwners& now, const KeyOwners& then, const ClaimLoads& loads,
                    const std::vector<DiskUse>& disks);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

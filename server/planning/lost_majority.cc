@@ -7,7 +7,7 @@
 #include "kit/text.h"
 #include "server/planning/plan_risks.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 std::string age_text(Duration age) {
@@ -75,4 +75,4 @@ std::string mirrored_tables_warning(const ledger::Agreed& state) {
                      "tables, and follow docs/disaster_recovery.md to copy the missing keys back");
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 #include "member/members.h"
 #include "server/planning/only_copies.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// Returns the risks that a plan may take. With fewer than half of the voters left, no other plan is possible, so the
 /// plan reports the loss of data and of failure domains instead of being refused for each.
@@ -27,4 +27,4 @@ std::string lost_changes_warning(const ledger::Agreed& state, const member::Memb
 /// empty text if no table has a feed.
 std::string mirrored_tables_warning(const ledger::Agreed& state);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

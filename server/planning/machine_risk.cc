@@ -7,7 +7,7 @@
 #include "kit/text.h"
 #include "port/machine.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// The numbers of replicas and machines of the partition that is on the fewest machines.
@@ -17,7 +17,7 @@ struct MachineSpread {
     bool is_crowded() const { return machines < replicas; }
 };
 
-MachineSpread machine_spread(const PlacedTables& placed, const Replication& replication) {
+MachineSpread machine_spread(const balance::PlacedTables& placed, const Replication& replication) {
     MachineSpread out;
     const auto lists = placed.lists(replication);
     for (std::size_t at = 0; at < placed.ring.claims.size(); ++at) {
@@ -43,7 +43,7 @@ std::string crowded_text(const port::Table& table, const MachineSpread& spread) 
 
 }  // namespace
 
-Result<void> check_machine_spread(const PlacedTables& now, const PlacedTables& then,
+Result<void> check_machine_spread(const balance::PlacedTables& now, const balance::PlacedTables& then,
                                   const std::vector<std::string>& allowed) {
     if (!port::has_machines(then.ring.members) || std::ranges::count(allowed, "few-machines") != 0) return {};
     for (const port::Table* table : tables_that_differ(then.tables)) {
@@ -60,7 +60,7 @@ Result<void> check_machine_spread(const PlacedTables& now, const PlacedTables& t
     return {};
 }
 
-std::vector<std::string> machine_warnings(const PlacedTables& then, const port::RingReport& plan) {
+std::vector<std::string> machine_warnings(const balance::PlacedTables& then, const port::RingReport& plan) {
     std::vector<std::string> out;
     if (!port::has_machines(then.ring.members)) return out;
     for (const port::Table* table : tables_that_differ(then.tables)) {
@@ -82,4 +82,4 @@ std::vector<std::string> machine_warnings(const PlacedTables& then, const port::
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 class MoveEstimate {
 public:
@@ -47,4 +47,4 @@ private:
     std::map<NodeId, Progress> nodes_;
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "server/planning/plan_figures.h"
 #include "tables/catalogue.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 bool is_in(const std::vector<NodeId>& sorted, NodeId node) {
@@ -68,4 +68,4 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 #include "ring/replicators.h"
 #include "server/planning/data_spread.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 enum class AtStake : std::uint8_t {
     keys,         ///< Keys that lose all their replicas.
@@ -26,4 +26,4 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
                                 const DataSpread& spread, const std::vector<NodeId>& dead,
                                 const std::vector<NodeId>& incomplete, AtStake what = AtStake::keys);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

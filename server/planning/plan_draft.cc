@@ -13,7 +13,7 @@
 #include "server/planning/plan_risks.h"
 #include "server/planning/rack_risk.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// Estimates how many bytes each node receives, and how full its disk becomes. Received data eventually takes as much
@@ -47,7 +47,7 @@ void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std
 
 /// Fails if a plan that could be committed has a risk that is not allowed. For a mere preview, the risks become
 /// warnings.
-Result<void> judge_risks(port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
+Result<void> judge_risks(port::RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
                          const std::vector<std::string>& allow) {
     const bool is_offer = report.plan != 0;
     if (auto safe = check_risks(report, now, then, allow); !safe) {
@@ -81,7 +81,7 @@ public:
         std::vector<port::Table> tables = state_.tables;
         for (const auto& [id, replication] : out_.wanted.replication)
             std::ranges::find(tables, id, &port::Table::id)->replication = replication;
-        const PlacedTables then{out_.wanted.ring, tables, replicators_.of(out_.wanted.replicator)};
+        const balance::PlacedTables then{out_.wanted.ring, tables, replicators_.of(out_.wanted.replicator)};
         describe(then);
         port::RingReport& report = out_.report;
         if (report.no_gain.empty() && !is_imagined(inputs_.asked)) report.plan = out_.wanted.plan;
@@ -92,8 +92,8 @@ public:
     }
 
 private:
-    KeyOwners widest_in(const PlacedTables& placed) const {
-        const Replication widest = widest_replication(state_.tables);
+    KeyOwners widest_in(const balance::PlacedTables& placed) const {
+        const Replication widest = balance::widest_replication(state_.tables);
         return {placed.ring, placed.replicator, widest, placed.lists(widest)};
     }
 
@@ -103,10 +103,10 @@ private:
         // A balancing plan needs the exact sizes, so that it can move large partitions off a node.
         out_.spread =
             balances ? DataSpread(state_.ring, loads_.copies) : DataSpread::roughly(state_.ring, loads_.copies);
-        if (!balances && keeps_order(partitioner_)) {
-            const CutRing cut = cut_by_data(state_.ring, inputs_.measured);
+        if (!balances && balance::keeps_order(partitioner_)) {
+            const balance::CutRing cut = balance::cut_by_data(state_.ring, inputs_.measured);
             out_.spread = DataSpread::exactly(cut.ring, cut.bytes);
-            deal_by_data(out_.edit, cut);
+            balance::deal_by_data(out_.edit, cut);
             out_.counted = std::accumulate(cut.bytes.begin(), cut.bytes.end(), std::uint64_t{0});
         }
         out_.copies = copy_bytes(now_, out_.spread, inputs_.measured);
@@ -115,7 +115,7 @@ private:
     Result<void> plan() {
         const std::uint32_t partitions = inputs_.asked.partitions;
         auto wanted = partitions != 0 ? plan_doubling(state_, partitions, partitioner_, replicators_)
-                                      : plan_ring(state_, out_.edit, partitioner_, replicators_);
+                                      : balance::plan_ring(state_, out_.edit, partitioner_, replicators_);
         // Reject the plan if the partitioner places nodes at random, because it would turn the greater weights into
         // many more claims.
         if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
@@ -129,8 +129,8 @@ private:
 
     /// A table whose nodes are all force-removed is lost anyway. One that still has a living replica would lose its
     /// last copy, so the plan is refused whatever risks the operator accepts.
-    Result<void> judge_unplaced_tables(const PlacedTables& then) {
-        for (const std::string& name : unplaced_tables(then)) {
+    Result<void> judge_unplaced_tables(const balance::PlacedTables& then) {
+        for (const std::string& name : balance::unplaced_tables(then)) {
             const auto& datacentres =
                 std::ranges::find(state_.tables, name, &port::Table::name)->replication.per_datacentre;
             const bool survives = std::ranges::any_of(state_.ring.members, [&](const Member& member) {
@@ -141,14 +141,14 @@ private:
             const std::string problem = kit::text("table '", name, "' would have no replicas on the remaining nodes");
             if (survives && out_.report.plan != 0)
                 return fail(Code::invalid_request,
-                            kit::text(problem, ": first ", unplaced_table_advice(name), ", and then plan again"));
+                            kit::text(problem, ": first ", balance::unplaced_table_advice(name), ", and then plan again"));
             out_.report.warnings.push_back(
-                kit::text(problem, ", and would reject all requests: afterwards, ", unplaced_table_advice(name)));
+                kit::text(problem, ", and would reject all requests: afterwards, ", balance::unplaced_table_advice(name)));
         }
         return {};
     }
 
-    void describe(const PlacedTables& then) {
+    void describe(const balance::PlacedTables& then) {
         port::RingReport& report = out_.report;
         report = figures(now_, then, inputs_.datacentre, out_.spread, out_.copies);
         report.epoch = state_.epoch();
@@ -172,7 +172,7 @@ private:
     const ledger::Agreed& state_;
     const Partitioner& partitioner_;
     const ring::Replicators& replicators_;
-    const PlacedTables now_;
+    const balance::PlacedTables now_;
     const ClaimLoads loads_;
     std::vector<DiskUse> disks_;
     PlanDraft out_;
@@ -185,4 +185,4 @@ Result<PlanDraft> draft_plan(const PlanInputs& inputs, const Partitioner& partit
     return Drafter(inputs, partitioner, replicators).run();
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

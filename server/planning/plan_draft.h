@@ -16,7 +16,7 @@
 #include "server/planning/data_spread.h"
 #include "server/planning/load_plan.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// What gossip says about a member, or about a node that the plan adds.
 struct NodeSnapshot {
@@ -28,18 +28,18 @@ struct NodeSnapshot {
 
 struct PlanInputs {
     port::RingRequest asked;
-    RingEdit edit;
+    balance::RingEdit edit;
     ledger::Agreed state;
     /// The preference lists of the target ring in `state`.
     std::vector<std::shared_ptr<const ring::PreferenceLists>> lists;
-    std::vector<MeasuredNode> measured;
+    std::vector<balance::MeasuredNode> measured;
     std::map<NodeId, NodeSnapshot> nodes;
     std::string datacentre;  ///< The data centre of the node that computes the plan.
 };
 
 struct PlanDraft {
-    RingEdit edit;
-    WantedRing wanted;
+    balance::RingEdit edit;
+    balance::WantedRing wanted;
     port::RingReport report;  ///< Its plan number is 0 if there is nothing to commit.
     DataSpread spread;
     CopyBytes copies;
@@ -56,4 +56,4 @@ inline bool is_imagined(const port::RingRequest& asked) {
 Result<PlanDraft> draft_plan(const PlanInputs& inputs, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

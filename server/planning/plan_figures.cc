@@ -8,7 +8,7 @@
 #include "kit/member_sites.h"
 #include "port/machine.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr std::uint64_t million = 1'000'000;
@@ -54,7 +54,7 @@ struct Change {
     Replication now, then;
     std::uint64_t weight = 0;
 };
-std::vector<Change> changes(const PlacedTables& now, const PlacedTables& then, const Weights& weights) {
+std::vector<Change> changes(const balance::PlacedTables& now, const balance::PlacedTables& then, const Weights& weights) {
     std::vector<Change> out;
     for (const port::Table& table : then.tables) {
         const auto before = std::ranges::find(now.tables, table.id, &port::Table::id);
@@ -131,7 +131,7 @@ std::uint32_t ppm_of(std::uint64_t spread) {
     return static_cast<std::uint32_t>(spread * million / DataSpread::whole);
 }
 
-std::map<NodeId, std::uint32_t> held_shares(const PlacedTables& placed, const DataSpread& spread,
+std::map<NodeId, std::uint32_t> held_shares(const balance::PlacedTables& placed, const DataSpread& spread,
                                             const CopyBytes& copies) {
     const kit::MemberIndex index(placed.ring.members);
     std::vector<std::uint64_t> sums(placed.ring.members.size() + 1);
@@ -161,7 +161,7 @@ std::uint32_t busiest(const Ring& ring, const std::map<NodeId, std::uint32_t>& h
     return static_cast<std::uint32_t>(most);
 }
 
-port::Survival survival(const PlacedTables& placed, const std::string& datacentre, const std::set<NodeId>& down) {
+port::Survival survival(const balance::PlacedTables& placed, const std::string& datacentre, const std::set<NodeId>& down) {
     port::Survival least{~std::uint32_t{0}, ~std::uint32_t{0}};
     std::set<std::pair<std::size_t, std::pair<Level, std::uint32_t>>> seen;
     Losses losses(placed.ring, down);
@@ -181,7 +181,7 @@ port::Survival survival(const PlacedTables& placed, const std::string& datacentr
     return {std::min(least.nodes, all), std::min(least.racks, all), least.machines};
 }
 
-port::RingReport figures(const PlacedTables& now, const PlacedTables& then, const std::string& datacentre,
+port::RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then, const std::string& datacentre,
                          const DataSpread& spread, const CopyBytes& copies) {
     port::RingReport out;
     const Weights weights(then.tables, copies);
@@ -234,4 +234,4 @@ port::RingReport figures(const PlacedTables& now, const PlacedTables& then, cons
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

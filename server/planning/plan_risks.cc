@@ -5,7 +5,7 @@
 
 #include "kit/text.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr std::uint64_t full_percent = 80;
@@ -20,7 +20,7 @@ std::size_t holders_in(const Ring& ring, View datacentre) {
     }));
 }
 
-Result<void> check_nodes(const Ring& now, const PlacedTables& then) {
+Result<void> check_nodes(const Ring& now, const balance::PlacedTables& then) {
     for (const port::Table& table : then.tables) {
         const std::size_t nodes = holders_in(then.ring, {});
         if (nodes >= holders_in(now, {})) return {};
@@ -32,7 +32,7 @@ Result<void> check_nodes(const Ring& now, const PlacedTables& then) {
     return {};
 }
 
-Result<void> check_datacentres(const Ring& now, const PlacedTables& then) {
+Result<void> check_datacentres(const Ring& now, const balance::PlacedTables& then) {
     for (const Member& member : now.members) {
         const std::size_t nodes = holders_in(now, member.datacentre);
         if (nodes == 0 || holders_in(then.ring, member.datacentre) != 0) continue;
@@ -43,7 +43,7 @@ Result<void> check_datacentres(const Ring& now, const PlacedTables& then) {
     return {};
 }
 
-Result<void> check_named_datacentres(const Ring& now, const PlacedTables& then) {
+Result<void> check_named_datacentres(const Ring& now, const balance::PlacedTables& then) {
     for (const port::Table& table : then.tables) {
         for (const auto& [datacentre, replicas] : table.replication.per_datacentre) {
             const std::size_t nodes = holders_in(then.ring, datacentre);
@@ -59,7 +59,7 @@ Result<void> check_named_datacentres(const Ring& now, const PlacedTables& then) 
 
 /// Returns the share of the ring whose keys have several replicas that are all in one rack, and sets `rack` to such a
 /// rack.
-std::uint64_t in_one_rack(const PlacedTables& placed, const Replication& replication, View& rack) {
+std::uint64_t in_one_rack(const balance::PlacedTables& placed, const Replication& replication, View& rack) {
     const Ring& ring = placed.ring;
     std::uint64_t tokens = 0;
     const auto lists = placed.lists(replication);
@@ -77,7 +77,7 @@ std::uint64_t in_one_rack(const PlacedTables& placed, const Replication& replica
     return tokens;
 }
 
-Result<void> check_racks(const PlacedTables& now, const PlacedTables& then) {
+Result<void> check_racks(const balance::PlacedTables& now, const balance::PlacedTables& then) {
     std::set<std::pair<View, View>> racks;
     for (const Member& member : then.ring.members)
         if (member.capacity > 0) racks.emplace(member.datacentre, member.rack);
@@ -120,7 +120,7 @@ std::string shares_text(const std::vector<LostKeys>& lost) {
     return keys;
 }
 
-Result<void> check_risks(const port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
+Result<void> check_risks(const port::RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
                          const std::vector<std::string>& allowed) {
     const auto is_allowed = [&allowed](const char* name) { return std::ranges::count(allowed, name) != 0; };
     if (!is_allowed("few-nodes"))
@@ -152,4 +152,4 @@ Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::str
                 "lost-writes");
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

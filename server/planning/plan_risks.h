@@ -7,14 +7,14 @@
 #include "server/planning/only_copies.h"
 #include "server/planning/plan_figures.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// Fails with invalid_request if the plan introduces a risk that is not in `allowed`. The message gives the numbers and
 /// the risk's name for --allow: "few-nodes" (a table would have fewer nodes than replicas), "one-rack" (all replicas of
 /// some key would be in one rack although there are others), "full-disk" (a disk would be over 80% full during the
 /// rebalancing) or "empty-datacentre" (a data centre would have no nodes). A problem that the plan does not make worse
 /// is not a risk.
-Result<void> check_risks(const port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
+Result<void> check_risks(const port::RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
                          const std::vector<std::string>& allowed);
 
 /// Fails with the risk "data-loss" if `lost` is not empty. `dead` names the nodes that hold the only copies of these
@@ -28,4 +28,4 @@ Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::str
 /// Formats the losses, as in "10.0% of table 'a', 25.0% of table 'b'".
 std::string shares_text(const std::vector<LostKeys>& lost);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

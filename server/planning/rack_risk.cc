@@ -5,7 +5,7 @@
 #include "kit/text.h"
 #include "ring/rack_plan.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// An increase by fewer parts per million of the keys is treated as random variation between plans.
@@ -19,7 +19,7 @@ std::string percent_of(std::uint32_t ppm) {
 
 }  // namespace
 
-Result<void> check_rack_spread(const PlacedTables& now, const PlacedTables& then,
+Result<void> check_rack_spread(const balance::PlacedTables& now, const balance::PlacedTables& then,
                                const std::vector<std::string>& allowed) {
     if (std::ranges::count(allowed, "fewer-racks") != 0) return {};
     std::vector<Replication> seen;
@@ -41,4 +41,4 @@ Result<void> check_rack_spread(const PlacedTables& now, const PlacedTables& then
     return {};
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -6,10 +6,10 @@
 
 #include "server/planning/plan_figures.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// Fails with the risk "fewer-racks", in the manner of check_risks().
-Result<void> check_rack_spread(const PlacedTables& now, const PlacedTables& then,
+Result<void> check_rack_spread(const balance::PlacedTables& now, const balance::PlacedTables& then,
                                const std::vector<std::string>& allowed);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

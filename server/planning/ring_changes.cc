@@ -13,7 +13,7 @@
 #include "server/planning/lost_majority.h"
 #include "server/planning/plan_risks.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t plans_remembered = 32;
@@ -33,7 +33,7 @@ std::string hung_disks_text(const ledger::Agreed& state, const member::Members& 
 }  // namespace
 
 Result<PlanInputs> RingChanges::inputs_of(const port::RingRequest& asked,
-                                          const std::vector<MeasuredNode>& measured) const {
+                                          const std::vector<balance::MeasuredNode>& measured) const {
     if (agreed().ring.claims.empty())
         return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
     auto edit = machines().edit_of(asked);
@@ -49,15 +49,15 @@ Result<PlanInputs> RingChanges::inputs_of(const port::RingRequest& asked,
     return PlanInputs{asked,
                       std::move(*edit),
                       agreed(),
-                      served_lists(agreed(), parts_.replicators),
+                      balance::served_lists(agreed(), parts_.replicators),
                       measured,
                       std::move(nodes),
                       parts_.members.self().datacentre};
 }
 
-std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const RingEdit& edit) const {
+std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const balance::RingEdit& edit) const {
     std::map<NodeId, NodeSnapshot> out;
-    const SharedDisks shared(parts_.members);
+    const balance::SharedDisks shared(parts_.members);
     const auto add = [&](NodeId node) {
         NodeSnapshot& snapshot = out[node];
         snapshot.name = imagined_name(edit, node);
@@ -77,7 +77,7 @@ std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const RingEdit& edit) cons
 }
 
 void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
-                       const std::vector<MeasuredNode>& measured) {
+                       const std::vector<balance::MeasuredNode>& measured) {
     if (drafting_ >= drafts_max)
         return port::refuse(
             turn, request.ticket,
@@ -119,7 +119,7 @@ Result<void> RingChanges::offer(PlanDraft& draft, const port::RingRequest& asked
         return known.plan == report.plan || (asked.balance && !known.edit.loads.empty());
     });
     planned_.push_back(Planned{report.plan, std::move(draft.edit), asked.allow,
-                               std::make_shared<const WantedRing>(std::move(draft.wanted))});
+                               std::make_shared<const balance::WantedRing>(std::move(draft.wanted))});
     if (planned_.size() > plans_remembered) planned_.pop_front();
     return {};
 }
@@ -143,7 +143,7 @@ std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
     return out;
 }
 
-std::vector<LostKeys> RingChanges::lost_keys(const RingEdit& edit, const DataSpread& spread, AtStake what) const {
+std::vector<LostKeys> RingChanges::lost_keys(const balance::RingEdit& edit, const DataSpread& spread, AtStake what) const {
     std::vector<NodeId> incomplete;
     for (const Member& member : agreed().members()) {
         const wire::RosterEntry* entry = parts_.members.entry(member.node);
@@ -152,7 +152,7 @@ std::vector<LostKeys> RingChanges::lost_keys(const RingEdit& edit, const DataSpr
     return lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete, what);
 }
 
-Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
+Result<void> RingChanges::check(const balance::RingEdit& edit, const DataSpread& spread,
                                 const std::vector<std::string>& allow) const {
     if (auto able = agreement_.enough_are_up(edit.dead, allow); !able) return able;
     for (const NodeId node : edit.dead)
@@ -244,18 +244,18 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
             // have known. The planned ring still applies unless that change was another plan.
             const bool is_undecided = state.epoch() > agreed().epoch() && state.ring.members == agreed().ring.members &&
                                       state.replicator == agreed().replicator;
-            if (!is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))
+            if (!balance::is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))
                 return Result<void>(outdated);
-            return begin_move(state, *planned->wanted, may_overtake);
+            return balance::begin_move(state, *planned->wanted, may_overtake);
         },
         &*known);
 }
 
 void RingChanges::cancel(const port::Turn& turn, const port::AdminRequest& request) {
     change(turn, request, [this, may_overtake = agreement_.may_overtake({})](ledger::Agreed& state) -> Result<void> {
-        auto back = plan_back(state, parts_.partitioner, parts_.replicators);
+        auto back = balance::plan_back(state, parts_.partitioner, parts_.replicators);
         if (!back) return back.error();
-        return begin_move(state, *back, may_overtake);
+        return balance::begin_move(state, *back, may_overtake);
     });
 }
 
@@ -277,7 +277,7 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                                          "load cannot be measured during rebalancing: wait until `ashlar cluster "
                                          "status` shows that it has finished"));
             return survey_.ask(
-                turn, [this, request, asked](const port::Turn& later, const std::vector<MeasuredNode>& measured) {
+                turn, [this, request, asked](const port::Turn& later, const std::vector<balance::MeasuredNode>& measured) {
                     plan(later, request, asked, measured);
                 });
         case Action::commit:
@@ -331,7 +331,7 @@ port::RingReport RingChanges::status() const {
     out.epoch = agreed().epoch();
     out.hot_keys = hot_keys();
     out.note = capacity_.note();
-    const MoveProgress progress = mover_.progress();
+    const balance::MoveProgress progress = mover_.progress();
     out.plan = progress.plan;
     out.partitions_moving = progress.partitions;
     out.partitions_joint = progress.joint;
@@ -341,11 +341,11 @@ port::RingReport RingChanges::status() const {
     // Whichever node the next step waits for, that node may in turn be waiting for the hung disk.
     if (const std::string hung = hung_disks_text(agreed(), parts_.members); agreed().move.any() && !hung.empty())
         out.waits_for = hung + (out.waits_for.empty() ? "" : "; " + out.waits_for);
-    for (const std::string& table : unplaced_tables(agreed(), parts_.replicators))
+    for (const std::string& table : balance::unplaced_tables(agreed(), parts_.replicators))
         out.warnings.push_back(
-            kit::text("table '", table, "' has no replicas in the new ring: ", unplaced_table_advice(table)));
+            kit::text("table '", table, "' has no replicas in the new ring: ", balance::unplaced_table_advice(table)));
     out.waiting = machines().words_for(names_.waiting());
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -25,11 +25,11 @@
 #include "server/planning/only_copies.h"
 #include "server/planning/plan_draft.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 class RingChanges final : public node::Module {
 public:
-    RingChanges(const RingMover& mover, LoadSurvey& survey, CapacityWatch& capacity, access::Guard& guard)
+    RingChanges(const balance::RingMover& mover, balance::LoadSurvey& survey, CapacityWatch& capacity, access::Guard& guard)
         : parts_(mover.parts()),
           names_(parts_.changes, parts_.members),
           agreement_(parts_.changes, parts_.members),
@@ -44,24 +44,24 @@ public:
 private:
     struct Planned {
         std::uint64_t plan = 0;
-        RingEdit edit;
+        balance::RingEdit edit;
         std::vector<std::string> allow;
-        std::shared_ptr<const WantedRing> wanted;
+        std::shared_ptr<const balance::WantedRing> wanted;
     };
     const ledger::Agreed& agreed() const { return parts_.changes.state().agreed; }
     void handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked);
     void plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
-              const std::vector<MeasuredNode>& measured);
-    Result<PlanInputs> inputs_of(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured) const;
-    std::map<NodeId, NodeSnapshot> snapshots(const RingEdit& edit) const;
+              const std::vector<balance::MeasuredNode>& measured);
+    Result<PlanInputs> inputs_of(const port::RingRequest& asked, const std::vector<balance::MeasuredNode>& measured) const;
+    std::map<NodeId, NodeSnapshot> snapshots(const balance::RingEdit& edit) const;
     /// Checks a draft against the present state of the cluster, completes its report, and remembers it for a commit.
     Result<void> offer(PlanDraft& draft, const port::RingRequest& asked);
-    NamedMachines machines() const { return {parts_.changes, parts_.members}; }
+    balance::NamedMachines machines() const { return {parts_.changes, parts_.members}; }
     std::vector<port::HotKeyReport> hot_keys() const;
-    std::vector<LostKeys> lost_keys(const RingEdit& edit, const DataSpread& spread, AtStake what) const;
+    std::vector<LostKeys> lost_keys(const balance::RingEdit& edit, const DataSpread& spread, AtStake what) const;
     /// Checks that enough nodes are up to agree on the edit, and that it loses no data unless the operator has allowed
     /// the loss.
-    Result<void> check(const RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
+    Result<void> check(const balance::RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
     void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);
     void cancel(const port::Turn& turn, const port::AdminRequest& request);
     std::vector<std::string> warnings_of(const PlanDraft& draft) const;
@@ -73,11 +73,11 @@ private:
     /// Sends the report as the reply, omitting the hot keys of tables that the user may not read.
     void send_report(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const;
 
-    const RingMover::Parts& parts_;
-    NamedEdits names_;
-    AgreementCheck agreement_;
-    const RingMover& mover_;
-    LoadSurvey& survey_;
+    const balance::RingMover::Parts& parts_;
+    balance::NamedEdits names_;
+    balance::AgreementCheck agreement_;
+    const balance::RingMover& mover_;
+    balance::LoadSurvey& survey_;
     CapacityWatch& capacity_;
     access::Guard& guard_;
     std::deque<Planned> planned_;  ///< The remembered plans, oldest first.
@@ -87,4 +87,4 @@ private:
     Instant observed_at_{0};
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

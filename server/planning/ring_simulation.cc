@@ -8,7 +8,7 @@
 #include "ring/rack_plan.h"
 #include "server/planning/plan_figures.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 Member described_member(const DescribedCluster& cluster, std::uint32_t number) {
@@ -40,7 +40,7 @@ std::string group_of(const Member& member, Lost lost) {
 /// For each node, rack or data centre, measures the keys that could not meet a consistency level if it failed.
 class Refusals {
 public:
-    Refusals(const PlacedTables& placed, Lost lost) : placed_(placed), ring_(placed.ring), lost_(lost) {}
+    Refusals(const balance::PlacedTables& placed, Lost lost) : placed_(placed), ring_(placed.ring), lost_(lost) {}
 
     Result<std::map<std::string, std::uint64_t>> at(const Consistency& level, const Replication& replication) const {
         std::map<std::string, std::uint64_t> out;
@@ -82,12 +82,12 @@ private:
         });
     }
 
-    const PlacedTables& placed_;
+    const balance::PlacedTables& placed_;
     const Ring& ring_;
     Lost lost_;
 };
 
-Result<Loss> worst_loss(const PlacedTables& placed, const port::Table& table, Lost lost) {
+Result<Loss> worst_loss(const balance::PlacedTables& placed, const port::Table& table, Lost lost) {
     const Ring& ring = placed.ring;
     const Refusals refusals(placed, lost);
     auto reads = refusals.at(table.read, table.replication);
@@ -128,8 +128,8 @@ Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Pa
         if (!changed) return changed.error();
     }
     const std::vector<port::Table> tables{cluster.table};
-    const PlacedTables before{*now, tables, replicator}, after{*changed, tables, replicator};
-    const PlacedTables& then = *changed == *now ? before : after;
+    const balance::PlacedTables before{*now, tables, replicator}, after{*changed, tables, replicator};
+    const balance::PlacedTables& then = *changed == *now ? before : after;
     Simulation out;
     out.partitions = now->claims.size();
     out.figures = figures(before, then, members.front().datacentre, {});
@@ -140,4 +140,4 @@ Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Pa
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 #include "port/request.h"
 #include "port/ring_request.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 struct DescribedCluster {
     std::uint32_t nodes = 3;        ///< The total in all data centres.
@@ -38,4 +38,4 @@ struct Simulation {
 Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Partitioner& partitioner,
                             const Replicator& placing);
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -6,7 +6,7 @@
 #include "server/planning/plan_figures.h"
 #include "tables/list_preparation.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 /// A display of more flows would be unreadable.
@@ -41,7 +41,7 @@ std::vector<DataFlow> flows_of(const ledger::Agreed& agreed, const ring::Replica
     const port::RingMove& move = agreed.move;
     if (!move.any() || agreed.tables.empty()) return {};
     const auto topology = tables::topology_of(agreed, replicators);
-    const auto widest = std::ranges::find(agreed.tables, widest_replication(agreed.tables), &port::Table::replication);
+    const auto widest = std::ranges::find(agreed.tables, balance::widest_replication(agreed.tables), &port::Table::replication);
     std::vector<std::shared_ptr<const ring::PreferenceLists>> lists;
     for (const Replication& replication : tables::replications_of(*widest, move))
         lists.push_back(
@@ -65,8 +65,8 @@ std::vector<DataFlow> flows_of(const ledger::Agreed& agreed, const ring::Replica
 RingView ring_view(const ledger::Agreed& agreed, const ring::Replicators& replicators, const std::string& datacentre,
                    const std::set<NodeId>& down) {
     if (agreed.ring.claims.empty()) return {};
-    const PlacedTables placed{agreed.ring, agreed.tables, replicators.of(agreed.replicator),
-                              served_lists(agreed, replicators)};
+    const balance::PlacedTables placed{agreed.ring, agreed.tables, replicators.of(agreed.replicator),
+                              balance::served_lists(agreed, replicators)};
     return {held_shares(placed, {}), flows_of(agreed, replicators), survival(placed, datacentre, down)};
 }
 
@@ -82,4 +82,4 @@ const RingView& CachedRingView::get() {
     return view_;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

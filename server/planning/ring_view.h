@@ -15,7 +15,7 @@
 #include "port/ring_request.h"
 #include "ring/replicators.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
 /// Data that one node sends to another. Shares are in parts per million of one copy of all data.
 struct DataFlow {
@@ -49,4 +49,4 @@ private:
     RingView view_;
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

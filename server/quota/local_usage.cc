@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace ashlar::quota {
+namespace ashlar::server {
 namespace {
 
 /// How often the written bytes are compared with the quotas: while the node is busy, and while it is idle.
@@ -180,4 +180,4 @@ void LocalUsage::conclude(Instant now, TableId id, Table& table) {
     if (is_news) notify_();
 }
 
-}  // namespace ashlar::quota
+}  // namespace ashlar::server

@@ -16,7 +16,7 @@
 
 #include "node/services.h"
 
-namespace ashlar::quota {
+namespace ashlar::server {
 
 /// The value of wire::MeasuredTable::coverage that stands for the whole ring.
 inline constexpr std::uint64_t whole_ring = std::uint64_t{1} << 32;
@@ -76,4 +76,4 @@ private:
     bool is_asking_ = false;
 };
 
-}  // namespace ashlar::quota
+}  // namespace ashlar::server

@@ -6,7 +6,7 @@
 #include "kit/text.h"
 #include "wire/codec.h"
 
-namespace ashlar::quota {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration exchange_pause = seconds(1);
@@ -144,4 +144,4 @@ void UsageExchange::send(const port::Turn& turn, NodeId to, const wire::Message&
     (void)turn.effects.send(members_.peer(to, port::Channel::background), port::Channel::background, message);
 }
 
-}  // namespace ashlar::quota
+}  // namespace ashlar::server

@@ -19,7 +19,7 @@
 #include "base/repeats.h"
 #include "server/quota/local_usage.h"
 
-namespace ashlar::quota {
+namespace ashlar::server {
 
 inline constexpr std::size_t children_most = 32;
 
@@ -68,4 +68,4 @@ private:
     base::Repeats warnings_;
 };
 
-}  // namespace ashlar::quota
+}  // namespace ashlar::server

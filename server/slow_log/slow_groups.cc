@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 namespace {
 
 auto group_of(const wire::SlowEntry& entry) {
@@ -54,4 +54,4 @@ void sort_by_count(std::vector<wire::SlowEntry>& groups) {
     });
 }
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 
 #include "wire/slow_log_messages.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 
 /// Counts requests by table, call, client and cause, and keeps the slowest of each group as its example.
 ///
@@ -33,4 +33,4 @@ void keep_if_slowest(std::vector<wire::SlowEntry>& slowest, std::size_t room, co
 /// Sorts the groups by their count, largest first.
 void sort_by_count(std::vector<wire::SlowEntry>& groups);
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

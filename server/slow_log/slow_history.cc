@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration minute_length = seconds(60);
@@ -83,4 +83,4 @@ wire::SlowLogResponse History::collect(Instant now, const wire::SlowLogRequest& 
     return out;
 }
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

@@ -9,7 +9,7 @@
 
 #include "server/slow_log/slow_groups.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 
 class History {
 public:
@@ -40,4 +40,4 @@ private:
     wire::SlowEntry scratch_;
 };
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

@@ -6,7 +6,7 @@
 #include "kit/text.h"
 #include "wire/codec.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t slow_questions_max = 16;
@@ -187,4 +187,4 @@ std::string SlowLog::recent_cause() const {
     return wait_phrase(most->wait, [this](NodeId node) { return names_.name_of(node); });
 }
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

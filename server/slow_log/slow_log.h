@@ -13,7 +13,7 @@
 #include "server/slow_log/slow_history.h"
 #include "server/slow_log/slow_report.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 
 class SlowLog final : public node::Module {
 public:
@@ -63,4 +63,4 @@ private:
     Instant release_at_{0};
 };
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

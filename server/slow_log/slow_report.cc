@@ -7,7 +7,7 @@
 #include "kit/quantity.h"
 #include "port/trace_context.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 namespace {
 
 using Cause = wire::WaitCause;
@@ -183,4 +183,4 @@ port::SlowReport ReportBuilder::finish(const Naming& naming) const {
     return out;
 }
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "port/admin_calls.h"
 #include "server/slow_log/slow_groups.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 
 /// Callbacks that look up names and permissions at the moment when the report is written.
 struct Naming {
@@ -48,4 +48,4 @@ private:
     std::vector<NodeId> silent_, older_, restarted_, hung_;
 };
 
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

@@ -21,7 +21,7 @@
 #include "tables/table_usage.h"
 #include "wire/message.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Another node, or this one, as this node sees it.
 struct NodeStatus {
@@ -92,7 +92,7 @@ struct StatusFacts {
     std::vector<std::string> addresses;
     EngineStats engine;
     EngineHealth engine_health;
-    std::vector<Figure> counters;
+    std::vector<host::Figure> counters;
     std::vector<NodeStatus> nodes;
     std::string problem;
     Duration convergence_target{0};
@@ -110,7 +110,7 @@ struct StatusFacts {
 
 /// Admin jobs, and the names of the nodes in their reports.
 struct JobFacts {
-    std::vector<node::AdminJob> errands;
+    std::vector<AdminJob> errands;
     std::map<NodeId, std::string> names;
     Instant now;
 };
@@ -133,7 +133,7 @@ struct ConsoleLink {
 };
 
 struct PluginStatus {
-    const RegisteredPlugin* item = nullptr;
+    const host::RegisteredPlugin* item = nullptr;
     bool used = false;
 };
 
@@ -144,7 +144,7 @@ struct AdminInfo {
     std::function<Result<void>(const port::User&, const port::Need&)> admit;
     std::function<const ledger::State&()> state;
     std::function<StatusFacts(bool counters)> status;
-    std::function<const std::vector<Config::Entry>&()> config;
+    std::function<const std::vector<host::Config::Entry>&()> config;
     std::function<std::vector<PluginStatus>()> plugins;
     std::function<JobFacts()> errands;
     std::function<Result<OwnershipFacts>(const std::string& table)> ownership;
@@ -156,4 +156,4 @@ struct AdminInfo {
     const std::vector<port::Table>& tables() const { return state().agreed.tables; }
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "kit/text.h"
 #include "server/status/machine_health.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 std::string levels(const char* what, const std::vector<Level>& refused) {
@@ -210,4 +210,4 @@ bool names_problem(const StatusFacts& status) {
     return status.verdict.health != Health::good || !status.problem.empty() || !status.engine.writable;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -5,7 +5,7 @@
 #include "node/node.h"
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// `nodes` lists all known nodes, with their names and whether they are members of the ring. `own` is an additional
 /// warning about this node, and may be empty.
@@ -15,4 +15,4 @@ Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& ref
 /// Whether `ashlar status` on this node reports a problem.
 bool names_problem(const StatusFacts& status);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -7,7 +7,7 @@
 #include "ledger/agreed_machines.h"
 #include "port/machine.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 void add_ring_machines(const ledger::Agreed& agreed, std::vector<NodeStatus>& nodes) {
     for (NodeStatus& node : nodes) {
@@ -50,4 +50,4 @@ std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vect
     return out;
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

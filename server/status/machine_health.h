@@ -8,7 +8,7 @@
 
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// Fills in each node's machine from the ring, because this node may never have received gossip from a node that is
 /// down.
@@ -21,4 +21,4 @@ std::map<std::string, std::vector<std::string>> machines_down(const std::vector<
 /// a warning for each, with the name of a node on that machine.
 std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vector<NodeStatus>& nodes);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

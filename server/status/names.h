@@ -9,7 +9,7 @@
 #include "port/capacity.h"
 #include "port/explanation.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// The names are in the order of Level.
 inline constexpr std::array<View, 11> level_names{"table_default", "count",       "one", "two",
@@ -42,4 +42,4 @@ constexpr const char* name_of(port::ExplainedReplica::Said said) {
     return std::array{"nothing", "entry", "failed", "unreachable", "silent"}.at(static_cast<std::size_t>(said));
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

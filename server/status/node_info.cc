@@ -15,7 +15,7 @@
 #include "server/status/cluster_health.h"
 #include "server/status/machine_health.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 std::string name_of(const node::Facts& facts, NodeId node) {
@@ -156,7 +156,7 @@ std::string waiting_for(const NodeInfo& at, const node::Facts& facts) {
     if (const std::string silent = silent_seeds(at, facts); !silent.empty())
         out += kit::text("; no response from cluster.seeds (", silent,
                          "): check that those nodes are running and have the same cluster.name",
-                         at.security.mode() != SecurityMode::off
+                         at.security.mode() != host::SecurityMode::off
                              ? ""
                              : ". If they require TLS, create a certificate for this node with `ashlar cert node` and "
                                "set its security.mode");
@@ -199,10 +199,10 @@ void add_repair_figures(const repair::Convergence& from, StatusFacts& out) {
 }
 
 SecurityStatus security_of(const NodeInfo& info, const node::Facts& facts) {
-    const PortSecurity& at = info.security;
-    const WallTime ends = at.mode() == SecurityMode::off ? WallTime{0} : at.keys()->first_to_end().ends;
+    const host::PortSecurity& at = info.security;
+    const WallTime ends = at.mode() == host::SecurityMode::off ? WallTime{0} : at.keys()->first_to_end().ends;
     SecurityStatus out{name_of(at.mode()), ends, at.open().plain, at.open().tls};
-    if (at.mode() != SecurityMode::both) return out;
+    if (at.mode() != host::SecurityMode::both) return out;
     const std::set<std::string> encrypted = info.transports.encrypted_nodes();
     for (const member::MemberStatus& standing : facts.standings)
         if (standing.state != PeerState::down && standing.entry->node != info.ledger.state().node &&
@@ -288,13 +288,13 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     const std::vector<std::string> unplaced = tables_without_replicas(services);
     for (const std::string& table : unplaced)
         if (std::ranges::count(refused.tables, table) == 0) refused.tables.push_back(table);
-    CertificateNote certificate = at.security.certificate_note(at.clock.now().wall);
+    host::CertificateNote certificate = at.security.certificate_note(at.clock.now().wall);
     out.verdict = verdict_of(facts, refused, out.nodes, certificate.is_problem ? certificate.text : "");
     if (!certificate.is_problem && !certificate.text.empty()) out.verdict.warn(std::move(certificate.text));
     for (const std::string& table : unplaced)
         out.verdict.warn(kit::text("table '", table, "' has no replicas, because its data centres have no nodes: ",
                                    balance::unplaced_table_advice(table)));
-    for (const mirrors::TableLag& one : at.modules->mirror_lags->lags(at.clock.now())) {
+    for (const TableLag& one : at.modules->mirror_lags->lags(at.clock.now())) {
         if (!one.is_stopped) continue;
         out.verdict.health = std::max(out.verdict.health, Health::warning);
         out.verdict.warn(kit::text("the mirror into table '", one.table,
@@ -302,7 +302,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
                                    "mirror's command to see why and how to go on"));
     }
     add_security_warnings(at, out.verdict);
-    const balance::GroupNotes groups = balance::group_notes(state.agreed, facts.standings);
+    const GroupNotes groups = group_notes(state.agreed, facts.standings);
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
     for (const auto* sentences : {&groups.large, &groups.hot})
         for (const std::string& one : *sentences) out.verdict.warn(one);
@@ -348,10 +348,10 @@ JobFacts jobs_of(const NodeInfo& at) {
     return out;
 }
 
-std::vector<PluginStatus> plugins_of(const Setup& setup) {
+std::vector<PluginStatus> plugins_of(const host::Setup& setup) {
     std::vector<PluginStatus> out;
-    for (const RegisteredPlugin& item : setup.registry.items()) {
-        bool used = setup.config.section(kind_name(item.kind)).text("use") == item.name;
+    for (const host::RegisteredPlugin& item : setup.registry.items()) {
+        bool used = setup.config.section(host::kind_name(item.kind)).text("use") == item.name;
         if (item.kind == PluginKind::conflict_resolver)
             used = std::find(setup.resolvers.begin(), setup.resolvers.end(), item.name) != setup.resolvers.end();
         out.push_back(PluginStatus{&item, used});
@@ -367,8 +367,8 @@ AdminInfo admin_info(const NodeInfo& at) {
     out.clients = [at] {
         std::vector<ClientCertificate> all;
         const Instant now = at.clock.now().steady;
-        for (const PortSecurity::Client& one : at.security.clients()) {
-            const Certificate& it = one.certificate;
+        for (const host::PortSecurity::Client& one : at.security.clients()) {
+            const host::Certificate& it = one.certificate;
             const Duration seen_ago = one.open > 0 ? Duration{0} : std::max(now - one.seen, seconds(1));
             all.push_back({it.name, it.serial, it.issuer, it.ends, seen_ago});
         }
@@ -380,7 +380,7 @@ AdminInfo admin_info(const NodeInfo& at) {
     out.state = [at]() -> const ledger::State& { return at.ledger.state(); };
     out.table_sizes = [at] { return at.node->table_sizes(); };
     out.table_usage = [at]() -> const tables::TableUsage& { return at.node->table_usage(); };
-    out.config = [at]() -> const std::vector<Config::Entry>& { return at.setup.config.entries(); };
+    out.config = [at]() -> const std::vector<host::Config::Entry>& { return at.setup.config.entries(); };
     out.plugins = [at] { return plugins_of(at.setup); };
     out.errands = [at] { return jobs_of(at); };
     out.ownership = [at](const std::string& table) { return ownership_of(at, table); };
@@ -392,4 +392,4 @@ std::string health_line(const NodeInfo& at) {
     return kit::text(status.state, ": ", status.verdict.sentence, status.problem.empty() ? "" : "; ", status.problem);
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

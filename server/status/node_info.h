@@ -14,25 +14,25 @@
 #include "server/modules/operator_modules.h"
 #include "server/status/admin_info.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 /// All references must outlive the handlers. The node itself may be created after them.
 struct NodeInfo {
-    const Setup& setup;
+    const host::Setup& setup;
     const ledger::Ledger& ledger;
     const std::unique_ptr<node::Node>& node;
-    std::optional<server::OperatorModules>& modules;
-    const Metrics& meter;
-    const PeerTransports& transports;
-    EventSink& clock;
+    std::optional<OperatorModules>& modules;
+    const host::Metrics& meter;
+    const host::PeerTransports& transports;
+    host::EventSink& clock;
     Instant started;
-    const SyncTimes& syncs;
-    const PortSecurity& security;
-    const ConsoleLog& log;
+    const host::SyncTimes& syncs;
+    const host::PortSecurity& security;
+    const host::ConsoleLog& log;
 };
 
 AdminInfo admin_info(const NodeInfo& at);
 /// Returns the first line of `ashlar status`, followed by the node's current problem if it has one.
 std::string health_line(const NodeInfo& at);
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

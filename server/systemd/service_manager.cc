@@ -14,7 +14,7 @@
 #include "host/os/threads.h"
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr std::size_t waiting_most = 64;
@@ -26,7 +26,7 @@ constexpr std::int64_t work_us_least = 2000;
 
 /// Formats the STATUS variable, which must fit on one line of the notification.
 std::string status_line(View text) {
-    std::string sentence = without_controls(text);
+    std::string sentence = host::without_controls(text);
     if (sentence.size() > sentence_bytes_most) sentence = sentence.substr(0, sentence_bytes_most) + "...";
     return "STATUS=" + sentence;
 }
@@ -57,7 +57,7 @@ struct ServiceManager::SharedState {
 /// Extends the start timeout only if the process has used CPU time, so that a start that is stuck waiting still times
 /// out.
 void ServiceManager::SharedState::ask_for_time() {
-    const std::int64_t now = clock_us(CLOCK_PROCESS_CPUTIME_ID);
+    const std::int64_t now = host::clock_us(CLOCK_PROCESS_CPUTIME_ID);
     if (now - worked_us >= work_us_least) waiting.push_back(kit::text("EXTEND_TIMEOUT_USEC=", more_time.us));
     worked_us = now;
 }
@@ -90,7 +90,7 @@ ServiceManager::ServiceManager() {
     if (::sd_watchdog_enabled(0, &watchdog_us) > 0) watchdog_.us = static_cast<std::int64_t>(watchdog_us);
     shared_ = std::make_shared<SharedState>();
     thread_ = std::thread([shared = shared_] {
-        enter_thread("notify");
+        host::enter_thread("notify");
         shared->serve();
     });
 }
@@ -122,7 +122,7 @@ void ServiceManager::ready(const std::string& sentence) {
 }
 
 void ServiceManager::reloading() {
-    if (shared_) shared_->send(kit::text("RELOADING=1\nMONOTONIC_USEC=", steady_now().us));
+    if (shared_) shared_->send(kit::text("RELOADING=1\nMONOTONIC_USEC=", host::steady_now().us));
 }
 
 void ServiceManager::stopping(const std::string& sentence) {
@@ -133,4 +133,4 @@ void ServiceManager::alive() {
     if (shared_) shared_->send("WATCHDOG=1");
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

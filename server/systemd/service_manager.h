@@ -11,7 +11,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class ServiceManager {
 public:
@@ -43,4 +43,4 @@ private:
     Duration watchdog_{0};
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr Duration health_report_interval = seconds(10);
 
 }  // namespace
 
-ServiceReport::ServiceReport(Reactor& reactor, ServiceManager& manager, std::function<std::string()> health)
+ServiceReport::ServiceReport(host::Reactor& reactor, ServiceManager& manager, std::function<std::string()> health)
     : manager_(manager), health_(std::move(health)), timer_(reactor) {}
 
 void ServiceReport::ready() {
@@ -40,4 +40,4 @@ void ServiceReport::tick() {
     });
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -8,12 +8,12 @@
 #include "host/event_loop/timer.h"
 #include "server/systemd/service_manager.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class ServiceReport {
 public:
     /// `health` returns the status line.
-    ServiceReport(Reactor& reactor, ServiceManager& manager, std::function<std::string()> health);
+    ServiceReport(host::Reactor& reactor, ServiceManager& manager, std::function<std::string()> health);
     /// Reports that the node is ready. Call it after startup and after each reload.
     void ready();
     void stopping();
@@ -23,10 +23,10 @@ private:
 
     ServiceManager& manager_;
     std::function<std::string()> health_;
-    Timer timer_;
+    host::Timer timer_;
     std::string last_status_;
     bool is_ticking_ = false;
     bool is_stopping_ = false;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -2,9 +2,9 @@
 
 #include "kit/text.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
-StartProgress::StartProgress(Metrics& meter, ServiceManager& service)
+StartProgress::StartProgress(host::Metrics& meter, ServiceManager& service)
     : log_bytes_(meter.metric("ashlar_replay_bytes", "Size of the commit log that was replayed at the last start.")),
       read_bytes_(meter.status_only("replayed_bytes")),
       service_(service) {}
@@ -27,4 +27,4 @@ std::string StartProgress::sentence() const {
                      " MB of the commit log replayed");
 }
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

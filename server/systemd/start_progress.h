@@ -7,12 +7,12 @@
 #include "host/metrics/metrics.h"
 #include "server/systemd/service_manager.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 
 class StartProgress {
 public:
     /// Both arguments must outlive this object.
-    StartProgress(Metrics& meter, ServiceManager& service);
+    StartProgress(host::Metrics& meter, ServiceManager& service);
 
     /// Begins a new stage, such as "reading the commit log".
     void enter(std::string stage);
@@ -27,4 +27,4 @@ private:
     std::string stage_;
 };
 
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -160,14 +160,14 @@ Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& sto
 }
 
 std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target) {
-    std::vector<mirrors::ShareProgress> shares;
+    std::vector<server::ShareProgress> shares;
     for (const Record& record : records) {
-        auto share = mirrors::parse_progress(record.text());
+        auto share = server::parse_progress(record.text());
         if (!share) return std::nullopt;
         if (share->lost_nodes < target.lost_nodes) share->synced.reset();
         shares.push_back(std::move(*share));
     }
-    const auto lag = mirrors::lag_of_shares(shares, WallTime{target.clock_us}, Instant{}).lag;
+    const auto lag = server::lag_of_shares(shares, WallTime{target.clock_us}, Instant{}).lag;
     return lag ? std::optional(lag->us) : std::nullopt;
 }
 

@@ -30,13 +30,13 @@ constexpr auto node_time = 2s;
 /// A browser makes up to six requests at a time.
 constexpr std::size_t relay_threads = 8;
 
-host::HttpResponse hardened(unsigned status, std::string body, View type = "application/json") {
-    host::HttpResponse out{status, std::move(body), std::string(type)};
-    host::harden(out);
+server::HttpResponse hardened(unsigned status, std::string body, View type = "application/json") {
+    server::HttpResponse out{status, std::move(body), std::string(type)};
+    server::harden(out);
     return out;
 }
 
-host::HttpResponse error_response(unsigned status, const std::string& why) {
+server::HttpResponse error_response(unsigned status, const std::string& why) {
     return hardened(status, json::serialize(json::object{{"error", why}}) + "\n");
 }
 
@@ -92,10 +92,10 @@ public:
 private:
     /// Runs `work` on the server's thread.
     void post(std::function<void()> work);
-    void serve(const host::HttpRequest& request, const host::HttpServer::Answer& answer);
-    host::HttpResponse playground(bool is_post, View body);
+    void serve(const server::HttpRequest& request, const server::HttpServer::Answer& answer);
+    server::HttpResponse playground(bool is_post, View body);
     /// Asks the node that answered last, or else the first one that answers.
-    host::HttpResponse ask_nodes(const std::string& target, bool is_post, const std::string& body);
+    server::HttpResponse ask_nodes(const std::string& target, bool is_post, const std::string& body);
     std::string ticket_of(std::size_t node, bool is_new);
 
     const Layout& layout_;
@@ -103,7 +103,7 @@ private:
     host::Reactor reactor_;
     host::Metrics metrics_;
     /// A response can take as long as trying every node.
-    host::HttpServer server_{reactor_, metrics_, {}, {.reply = seconds(180)}};
+    server::HttpServer server_{reactor_, metrics_, {}, {.reply = seconds(180)}};
     std::mutex lock_;  ///< Protects the next four members.
     std::vector<std::function<void()>> posted_;
     std::vector<ConsoleOrder> orders_;
@@ -139,9 +139,9 @@ void PlaygroundSite::post(std::function<void()> work) {
     reactor_.wake();
 }
 
-void PlaygroundSite::serve(const host::HttpRequest& request, const host::HttpServer::Answer& answer) {
-    if (const auto refused = host::refusal_of(request, {})) return answer(*refused);
-    if (const host::ConsoleFile* file = host::console_file(request.path))
+void PlaygroundSite::serve(const server::HttpRequest& request, const server::HttpServer::Answer& answer) {
+    if (const auto refused = server::refusal_of(request, {})) return answer(*refused);
+    if (const server::ConsoleFile* file = server::console_file(request.path))
         return answer(hardened(200, std::string(file->bytes), file->type));
     if (request.path == "/api/v1/playground") return answer(playground(request.is_post, request.body));
     const std::string target = kit::text(request.path, request.query.empty() ? "" : "?", request.query);
@@ -152,7 +152,7 @@ void PlaygroundSite::serve(const host::HttpRequest& request, const host::HttpSer
                });
 }
 
-host::HttpResponse PlaygroundSite::playground(bool is_post, View body) {
+server::HttpResponse PlaygroundSite::playground(bool is_post, View body) {
     if (is_post) {
         beast::error_code bad;
         const json::value asked = json::parse(body, bad);
@@ -188,7 +188,7 @@ std::string PlaygroundSite::ticket_of(std::size_t node, bool is_new) {
     return tickets_[node] = link->ticket;
 }
 
-host::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool is_post, const std::string& body) {
+server::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool is_post, const std::string& body) {
     const bool is_overview = target == "/api/v1/overview";
     std::size_t first = 0;
     {

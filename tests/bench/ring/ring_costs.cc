@@ -90,14 +90,14 @@ private:
 
     /// Returns the number of epochs.
     std::size_t join() {
-        balance::PlanInputs inputs;
+        server::PlanInputs inputs;
         inputs.asked.allow = {"one-rack", "fewer-racks"};
         inputs.edit.join = {layout_.member(nodes)};
         inputs.state = state_;
         inputs.lists = balance::served_lists(state_, replicators_);
         for (std::uint32_t number = 0; number <= nodes; ++number) inputs.nodes[layout_.member(number).node] = {};
-        balance::PlanDraft draft;
-        time("worker: plan", [&] { draft = balance::draft_plan(inputs, partitioner_, replicators_).value(); });
+        server::PlanDraft draft;
+        time("worker: plan", [&] { draft = server::draft_plan(inputs, partitioner_, replicators_).value(); });
         ledger::Agreed next = state_;
         time("loop: commit", [&] {
             if (!is_up_to_date(next, draft.edit, draft.wanted) || !begin_move(next, draft.wanted, true)) std::abort();
@@ -137,7 +137,7 @@ private:
         time(what, [&] {
             if (state_.move.any()) after_step();
             request::refused_now(catalogue_, health);
-            balance::ring_view(state_, replicators_, seat_.datacentre, health.down);
+            server::ring_view(state_, replicators_, seat_.datacentre, health.down);
         });
     }
 

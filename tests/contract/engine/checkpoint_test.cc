@@ -29,7 +29,7 @@ Result<Content> restore(const EngineCase& engine, sim::FaultyDisk& disk) {
             return fail(Code::invalid_request, "a checkpoint must not have subdirectories, but it contains " + path);
         objects[path.substr(5)] = path;
     }
-    host::ObjectDisk backup(disk, std::move(objects));
+    server::ObjectDisk backup(disk, std::move(objects));
     Rig rig(engine, std::make_shared<host::ReadOnlyDisk>(backup), small());
     if (!rig.open()) return fail(Code::io, "the engine must start on a disk that discards all changes\n" + rig.log());
     if (!backup.was_read()) return fail(Code::io, "the engine opened none of the files of its checkpoint");

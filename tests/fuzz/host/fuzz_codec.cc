@@ -55,7 +55,7 @@ void take_settings(const Rows& rows, const std::vector<thrift::Fact>& facts) {
 
 template <class Request>
 void read_admin(WireFormat format, View payload) {
-    Arguments<Request> asked;
+    server::Arguments<Request> asked;
     if (read_args(format, payload, asked) != ReadOutcome::fine) return;
     if constexpr (std::is_same_v<Request, thrift::SetTableRequest>)
         take_settings<kit::TableSettings>(kit::table_settings, asked.request.settings);

@@ -54,7 +54,7 @@ TEST_F(CheckpointsTest, ContainsEarlierWritesButNoLaterOnes) {
     const Answer told = ask(number);
     ASSERT_TRUE(told.ok() && told.checkpoint->ready);
     EXPECT_FALSE(told.files.empty());
-    auto cursor = backup::read_entry_files(node_.disk, "backup-" + std::to_string(number));
+    auto cursor = server::read_entry_files(node_.disk, "backup-" + std::to_string(number));
     ASSERT_TRUE(cursor);
     int keys = 0;
     Bytes last;
@@ -114,7 +114,7 @@ TEST_F(CheckpointsTest, IsRemovedWhenTheDiskIsFull) {
 }
 
 TEST_F(CheckpointsTest, AreLimitedInNumberAndRemovedByARestart) {
-    for (std::size_t i = 0; i < backup::Checkpoints::most; ++i) made();
+    for (std::size_t i = 0; i < server::Checkpoints::most; ++i) made();
     EXPECT_EQ(ask(0).failure->error.code, Code::overloaded);
     node_.restart();
     node_.step(port::TurnEnded{});

@@ -48,7 +48,7 @@ std::vector<Bytes> merged(std::vector<std::vector<Line>> nodes, std::vector<std:
     std::vector<std::unique_ptr<Cursor>> cursors;
     for (auto& lines : nodes) cursors.push_back(std::make_unique<Lines>(std::move(lines)));
     const Greater joiner;
-    backup::MergedReplicas all(std::move(cursors), joiner);
+    server::MergedReplicas all(std::move(cursors), joiner);
     std::vector<Bytes> out;
     for (auto more = all.next(); more && *more; more = all.next())
         out.push_back(Bytes(all.key().key) + "=" + Bytes(all.entry()));

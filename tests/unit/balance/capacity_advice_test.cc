@@ -18,24 +18,24 @@ struct Group {
         group.replicas = 3;
         for (std::uint32_t i = 1; i <= count; ++i) add(data);
     }
-    CapacityNode& add(std::uint64_t data = 10 * gigabyte) {
-        CapacityNode& node = group.nodes.emplace_back();
+    server::CapacityNode& add(std::uint64_t data = 10 * gigabyte) {
+        server::CapacityNode& node = group.nodes.emplace_back();
         node.name = "n" + std::to_string(group.nodes.size());
         node.rack = "r" + std::to_string(group.nodes.size() % 3);
         node.busy_milli = 400;
         node.data_bytes = data;
         return node;
     }
-    CapacityNode& at(std::size_t number) { return group.nodes[number - 1]; }
+    server::CapacityNode& at(std::size_t number) { return group.nodes[number - 1]; }
     void all_busy(std::uint32_t milli) {
-        for (CapacityNode& node : group.nodes) node.busy_milli = milli;
+        for (server::CapacityNode& node : group.nodes) node.busy_milli = milli;
     }
     void pass(Duration time) {
         for (const Instant end = now + time; now < end;) {
-            now = now + CapacityHistory::pause;
-            CapacitySample sample{now, 0, requests, 0, 0, true};
+            now = now + server::CapacityHistory::pause;
+            server::CapacitySample sample{now, 0, requests, 0, 0, true};
             std::uint32_t have = 0;
-            for (const CapacityNode& node : group.nodes) {
+            for (const server::CapacityNode& node : group.nodes) {
                 have += node.capacity;
                 sample.is_whole = sample.is_whole && node.busy_milli != 0;
                 sample.load_milli += node.busy_milli;
@@ -45,10 +45,10 @@ struct Group {
             history.add(sample, have, group.moves);
         }
     }
-    port::CapacityAdvice advice() const { return advise(group, history, rules); }
+    port::CapacityAdvice advice() const { return server::advise(group, history, rules); }
 
-    CapacityGroup group;
-    CapacityHistory history;
+    server::CapacityGroup group;
+    server::CapacityHistory history;
     port::CapacityRules rules;
     std::uint64_t disk = 100 * gigabyte;
     std::uint64_t requests = 10'000;

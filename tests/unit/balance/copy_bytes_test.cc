@@ -41,28 +41,28 @@ std::vector<MeasuredNode> having(const Ring& ring, std::uint64_t first, std::uin
 
 constexpr std::uint64_t mega = 1'000'000;
 
-TEST(CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
+TEST(server::CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
     const Ring ring = ring_of(contract::equals(5));
     const std::vector<port::Table> tables = two_tables();
     std::vector<MeasuredNode> measured = having(ring, 900 * mega, 50 * mega);
     measured[1].tables[0].bytes *= 2;  // This node still holds data that has moved away.
     measured[3].tables[0].bytes = 0;   // This node is still receiving its data.
     measured[4].tables.clear();        // This node runs an older version.
-    CopyBytes found = copy_bytes({ring, tables, next_nodes}, {}, measured);
+    server::CopyBytes found = server::copy_bytes({ring, tables, next_nodes}, {}, measured);
     EXPECT_NEAR(static_cast<double>(found[TableId{1}]), 900e6, 9e6);
     EXPECT_NEAR(static_cast<double>(found[TableId{2}]), 50e6, 1e6);
-    EXPECT_TRUE(copy_bytes({ring, tables, next_nodes}, {}, {}).empty());
+    EXPECT_TRUE(server::copy_bytes({ring, tables, next_nodes}, {}, {}).empty());
 }
 
-TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
+TEST(server::CopyBytes, WeightEachTableOfAPlanByItsSize) {
     const std::vector<Member> members = contract::equals(4);
     const Ring ring = ring_of(members);
     const Member more = contract::member(9);
     const Ring next = ring_of(contract::with(members, more), &ring);
     const std::vector<port::Table> tables = two_tables();
     const auto share_of_newcomer = [&](std::uint64_t first, std::uint64_t second) {
-        const port::RingReport report = figures({ring, tables, next_nodes}, {next, tables, next_nodes}, "", {},
-                                                CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
+        const port::RingReport report = server::figures({ring, tables, next_nodes}, {next, tables, next_nodes}, "", {},
+                                                server::CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
         return std::ranges::find(report.nodes, more.node, &port::PlannedNode::node)->receives;
     };
     // Each of five nodes holds three fifths of the first table and one fifth of the second.
@@ -72,9 +72,9 @@ TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
     EXPECT_NEAR(share_of_newcomer(0, 0), 400'000, 10'000) << "nothing is known: the mean of both";
 }
 
-TEST(CopyBytes, AreDividedWithoutOverflow) {
-    EXPECT_EQ(part_of(7'000'000'000'000'000, 250'000), 1'750'000'000'000'000u);
-    EXPECT_EQ(part_of(999, 500'000), 499u);
+TEST(server::CopyBytes, AreDividedWithoutOverflow) {
+    EXPECT_EQ(server::part_of(7'000'000'000'000'000, 250'000), 1'750'000'000'000'000u);
+    EXPECT_EQ(server::part_of(999, 500'000), 499u);
 }
 
 }  // namespace

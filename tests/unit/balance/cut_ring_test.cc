@@ -63,8 +63,8 @@ TEST(CutRing, EachNodeGetsItsShareOfKeysWithACommonPrefix) {
         deal_by_data(edit, cut);
         const WantedRing wanted = plan_ring(state, edit, in_order, spreads).value();
         const port::RingReport report =
-            figures({state.ring, state.tables, spreads}, {wanted.ring, state.tables, spreads}, "",
-                    DataSpread::exactly(cut.ring, cut.bytes));
+            server::figures({state.ring, state.tables, spreads}, {wanted.ring, state.tables, spreads}, "",
+                    server::DataSpread::exactly(cut.ring, cut.bytes));
         EXPECT_EQ(wanted.ring.claims.size(), cut.ring.claims.size()) << "nobody knows where to cut further";
         const auto share = static_cast<std::uint32_t>(3'000'000 / (nodes + 1));
         for (const port::PlannedNode& node : report.nodes) {

@@ -22,28 +22,28 @@ Ring ring_of(std::size_t partitions) {
     return out;
 }
 
-TEST(DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
+TEST(server::DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
     const Ring ring = ring_of(64);
     const TokenRange half{0, ~Token{0} / 2};
-    EXPECT_EQ(DataSpread().of(half), DataSpread::whole / 2);
+    EXPECT_EQ(server::DataSpread().of(half), server::DataSpread::whole / 2);
     std::vector<std::uint64_t> alike(64, mebibyte);
     for (std::size_t i = 0; i < 32; ++i) alike[i] += mebibyte / 10;
-    EXPECT_EQ(DataSpread::roughly(ring, alike).of(half), DataSpread::whole / 2);
-    EXPECT_GT(DataSpread(ring, alike).of(half), DataSpread::whole / 2);
+    EXPECT_EQ(server::DataSpread::roughly(ring, alike).of(half), server::DataSpread::whole / 2);
+    EXPECT_GT(server::DataSpread(ring, alike).of(half), server::DataSpread::whole / 2);
     std::vector<std::uint64_t> little(64);
     little[0] = mebibyte;
-    EXPECT_EQ(DataSpread(ring, little).of(half), DataSpread::whole / 2);
-    EXPECT_EQ(DataSpread(ring, {}).of(half), DataSpread::whole / 2);
+    EXPECT_EQ(server::DataSpread(ring, little).of(half), server::DataSpread::whole / 2);
+    EXPECT_EQ(server::DataSpread(ring, {}).of(half), server::DataSpread::whole / 2);
 }
 
-TEST(DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
+TEST(server::DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
     const Ring ring = ring_of(64);
     std::vector<std::uint64_t> sizes(64);
     sizes[3] = 75 * mebibyte;
     sizes[40] = 25 * mebibyte;
-    const DataSpread spread = DataSpread::roughly(ring, sizes);
+    const server::DataSpread spread = server::DataSpread::roughly(ring, sizes);
     const auto percent = [&](const TokenRange& tokens) {
-        return (spread.of(tokens) * 1000 / DataSpread::whole + 5) / 10;
+        return (spread.of(tokens) * 1000 / server::DataSpread::whole + 5) / 10;
     };
     EXPECT_EQ(percent({0, ~Token{0}}), 100u);
     EXPECT_EQ(percent(ring.range_of(3)), 75u);
@@ -54,13 +54,13 @@ TEST(DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
 }
 
 /// Nodes 1, 2 and 3 own the only partition with data. Node 2 lacks some of it, node 4 has an old copy.
-TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
+TEST(server::ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
     const datacentre_aware::DatacentreAware replicator;
     const Ring ring = ring_of(8);
     std::vector<MeasuredNode> measured;
     for (const std::uint64_t held : {90u, 20u, 100u, 60u})
         measured.push_back({NodeId{measured.size() + 1}, Duration{0}, {{ring.claims[0].first, 0, 0, 0, held}}});
-    const ClaimLoads found = claim_loads({ring, replicator, Replication{}}, measured);
+    const server::ClaimLoads found = server::claim_loads({ring, replicator, Replication{}}, measured);
     EXPECT_EQ(found.copies[0], 100u);
     std::vector<std::uint64_t> bytes;
     for (const ClaimLoad& load : found.loads) bytes.push_back(load.bytes);
@@ -68,7 +68,7 @@ TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
 }
 
 /// Nobody can report the size of a partition whose only replica is dead.
-TEST(DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
+TEST(server::DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
     ledger::Agreed state;
     state.ring = ring_of(4);
     port::Table& table = state.tables.emplace_back();
@@ -76,8 +76,8 @@ TEST(DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
     table.name = "single";
     table.replication.replicas = 1;
     const datacentre_aware::DatacentreAware replicator;
-    const DataSpread measured = DataSpread::exactly(state.ring, {mebibyte, mebibyte, mebibyte, 0});
-    const std::vector<LostKeys> lost = lost_with(state, replicator, measured, {NodeId{4}}, {});
+    const server::DataSpread measured = server::DataSpread::exactly(state.ring, {mebibyte, mebibyte, mebibyte, 0});
+    const std::vector<server::LostKeys> lost = server::lost_with(state, replicator, measured, {NodeId{4}}, {});
     ASSERT_EQ(lost.size(), 1u);
     EXPECT_NEAR(lost.front().ppm, 250'000, 10);
 }

@@ -48,7 +48,7 @@ TEST_F(GroupNoting, EachGroupIsListedOnceWithItsLargestReportedSize) {
     entries[1].large_groups = {{TableId{1}, "b\nb/", false, 100'000, 1'000'000},
                                {TableId{1}, "ann/", false, 119'000, 1}};
     for (wire::RosterEntry& entry : entries) entry.hot_key = {TableId{1}, "ann/", true, 800, 500};
-    const GroupNotes notes = group_notes(agreed, standings);
+    const server::GroupNotes notes = server::group_notes(agreed, standings);
     ASSERT_EQ(notes.large.size(), 2u);
     EXPECT_EQ(notes.largest, "key group 'ann/' in table carts (120000 keys, 130 MB)");
     EXPECT_TRUE(notes.large[1].starts_with("key group 'b?b/' in table carts has 100000 keys, 1 MB")) << notes.large[1];
@@ -60,7 +60,7 @@ TEST_F(GroupNoting, AHotKeyIsNotAGroupAndRestrictedTablesHideGroupNames) {
     entries[0].hot_key = {TableId{1}, "ann/cart", false, 800, 500};
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 0}};
     agreed.tables[0].named_only = true;
-    const GroupNotes notes = group_notes(agreed, standings);
+    const server::GroupNotes notes = server::group_notes(agreed, standings);
     EXPECT_TRUE(notes.hot.empty());
     EXPECT_EQ(notes.largest, "a key group in table carts (120000 keys, 0 MB)");
 }

@@ -36,54 +36,54 @@ std::vector<MeasuredNode> measured(const Ring& ring, std::uint32_t each_minute) 
 
 const datacentre_aware::DatacentreAware replicator;
 
-KeyOwners owners_in(const Ring& ring) {
+server::KeyOwners owners_in(const Ring& ring) {
     return {ring, replicator, Replication{}};
 }
 
-TEST(ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
+TEST(server::ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
     const Ring ring = agreed_on(6).ring;
     const std::vector<MeasuredNode> counts = measured(ring, 10);
-    const ClaimLoads found = claim_loads(owners_in(ring), counts);
+    const server::ClaimLoads found = server::claim_loads(owners_in(ring), counts);
     EXPECT_TRUE(found.unknown.empty());
     EXPECT_EQ(found.requests, 10u * 3 * (245 + 11 * 20));
     for (const std::size_t hot : {24u, 25u, 26u}) EXPECT_EQ(found.loads[hot].requests, 10u * 22) << hot;
     EXPECT_EQ(found.loads[27].requests, 10u * 3);
 }
 
-TEST(ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
+TEST(server::ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
     const Ring ring = agreed_on(6).ring;
     std::vector<MeasuredNode> counts = measured(ring, 10);
     counts[1].counted = seconds(1);
     counts.pop_back();
-    const ClaimLoads found = claim_loads(owners_in(ring), counts);
+    const server::ClaimLoads found = server::claim_loads(owners_in(ring), counts);
     EXPECT_EQ(found.unknown, (std::vector<NodeId>{ring.members[1].node, ring.members[5].node}));
-    const ClaimLoads all = claim_loads(owners_in(ring), measured(ring, 10));
+    const server::ClaimLoads all = server::claim_loads(owners_in(ring), measured(ring, 10));
     EXPECT_TRUE(std::ranges::equal(found.loads, all.loads, {}, &ClaimLoad::requests, &ClaimLoad::requests));
 }
 
 class BalancingTest : public testing::Test {
 protected:
-    port::RingReport plan(const ClaimLoads& loads) {
-        const RingEdit edit = balancing_edit(state_.ring, loads, disks_);
+    port::RingReport plan(const server::ClaimLoads& loads) {
+        const RingEdit edit = server::balancing_edit(state_.ring, loads, disks_);
         wanted_ = plan_ring(state_, edit, partitioner_, replicator).value().ring;
         const std::vector<port::Table> tables(1);
-        port::RingReport report = figures({state_.ring, tables, replicator}, {wanted_, tables, replicator}, "",
-                                          DataSpread(state_.ring, loads.copies));
+        port::RingReport report = server::figures({state_.ring, tables, replicator}, {wanted_, tables, replicator}, "",
+                                          server::DataSpread(state_.ring, loads.copies));
         for (port::PlannedNode& node : report.nodes)
-            node.disk_bytes = std::ranges::find(disks_, node.node, &DiskUse::node)->size;
-        judge_balance(report, owners_in(state_.ring), owners_in(wanted_), loads, disks_);
+            node.disk_bytes = std::ranges::find(disks_, node.node, &server::DiskUse::node)->size;
+        server::judge_balance(report, owners_in(state_.ring), owners_in(wanted_), loads, disks_);
         return report;
     }
     void commit() {
         state_.ring = wanted_;
-        for (DiskUse& disk : disks_) disk.used = held(wanted_, 3)[disk.node];
+        for (server::DiskUse& disk : disks_) disk.used = held(wanted_, 3)[disk.node];
     }
 
     ledger::Agreed state_ = agreed_on(6);
     Ring wanted_;
     equal_partitions::EqualPartitions partitioner_{256};
-    std::vector<DiskUse> disks_ = [this] {
-        std::vector<DiskUse> out;
+    std::vector<server::DiskUse> disks_ = [this] {
+        std::vector<server::DiskUse> out;
         for (const auto& [node, share] : held(state_.ring, 3)) out.push_back({node, share, share * 4});
         return out;
     }();
@@ -91,24 +91,24 @@ protected:
 
 TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondGainsNothing) {
     const auto counts = measured(state_.ring, 10);
-    const port::RingReport first = plan(claim_loads(owners_in(state_.ring), counts));
+    const port::RingReport first = plan(server::claim_loads(owners_in(state_.ring), counts));
     EXPECT_EQ(first.no_gain, "");
     EXPECT_FALSE(first.by_disk);
     EXPECT_GT(first.load_busiest_now, 1150u);
     EXPECT_LT(first.load_busiest_then, 1060u);
     commit();
-    const port::RingReport second = plan(claim_loads(owners_in(state_.ring), measured(state_.ring, 10)));
+    const port::RingReport second = plan(server::claim_loads(owners_in(state_.ring), measured(state_.ring, 10)));
     EXPECT_NE(second.no_gain, "") << second.load_busiest_now << " " << second.load_busiest_then;
 }
 
 TEST_F(BalancingTest, TooFewRequestsJustifyNoPlan) {
-    const ClaimLoads loads = claim_loads(owners_in(state_.ring), measured(state_.ring, 0));
+    const server::ClaimLoads loads = server::claim_loads(owners_in(state_.ring), measured(state_.ring, 0));
     EXPECT_NE(plan(loads).no_gain.find("0 requests per minute"), std::string::npos);
 }
 
 TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndALaterJoinDoesNotRefillIt) {
     disks_[2].size = disks_[2].used * 5 / 4;
-    const ClaimLoads loads = claim_loads(owners_in(state_.ring), measured(state_.ring, 10));
+    const server::ClaimLoads loads = server::claim_loads(owners_in(state_.ring), measured(state_.ring, 10));
     const port::RingReport first = plan(loads);
     EXPECT_TRUE(first.by_disk);
     EXPECT_EQ(first.no_gain, "");
@@ -142,8 +142,8 @@ TEST_F(BalancingTest, AFullDiskGivesUpItsLargePartitions) {
         return out;
     };
     const std::uint64_t before = used(state_.ring)[full];
-    for (DiskUse& disk : disks_) disk = {disk.node, used(state_.ring)[disk.node], before * 5 / 4};
-    const port::RingReport report = plan(claim_loads(owners_in(state_.ring), counts));
+    for (server::DiskUse& disk : disks_) disk = {disk.node, used(state_.ring)[disk.node], before * 5 / 4};
+    const port::RingReport report = plan(server::claim_loads(owners_in(state_.ring), counts));
     EXPECT_TRUE(report.by_disk);
     EXPECT_EQ(report.no_gain, "");
     EXPECT_LT(used(wanted_)[full] * 10, before * 9) << used(wanted_)[full];

@@ -11,21 +11,21 @@ struct Machines {
     explicit Machines(int count) {
         group.replicas = 3;
         for (int i = 0; i < 4 * count; ++i) {
-            CapacityNode& node = group.nodes.emplace_back();
+            server::CapacityNode& node = group.nodes.emplace_back();
             node.name = "n" + std::to_string(i + 1);
             node.machine = "m" + std::to_string(i / 4 + 1);
             node.data_bytes = 1'000'000'000;
         }
     }
     port::CapacityAdvice after_an_hour(std::uint32_t busy_milli, std::uint64_t requests = 0) {
-        CapacityHistory history;
-        const std::uint32_t units = count_units(group);
-        for (CapacityNode& node : group.nodes) node.busy_milli = busy_milli;
-        for (Instant now{0}; now < Instant{0} + seconds(3600); now = now + CapacityHistory::pause)
+        server::CapacityHistory history;
+        const std::uint32_t units = server::count_units(group);
+        for (server::CapacityNode& node : group.nodes) node.busy_milli = busy_milli;
+        for (Instant now{0}; now < Instant{0} + seconds(3600); now = now + server::CapacityHistory::pause)
             history.add({now + seconds(1000), std::uint64_t{busy_milli} * units, requests, 0, 0, true}, units, false);
-        return advise(group, history, rules);
+        return server::advise(group, history, rules);
     }
-    CapacityGroup group;
+    server::CapacityGroup group;
     port::CapacityRules rules;
 };
 

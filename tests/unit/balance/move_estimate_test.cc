@@ -6,10 +6,10 @@
 namespace ashlar::balance {
 namespace {
 
-TEST(MoveEstimate, FollowsTheSlowestNodeOnceEachHasMadeProgress) {
+TEST(server::MoveEstimate, FollowsTheSlowestNodeOnceEachHasMadeProgress) {
     const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
     const NodeId fast{1}, slow{2};
-    MoveEstimate estimate;
+    server::MoveEstimate estimate;
     for (const NodeId node : {fast, slow}) estimate.observe(at(100), node, 300);
     estimate.observe(at(110), fast, 200);
     EXPECT_EQ(estimate.seconds_left(at(110)), 0u);

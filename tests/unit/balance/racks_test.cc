@@ -94,14 +94,14 @@ TEST_F(RacksTest, APlanThatPutsReplicasInOneRackIsRefusedWithThePercentages) {
     request.current = &three;
     const Ring crowded = equal_partitions::EqualPartitions(1024).plan(request).value();
     const auto placed = [&tables](const Ring& ring) { return PlacedTables{ring, tables, next_of_any_rack}; };
-    const auto refused = check_rack_spread(placed(three), placed(crowded), {});
+    const auto refused = server::check_rack_spread(placed(three), placed(crowded), {});
     ASSERT_FALSE(refused);
     for (const char* word : {"50.", "currently 0.0%", "--allow fewer-racks"})
         EXPECT_NE(refused.error().detail.find(word), std::string::npos) << refused.error().detail;
-    EXPECT_TRUE(check_rack_spread(placed(three), placed(crowded), {"fewer-racks"}));
-    EXPECT_TRUE(check_rack_spread(placed(crowded), placed(crowded), {})) << "no worse than today";
+    EXPECT_TRUE(server::check_rack_spread(placed(three), placed(crowded), {"fewer-racks"}));
+    EXPECT_TRUE(server::check_rack_spread(placed(crowded), placed(crowded), {})) << "no worse than today";
     join(3, 0);
-    EXPECT_TRUE(check_rack_spread(placed(three), placed(ring_), {}));
+    EXPECT_TRUE(server::check_rack_spread(placed(three), placed(ring_), {}));
     // Adding a second rack to a cluster with one rack makes nothing worse.
     std::vector<Member> one_rack;
     for (std::uint32_t number = 0; number < 12; ++number) one_rack.push_back(in_rack(number, 0));
@@ -109,7 +109,7 @@ TEST_F(RacksTest, APlanThatPutsReplicasInOneRackIsRefusedWithThePercentages) {
     change_to(contract::sorted(one_rack));
     const Ring before = ring_;
     join(12, 1);
-    EXPECT_TRUE(check_rack_spread(placed(before), placed(ring_), {}));
+    EXPECT_TRUE(server::check_rack_spread(placed(before), placed(ring_), {}));
     EXPECT_LE(contract::imbalance_milli(ring_, 3), 1100u) << "one node does not hold a copy of everything for it";
 }
 

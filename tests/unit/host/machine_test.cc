@@ -161,15 +161,15 @@ TEST(ConsoleLog, QueuedLinesAreFlushedAtACrash) {
     }
 }
 
-TEST(ReadyFile, ExistsOnlyWhileItsProcessServes) {
+TEST(server::ReadyFile, ExistsOnlyWhileItsProcessServes) {
     Scratch scratch;
     const std::string path = scratch / "ready";
     std::ofstream(path) << "of a process that was killed\n";
-    ReadyFile first(path);
+    server::ReadyFile first(path);
     EXPECT_FALSE(std::filesystem::exists(path)) << "before a start";
     ASSERT_TRUE(first.write("first").has_value());
     {
-        ReadyFile refused(path);
+        server::ReadyFile refused(path);
         EXPECT_TRUE(std::filesystem::exists(path)) << "a second start does not take it from a node that runs";
     }
     EXPECT_TRUE(std::filesystem::exists(path));

@@ -202,7 +202,7 @@ TEST(Quota, AnUnchangedTableIsNotReadAgain) {
 }
 
 TEST(UsageExchange, ReachesTheGrandchildrenOfTheRootWithTwoMessagesPerNodeAndSecond) {
-    constexpr std::uint32_t nodes = quota::children_most + 4;
+    constexpr std::uint32_t nodes = server::children_most + 4;
     ClusterOptions options = five_nodes();
     options.nodes = nodes;
     TestCluster cluster(options);
@@ -220,17 +220,17 @@ TEST(UsageExchange, AThousandNodesFormTwoLevels) {
     std::map<NodeId, std::size_t> children;
     for (const NodeId node : nodes) {
         int depth = 0;
-        for (auto at = quota::parent_among(nodes, node); at; at = quota::parent_among(nodes, *at))
+        for (auto at = server::parent_among(nodes, node); at; at = server::parent_among(nodes, *at))
             if (++depth == 1) ++children[*at];
         EXPECT_LE(depth, 2);
         EXPECT_EQ(depth == 0, node == nodes.front());
     }
-    for (const auto& [parent, count] : children) EXPECT_LE(count, quota::children_most);
+    for (const auto& [parent, count] : children) EXPECT_LE(count, server::children_most);
 }
 
 TEST(UsageExchange, AveragesReplicasButDoesNotExtrapolate) {
-    EXPECT_EQ(quota::usage_of({TableId{1}, 900, 3 * quota::whole_ring}), 300u);
-    EXPECT_EQ(quota::usage_of({TableId{1}, 900, quota::whole_ring / 100}), 900u);
+    EXPECT_EQ(server::usage_of({TableId{1}, 900, 3 * server::whole_ring}), 300u);
+    EXPECT_EQ(server::usage_of({TableId{1}, 900, server::whole_ring / 100}), 900u);
 }
 
 TEST(QuotaSetting, IsReadWithUnitsAndWrittenExactly) {

@@ -40,11 +40,11 @@ public:
                 shape_.nodes_per_machine == 1 ? 0 : machine + 1};
     }
     Result<WantedRing> doubling(std::uint32_t partitions) const {
-        return plan_doubling(state, partitions, partitioner_, replicator_);
+        return server::plan_doubling(state, partitions, partitioner_, replicator_);
     }
     port::RingReport apply(const WantedRing& wanted) {
         port::RingReport out =
-            figures({state.ring, state.tables, replicator_}, {wanted.ring, state.tables, replicator_}, "0", {});
+            server::figures({state.ring, state.tables, replicator_}, {wanted.ring, state.tables, replicator_}, "0", {});
         state.ring = wanted.ring;
         return out;
     }
@@ -56,7 +56,7 @@ public:
         for (; count > 0; --count) edit.join.push_back(member(shape_.nodes++));
         return apply(edit);
     }
-    std::optional<std::string> warning() const { return few_partitions_warning(state.ring, partitioner_); }
+    std::optional<std::string> warning() const { return server::few_partitions_warning(state.ring, partitioner_); }
 
     ledger::Agreed state;
 
@@ -130,7 +130,7 @@ TEST(Doubling, RefusesWhatIsNotAPowerOfTwoAboveThePresentNumber) {
 
 TEST(Doubling, RefusesAPartitionerThatWouldNotKeepThePartitions) {
     const Doubled cluster({3, 16, 32});
-    EXPECT_EQ(plan_doubling(cluster.state, 32, hash_ring::HashRing(8), simple::Simple()).error().code,
+    EXPECT_EQ(server::plan_doubling(cluster.state, 32, hash_ring::HashRing(8), simple::Simple()).error().code,
               Code::unsupported);
 }
 

@@ -60,7 +60,7 @@ std::size_t fewest(const Ring& ring, const Replicator& replicator, Field field, 
 }
 
 std::uint32_t busiest_milli(const Ring& ring, const Replicator& replicator) {
-    return balance::busiest(ring, balance::held_shares(Placed{ring}.with(replicator), {}));
+    return server::busiest(ring, server::held_shares(Placed{ring}.with(replicator), {}));
 }
 
 TEST(Machines, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks) {
@@ -94,7 +94,7 @@ TEST(Machines, ReplicasStayApartWhileMachinesJoinOneByOne) {
         ring = planned(on_machines(nodes), next_nodes, &before.ring);
         EXPECT_EQ(fewest(ring, next_nodes, &Member::machine), 3u);
         const port::RingReport plan =
-            balance::figures(before.with(next_nodes), Placed{ring}.with(next_nodes), "dc1", {}, {});
+            server::figures(before.with(next_nodes), Placed{ring}.with(next_nodes), "dc1", {}, {});
         EXPECT_LE(plan.busiest_then, 1020u) << nodes.size();
         EXPECT_LE(plan.moved_milli, 1010u) << nodes.size();
         EXPECT_EQ(plan.after.machines, 1u);
@@ -106,7 +106,7 @@ TEST(Machines, ReplicasStayApartWhileMachinesJoinOneByOne) {
 TEST(Machines, WithAsManyMachinesAsReplicasEachHoldsOneCopyWhateverItsSize) {
     const Placed placed{planned(on_machines({1, 2, 8}), next_nodes)};
     std::map<std::uint32_t, std::uint32_t> held;
-    for (const auto& [node, share] : balance::held_shares(placed.with(next_nodes), {}))
+    for (const auto& [node, share] : server::held_shares(placed.with(next_nodes), {}))
         held[placed.ring.member(node)->machine] += share;
     for (const auto& [machine, share] : held) EXPECT_NEAR(share, 1'000'000, 10);
 }
@@ -123,7 +123,7 @@ TEST(Machines, ARingWithoutMachinesIsPlacedExactlyAsThePluginsChoose) {
         next_nodes.walk(ring, claim.first, Replication{}, theirs);
         ASSERT_EQ(ours.nodes, theirs.nodes);
     }
-    EXPECT_FALSE(balance::survival(Placed{ring}.with(next_nodes), "dc1").machines);
+    EXPECT_FALSE(server::survival(Placed{ring}.with(next_nodes), "dc1").machines);
 }
 
 TEST(Machines, EachDataCentreKeepsItsNumberOfReplicas) {
@@ -144,12 +144,12 @@ TEST(Machines, EachDataCentreKeepsItsNumberOfReplicas) {
 TEST(Machines, APlanThatLeavesFewerMachinesThanReplicasIsRefusedUnlessAllowed) {
     const Placed three{planned(on_machines({2, 2, 2}), next_nodes)};
     const Placed two{planned(on_machines({2, 2}), next_nodes, &three.ring)};
-    const auto refused = balance::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {});
+    const auto refused = server::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {});
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().detail.find("its 3 replicas on only 2 machines (currently 3)"), std::string::npos);
-    EXPECT_TRUE(balance::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {"few-machines"}));
-    EXPECT_TRUE(balance::check_machine_spread(two.with(next_nodes), two.with(next_nodes), {})) << "no worse";
-    EXPECT_EQ(balance::survival(two.with(next_nodes), "dc1").machines, 0u);
+    EXPECT_TRUE(server::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {"few-machines"}));
+    EXPECT_TRUE(server::check_machine_spread(two.with(next_nodes), two.with(next_nodes), {})) << "no worse";
+    EXPECT_EQ(server::survival(two.with(next_nodes), "dc1").machines, 0u);
 }
 
 TEST(Machines, OneNameInTwoRacksIsRefused) {

@@ -87,11 +87,11 @@ protected:
                           {}),
           admin_handler_(
               calls_, node_,
-              AdminInfo{
+              server::AdminInfo{
                   [](const port::User&, const port::Need&) { return Result<void>{}; },
                   [this]() -> const ledger::State& { return state_; },
                   [this](bool) {
-                      StatusFacts f;
+                      server::StatusFacts f;
                       f.ring = &ring_;
                       f.state = "serving";
                       f.counters = {{.name = "hints_stored", .value = 5, .formerly = "hints_kept"},
@@ -99,11 +99,11 @@ protected:
                       return f;
                   },
                   [this]() -> const std::vector<Config::Entry>& { return entries_; },
-                  [] { return std::vector<PluginStatus>{}; },
+                  [] { return std::vector<server::PluginStatus>{}; },
                   [this] { return errands_; },
-                  [this](const std::string& table) -> Result<OwnershipFacts> {
+                  [this](const std::string& table) -> Result<server::OwnershipFacts> {
                       if (table != "a") return fail(Code::not_found, "no such table");
-                      return OwnershipFacts{&ring_, "p", &tables_[0], {{NodeId{1}, 2, 900, 1000}}, {"n"}, addresses_};
+                      return server::OwnershipFacts{&ring_, "p", &tables_[0], {{NodeId{1}, 2, 900, 1000}}, {"n"}, addresses_};
                   },
                   [] {
                       return std::optional(TableSizes{{TableId{0}, {5, 60}}});
@@ -121,13 +121,13 @@ protected:
         ring_.claims = {Claim{0, NodeId{1}}, Claim{1, NodeId{1}}};
         addresses_ = {"here:1"};
         tables_.resize(2);
-        node::AdminJob scrub;
+        server::AdminJob scrub;
         scrub.number = 5;
-        scrub.scrub.bad.push_back({BadBlock{"f", 9, {}, "checksum"}, node::Healing::refilling});
-        node::AdminJob repair;
+        scrub.scrub.bad.push_back({BadBlock{"f", 9, {}, "checksum"}, server::Healing::refilling});
+        server::AdminJob repair;
         repair.number = 6;
-        repair.kind = node::AdminJob::Kind::verify;
-        repair.state = node::AdminJob::State::done;
+        repair.kind = server::AdminJob::Kind::verify;
+        repair.state = server::AdminJob::State::done;
         repair.repair.differing[NodeId{2}] = 3;
         repair.repair.silent.insert(NodeId{3});
         errands_.errands = {scrub, repair};
@@ -161,13 +161,13 @@ protected:
     std::vector<std::string> addresses_;
     ledger::State state_;
     std::vector<port::Table>& tables_ = state_.agreed.tables;
-    JobFacts errands_;
+    server::JobFacts errands_;
     std::vector<Config::Entry> entries_{{"a.b", "1", "default"}};
     Metrics meter_;
     SilentLog log_;
     BufferBudget budget_;
     ClientHandler client_handler_;
-    AdminHandler admin_handler_;
+    server::AdminHandler admin_handler_;
     Listener clients_;
     Listener admin_;
     std::uint16_t client_port_ = 0;

@@ -40,10 +40,10 @@ protected:
     Quiet log_;
     Metrics meter_;
     PortSecurity security_{reactor_, log_};
-    HttpServer server_{reactor_,
+    server::HttpServer server_{reactor_,
                        meter_,
                        [](View path) {
-                           return HttpResponse{200, std::string(path)};
+                           return server::HttpResponse{200, std::string(path)};
                        },
                        {},
                        &security_};

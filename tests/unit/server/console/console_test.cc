@@ -11,7 +11,7 @@
 #include "server/console/key_json.h"
 #include "server/console/request_guard.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
@@ -110,7 +110,7 @@ struct Cluster {
     StatusFacts status;
     std::vector<port::Table> tables;
     std::optional<TableSizes> sizes = TableSizes{};
-    balance::RingView view;
+    RingView view;
     port::RingReport change;
     std::vector<TrafficPoint> traffic;
 };
@@ -248,17 +248,17 @@ TEST(ConsoleKey, EachVersionShowsItsValueAndItsReplicas) {
 }
 
 TEST(ConsoleTraffic, EachStepCountsOnlyItsOwnRequests) {
-    RequestMetrics requests;
+    host::RequestMetrics requests;
     TrafficHistory history;
     Instant now{seconds(1'000).us};
-    const auto serve = [&](port::Call call, int times, Duration took, RequestResult result = result_ok) {
+    const auto serve = [&](port::Call call, int times, Duration took, host::RequestResult result = host::result_ok) {
         for (int i = 0; i < times; ++i) requests.answered(call, Level::quorum, result, now);
         now = now + took;
         history.note(now, requests);
         requests.end_turn(now);
     };
     serve(port::Call::get, 10, microseconds(80));
-    serve(port::Call::put, 4, microseconds(900), result_of(Code::timed_out));
+    serve(port::Call::put, 4, microseconds(900), host::result_of(Code::timed_out));
     now = Instant{seconds(1'006).us};
     serve(port::Call::get, 2, milliseconds(20));
     const std::vector<TrafficPoint> points = history.points_until(Instant{seconds(1'010).us}, requests);
@@ -281,7 +281,7 @@ TEST(ConsoleTimes, PackedLatenciesTakeOneBytePerBucketAndStayAccurate) {
     counts[3] = 900;
     counts[16] = 1;
     const std::string packed = pack_times(counts, seconds(5));
-    EXPECT_EQ(packed.size(), latency_buckets);
+    EXPECT_EQ(packed.size(), host::latency_buckets);
     const LatencyCounts back = unpack_times(packed);
     EXPECT_NEAR(static_cast<double>(back[0]), 200'000, 10'000);
     EXPECT_NEAR(static_cast<double>(back[3]), 1'800, 90);
@@ -294,4 +294,4 @@ TEST(ConsoleTimes, PackedLatenciesTakeOneBytePerBucketAndStayAccurate) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -14,7 +14,7 @@
 #include "server/monitoring/starting_pages.h"
 #include "server/systemd/start_progress.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 class NoLog final : public Log {
@@ -30,7 +30,7 @@ protected:
                 return HttpResponse{200, std::string(path)};
             },
             limits);
-        port_ = parse_address(*server_->bind(*parse_address("127.0.0.1:0")))->port;
+        port_ = host::parse_address(*server_->bind(*host::parse_address("127.0.0.1:0")))->port;
         if (site) server_->also_serve(std::move(site));
         ASSERT_TRUE(server_->serve().has_value());
         run();
@@ -43,8 +43,8 @@ protected:
         reactor_.wake();
         loop_.join();
     }
-    FileDescriptor connect() const {
-        FileDescriptor out(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    host::FileDescriptor connect() const {
+        host::FileDescriptor out(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
         sockaddr_in at{};
         at.sin_family = AF_INET;
         at.sin_port = htons(port_);
@@ -52,18 +52,18 @@ protected:
         EXPECT_EQ(::connect(out.get(), reinterpret_cast<sockaddr*>(&at), sizeof at), 0);
         return out;
     }
-    static void send(const FileDescriptor& to, View text) {
+    static void send(const host::FileDescriptor& to, View text) {
         (void)::send(to.get(), text.data(), text.size(), MSG_NOSIGNAL);
     }
     /// Reads until the input ends with `end`, or until the server closes the connection.
-    static std::string read(const FileDescriptor& from, View end) {
+    static std::string read(const host::FileDescriptor& from, View end) {
         std::string out;
         for (char c = 0; !out.ends_with(end) && ::recv(from.get(), &c, 1, 0) == 1;) out.push_back(c);
         return out;
     }
 
-    Reactor reactor_;
-    Metrics meter_;
+    host::Reactor reactor_;
+    host::Metrics meter_;
     std::optional<HttpServer> server_;
     std::uint16_t port_ = 0;
     std::thread loop_;
@@ -71,7 +71,7 @@ protected:
 
 TEST_F(HttpServerTest, AnswersPipelinedAndFragmentedRequestsInOrder) {
     serve();
-    const FileDescriptor client = connect();
+    const host::FileDescriptor client = connect();
     send(client, "GET /a?b HTTP/1.1\r\nHost: h\r\n\r\nGET /c HTTP/1.1\r\nHo");
     const std::string first = read(client, "/a");
     EXPECT_TRUE(first.starts_with("HTTP/1.1 200 OK\r\n")) << first;
@@ -96,7 +96,7 @@ TEST_F(HttpServerTest, RejectsMalformedAndOversizedRequestsAndCloses) {
              {"GET health HTTP/1.1\r\nHost: h\r\n\r\n", "400 "},
              {"GET http:///health HTTP/1.1\r\nHost: h\r\n\r\n", "400 "},
              {"GET / HTTP/1.1\r\nHost: h\r\nContent-Length: 1000000\r\n\r\nabc", "413 "}}) {
-        const FileDescriptor client = connect();
+        const host::FileDescriptor client = connect();
         send(client, sent);
         EXPECT_EQ(read(client, "until it is closed").substr(9, 4), status);
     }
@@ -104,7 +104,7 @@ TEST_F(HttpServerTest, RejectsMalformedAndOversizedRequestsAndCloses) {
 
 TEST_F(HttpServerTest, CookiesOfOtherProgramsOnTheSameHostDoNoHarm) {
     serve();
-    const FileDescriptor client = connect();
+    const host::FileDescriptor client = connect();
     const View begins = "GET /a HTTP/1.1\r\nHost: localhost\r\n", ends = "\r\n\r\n";
     for (const std::size_t size : {9'000U, 40'000U}) {
         send(client, kit::text(begins, "Cookie: ", std::string(size, 'c'), ends));
@@ -118,7 +118,7 @@ TEST_F(HttpServerTest, CookiesOfOtherProgramsOnTheSameHostDoNoHarm) {
 
 TEST_F(HttpServerTest, HeadIsAnsweredAsGetIsButWithoutABody) {
     serve();
-    const FileDescriptor client = connect();
+    const host::FileDescriptor client = connect();
     send(client, "HEAD /abc HTTP/1.1\r\nHost: h\r\n\r\nGET /d HTTP/1.1\r\nHost: h\r\n\r\n");
     const std::string head = read(client, "\r\n\r\n");
     EXPECT_NE(head.find("\r\nContent-Length: 4\r\n"), std::string::npos) << head;
@@ -132,7 +132,7 @@ TEST_F(HttpServerTest, HeadIsAnsweredAsGetIsButWithoutABody) {
 TEST_F(HttpServerTest, EachResponseHasItsDate) {
     serve();
     for (const View asked : {View("GET / HTTP/1.1\r\nHost: h\r\n\r\n"), View("GET / HTTP/1.1\r\n\r\n")}) {
-        const FileDescriptor client = connect();
+        const host::FileDescriptor client = connect();
         send(client, asked);
         const std::string head = read(client, "\r\n\r\n");
         const std::size_t at = head.find("\r\nDate: ");
@@ -149,7 +149,7 @@ TEST_F(HttpServerTest, TheTargetMayBeAnAbsoluteUrl) {
         answer({200, kit::text(request.host, " ", request.path, " ", request.query, ".")});
         return true;
     });
-    const FileDescriptor client = connect();
+    const host::FileDescriptor client = connect();
     for (const auto& [target, seen] :
          std::initializer_list<std::pair<View, View>>{{"http://n1:7000/a/b?c=d", "n1:7000 /a/b c=d."},
                                                       {"HTTPS://n1", "n1 / ."},
@@ -163,7 +163,7 @@ TEST_F(HttpServerTest, TheTargetMayBeAnAbsoluteUrl) {
 
 TEST_F(HttpServerTest, Http10ClientsGetAKeepAliveHeader) {
     serve();
-    const FileDescriptor client = connect();
+    const host::FileDescriptor client = connect();
     for (int i = 0; i < 2; ++i) {
         send(client, "GET /a HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
         EXPECT_NE(read(client, "\r\n\r\n/a").find("\r\nConnection: keep-alive\r\n"), std::string::npos);
@@ -175,7 +175,7 @@ TEST_F(HttpServerTest, HandlesExpectContinueAndALineBreakAfterTheBody) {
         answer({200, kit::text(request.body, ".")});
         return true;
     });
-    const FileDescriptor client = connect();
+    const host::FileDescriptor client = connect();
     for (const View body : {View("hello"), View("again")}) {
         send(client, "POST /api/a HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n");
         EXPECT_EQ(read(client, "\r\n\r\n"), "HTTP/1.1 100 Continue\r\n\r\n");
@@ -201,7 +201,7 @@ TEST_F(HttpServerTest, ASiteAnswersItsOwnRoutesAtOnceOrLater) {
         }
         return true;
     });
-    const FileDescriptor client = connect(), other = connect(), gone = connect();
+    const host::FileDescriptor client = connect(), other = connect(), gone = connect();
     send(client, "POST /api/now?a=b HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nhe");
     send(client, "lloGET /api/now HTTP/1.1\r\nHost: h\r\n\r\n");
     const std::string first = read(client, "hello");
@@ -222,7 +222,7 @@ TEST_F(HttpServerTest, ARequestMustBeCompleteInTimeAndIdleConnectionsEnd) {
     HttpLimits limits;
     limits.request = limits.idle = milliseconds(1);
     serve(limits);
-    const FileDescriptor slow = connect();
+    const host::FileDescriptor slow = connect();
     send(slow, "GET /");
     EXPECT_EQ(read(slow, "until it is closed"), "");
     EXPECT_EQ(read(connect(), "until it is closed"), "");
@@ -232,13 +232,13 @@ TEST_F(HttpServerTest, AnIdleConnectionIsEvictedButABusyOneIsNot) {
     HttpLimits limits;
     limits.connections = 2;
     serve(limits);
-    const FileDescriptor busy = connect();
+    const host::FileDescriptor busy = connect();
     send(busy, "GET /busy");
-    const FileDescriptor idle = connect();
+    const host::FileDescriptor idle = connect();
     // This response also shows that the server has read the partial request of `busy`.
     send(idle, "GET /idle HTTP/1.1\r\nHost: h\r\n\r\n");
     EXPECT_TRUE(read(idle, "/idle").ends_with("/idle"));
-    const FileDescriptor next = connect();
+    const host::FileDescriptor next = connect();
     send(next, "GET /next HTTP/1.1\r\nHost: h\r\n\r\n");
     EXPECT_TRUE(read(next, "/next").ends_with("/next"));
     EXPECT_EQ(read(idle, "until it is closed"), "");
@@ -252,9 +252,9 @@ TEST_F(HttpServerTest, ANewConnectionIsNotEvictedBeforeItsFirstRequest) {
     limits.connections = 2;
     limits.first_request = limits.reply = limits.request = seconds(600);
     serve(limits);
-    std::vector<FileDescriptor> clients;
+    std::vector<host::FileDescriptor> clients;
     for (int i = 0; i < 20; ++i) clients.push_back(connect());
-    for (const FileDescriptor& client : clients) {
+    for (const host::FileDescriptor& client : clients) {
         send(client, "GET /health HTTP/1.1\r\nHost: h\r\n\r\n");
         EXPECT_TRUE(read(client, "/health").ends_with("/health"));
     }
@@ -266,7 +266,7 @@ TEST_F(HttpServerTest, SilentConnectionsDoNotKeepOthersOutForGood) {
     limits.first_request = milliseconds(1);
     limits.reply = seconds(600);
     serve(limits);
-    const FileDescriptor silent = connect(), next = connect();
+    const host::FileDescriptor silent = connect(), next = connect();
     send(next, "GET /next HTTP/1.1\r\nHost: h\r\n\r\n");
     EXPECT_TRUE(read(next, "/next").ends_with("/next"));
     EXPECT_EQ(read(silent, "until it is closed"), "");
@@ -276,11 +276,11 @@ TEST_F(HttpServerTest, ThePortMovesFromStartupToTheLoopWithoutDroppingConnection
     ServiceManager service;
     StartProgress progress(meter_, service);
     NoLog log;
-    const PortSecurity plain(reactor_, log);
+    const host::PortSecurity plain(reactor_, log);
     std::optional<StartingPages> starting;
     starting.emplace(meter_, log, plain, [&] { return progress.sentence(); });
-    port_ = parse_address(*starting->serve(*parse_address("127.0.0.1:0")))->port;
-    const auto ask = [](const FileDescriptor& client, View path) {
+    port_ = host::parse_address(*starting->serve(*host::parse_address("127.0.0.1:0")))->port;
+    const auto ask = [](const host::FileDescriptor& client, View path) {
         send(client, kit::text("GET ", path, " HTTP/1.1\r\nHost: h\r\n\r\n"));
         const std::string answer = read(client, "until it is closed");
         return answer.substr(9, 4) + answer.substr(answer.find("\r\n\r\n") + 4);
@@ -293,14 +293,14 @@ TEST_F(HttpServerTest, ThePortMovesFromStartupToTheLoopWithoutDroppingConnection
     EXPECT_EQ(ask(connect(), "/ready"),
               "503 not ready: this node is starting: reading data: 312 of 901 MB of the commit log replayed\n");
 
-    const FileDescriptor early = connect();
+    const host::FileDescriptor early = connect();
     send(early, "GET /hea");
     // Wait until the connection has been accepted, because otherwise it would go to the new server.
     while (meter_.counter("front_http_accepted").value.load() < 4) std::this_thread::yield();
     server_.emplace(reactor_, meter_, [](View path) { return HttpResponse{200, "new" + std::string(path)}; });
     ASSERT_TRUE(server_->take(starting->hand_over()).has_value());
     run();
-    const FileDescriptor late = connect();
+    const host::FileDescriptor late = connect();
     send(late, "GET /ready HTTP/1.1\r\nHost: h\r\n\r\n");
     EXPECT_TRUE(read(late, "new/ready").ends_with("\r\n\r\nnew/ready"));
     send(early, "lth HTTP/1.1\r\nHost: h\r\n\r\n");
@@ -308,4 +308,4 @@ TEST_F(HttpServerTest, ThePortMovesFromStartupToTheLoopWithoutDroppingConnection
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 TEST(StartLine, TellsHowTheLastLifeEndedAndWhatWasReplayed) {
@@ -20,4 +20,4 @@ TEST(StartLine, TellsHowTheLastLifeEndedAndWhatWasReplayed) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

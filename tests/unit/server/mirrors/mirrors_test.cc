@@ -7,7 +7,7 @@
 #include "server/mirrors/table_lag.h"
 #include "test_cluster.h"
 
-namespace ashlar::mirrors {
+namespace ashlar::server {
 namespace {
 
 using test::Answer, test::TestNode;
@@ -129,4 +129,4 @@ TEST(MirrorLag, ShowsAStopAndRejectsOtherText) {
 }
 
 }  // namespace
-}  // namespace ashlar::mirrors
+}  // namespace ashlar::server

@@ -17,26 +17,26 @@
 #include "server/monitoring/metrics_page.h"
 #include "server/monitoring/node_pages.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 bool has(const std::string& page, const std::string& line) {
     return ("\n" + page).find("\n" + line + "\n") != std::string::npos;
 }
 
-TEST(RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
-    RequestMetrics metrics;
-    metrics.answered(port::Call::get, Level::quorum, result_ok, Instant{1000});
-    metrics.answered(port::Call::get, Level::quorum, result_of(Code::timed_out), Instant{0});
-    EXPECT_EQ(metrics.count(port::Call::get, Level::quorum, result_ok), 0u);
+TEST(host::RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
+    host::RequestMetrics metrics;
+    metrics.answered(port::Call::get, Level::quorum, host::result_ok, Instant{1000});
+    metrics.answered(port::Call::get, Level::quorum, host::result_of(Code::timed_out), Instant{0});
+    EXPECT_EQ(metrics.count(port::Call::get, Level::quorum, host::result_ok), 0u);
     ASSERT_TRUE(metrics.any_answered());
     metrics.end_turn(Instant{1100});
     EXPECT_FALSE(metrics.any_answered());
-    metrics.answered(port::Call::get, Level::one, result_ok, Instant{0});
+    metrics.answered(port::Call::get, Level::one, host::result_ok, Instant{0});
     metrics.end_turn(Instant{3'600'000'000});
-    EXPECT_EQ(metrics.count(port::Call::get, Level::quorum, result_ok), 1u);
-    EXPECT_EQ(metrics.count(port::Call::get, Level::quorum, result_of(Code::timed_out)), 1u);
-    const Latency& latency = metrics.latency(port::Call::get);
+    EXPECT_EQ(metrics.count(port::Call::get, Level::quorum, host::result_ok), 1u);
+    EXPECT_EQ(metrics.count(port::Call::get, Level::quorum, host::result_of(Code::timed_out)), 1u);
+    const host::Latency& latency = metrics.latency(port::Call::get);
     EXPECT_EQ(latency.buckets.front(), 1u) << "a bound belongs to its bucket";
     EXPECT_EQ(latency.buckets[4], 1u);
     EXPECT_EQ(latency.buckets.back(), 1u);
@@ -44,11 +44,11 @@ TEST(RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
     EXPECT_EQ(metrics.latency(port::Call::put).sum_us, 0u);
 }
 
-TEST(SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
+TEST(host::SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
     const test::Scratch scratch;
-    SyncTimes times;
+    host::SyncTimes times;
     const auto write = [&](const char* name) {
-        auto disk = PosixDisk::on(scratch.path());
+        auto disk = host::PosixDisk::on(scratch.path());
         auto file = (*disk)->create(name);
         EXPECT_TRUE((*file)->append("bytes").has_value() && (*file)->sync().has_value());
     };
@@ -58,7 +58,7 @@ TEST(SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
         write("log");
     }).join();
     write("another");
-    const Latency found = times.so_far();
+    const host::Latency found = times.so_far();
     EXPECT_EQ(std::accumulate(found.buckets.begin(), found.buckets.end(), 0u), 1u);
     times.add(Duration{2'000});
     EXPECT_GE(times.so_far().buckets[4], 1u) << "above 1 ms, at most 2.5 ms";
@@ -69,7 +69,7 @@ TEST(DescriptorCount, BothMethodsCountTheOpenDescriptors) {
     DescriptorCount count;
     const std::uint64_t before = count.now();
     EXPECT_EQ(count.counted(), before);
-    std::vector<FileDescriptor> more;
+    std::vector<host::FileDescriptor> more;
     for (int i = 0; i < 20; ++i) more.emplace_back(::dup(0));
     EXPECT_EQ(count.now(), before + 20);
     while (count.counted() != before + 20) std::this_thread::yield();
@@ -87,10 +87,10 @@ TEST(MetricText, WritesSecondsAndEscapesLabels) {
 }
 
 TEST(CounterMetrics, ValuesOfAMetricAreAdjacentAndUndescribedCountersKeepTheirNames) {
-    Metrics meter;
-    PortCounters(meter, "clients").closed("idle").add(2);
+    host::Metrics meter;
+    host::PortCounters(meter, "clients").closed("idle").add(2);
     meter.metric("ashlar_connections_closed_total_later", "Sorts between the two, if labels count.", "front_b");
-    PortCounters(meter, "admin").closed("by_peer").add(1);
+    host::PortCounters(meter, "admin").closed("by_peer").add(1);
     meter.status_only("request_orders").add(9);
     meter.counter("somebody_elses").add(4);
     MetricText out;
@@ -106,28 +106,28 @@ TEST(CounterMetrics, ValuesOfAMetricAreAdjacentAndUndescribedCountersKeepTheirNa
 }
 
 TEST(CounterMetrics, TheNameInStatusFollowsFromTheMetricUnlessItIsGiven) {
-    Metrics meter;
+    host::Metrics meter;
     meter.metric("ashlar_cups_total", "Cups.").add(1);
     meter.metric(R"(ashlar_pots_total{of="tea_total"})", "Pots.").add(2);
     meter.metric("ashlar_spoons", "Spoons.", "cutlery", "silver").add(3);
     meter.metric("ashlar_forks", "Comes too late.", "cutlery").add(1);
     EXPECT_EQ(meter.figures(),
-              (std::vector<Figure>{{"cups", 1, "ashlar_cups_total", "Cups."},
+              (std::vector<host::Figure>{{"cups", 1, "ashlar_cups_total", "Cups."},
                                    {"cutlery", 4, "ashlar_spoons", "Spoons.", "silver"},
                                    {R"(pots{of="tea_total"})", 2, R"(ashlar_pots_total{of="tea_total"})", "Pots."}}));
     meter.describe("fact", "ashlar_fact", "Kept elsewhere.", {});
     EXPECT_EQ(meter.figures().size(), 3u);
-    EXPECT_EQ(meter.figure("fact", 7), (Figure{"fact", 7, "ashlar_fact", "Kept elsewhere."}));
+    EXPECT_EQ(meter.figure("fact", 7), (host::Figure{"fact", 7, "ashlar_fact", "Kept elsewhere."}));
 }
 
 TEST(CounterMetrics, ABadDescriptionDoesNotSpoilThePage) {
     const auto page_with = [](View metric, View help) {
         MetricText out;
         out.metric("ashlar_ready", "Of the node.").value(1);
-        write_counters(std::vector<Figure>{{"first", 2, R"(ashlar_a{b="c"})", "Good."}, {"odd", 3, metric, help}}, out);
+        write_counters(std::vector<host::Figure>{{"first", 2, R"(ashlar_a{b="c"})", "Good."}, {"odd", 3, metric, help}}, out);
         return out.text();
     };
-    const std::string undescribed = page_with(plugin_value, "");
+    const std::string undescribed = page_with(host::plugin_value, "");
     EXPECT_TRUE(has(undescribed, "ashlar_plugin_value{name=\"odd\"} 3"));
     for (const View metric :
          {"process_open_fds", "ashlar_two words", "ashlar_a{", "ashlar_a{}", "ashlar_a{b=c}", R"(ashlar_a{b="})",
@@ -199,4 +199,4 @@ TEST_F(ReadinessTest, IsNotReadyWhileStoppingWithoutARingOrAsADuplicate) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

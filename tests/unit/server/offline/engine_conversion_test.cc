@@ -22,7 +22,7 @@ extern const ashlar::Descriptor ashlar_plugin_storage_engine_lsm;
 extern const ashlar::Descriptor ashlar_plugin_storage_engine_memory;
 }
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 using Entries = std::map<std::tuple<Token, std::uint32_t, Bytes>, Bytes>;
@@ -208,7 +208,7 @@ private:
         for (const SettingSpec& spec : std::span(descriptor.settings, descriptor.settings_count))
             settings.set(
                 spec.name,
-                parse_setting(spec, small.contains(spec.name) ? small.at(spec.name) : spec.default_value).value());
+                host::parse_setting(spec, small.contains(spec.name) ? small.at(spec.name) : spec.default_value).value());
         return settings;
     }
     static ledger::State first_state(const std::string& engine, std::uint64_t members) {
@@ -429,4 +429,4 @@ TEST(EngineConversions, AMemberWithAVolatileEngineIsRebuilt) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

@@ -10,7 +10,7 @@
 
 #include "scratch.h"
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 constexpr uid_t node = 4711;
@@ -81,4 +81,4 @@ TEST_F(HandOver, AUserIsANameOrANumber) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

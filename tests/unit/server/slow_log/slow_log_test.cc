@@ -8,7 +8,7 @@
 #include "server/slow_log/slow_history.h"
 #include "server/slow_log/slow_report.h"
 
-namespace ashlar::slow_log {
+namespace ashlar::server {
 namespace {
 
 Instant at_ms(std::int64_t ms) {
@@ -114,4 +114,4 @@ TEST(StallWatch, DistinguishesIdleTimeFromALongTurnAndALateWakeUp) {
 }
 
 }  // namespace
-}  // namespace ashlar::slow_log
+}  // namespace ashlar::server

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 NodeStatus member(const char* name) {
@@ -81,4 +81,4 @@ TEST(ClusterHealth, DownNodesAreListedBeforeSuspectedOnes) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server

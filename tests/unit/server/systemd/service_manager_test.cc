@@ -12,7 +12,7 @@
 #include <cstring>
 #include <string>
 
-namespace ashlar::host {
+namespace ashlar::server {
 namespace {
 
 class NotifySocket {
@@ -94,4 +94,4 @@ TEST(ServiceManager, DoesNotWaitForAManagerThatReadsNothing) {
 }
 
 }  // namespace
-}  // namespace ashlar::host
+}  // namespace ashlar::server
