@@ -22,6 +22,9 @@ namespace ashlar {
 
 /// A bit of Descriptor::capabilities: the resolver keeps the law of expiries below, so its tables take touches.
 inline constexpr std::uint64_t prefers_later_expiry = 1u << 9;
+/// A bit of Descriptor::capabilities: the resolver's tables are serial. A leader orders the writes of each key and
+/// creates its entries, in the form of kit/serial_entry.h. Since revision 6.
+inline constexpr std::uint64_t ordered_by_leader = 1u << 10;
 
 /// One write as the coordinator orders it.
 struct Change {

@@ -21,6 +21,11 @@ inline constexpr std::uint64_t plans_by_ring = 1u << 7;
 /// Another one: a key that sorts behind another, as unsigned bytes, never has a lower token. So a scan reads only the
 /// keys of its prefix or range, and tables need no groups.
 inline constexpr std::uint64_t keeps_key_order = 1u << 8;
+/// These bits state how token() works, so that clients can send a request directly to a replica. The token is either
+/// the key's 64-bit XXH3 hash with seed 0, or its first eight bytes as a big-endian number, padded with zero bytes.
+/// Since revision 6.
+inline constexpr std::uint64_t xxh3_tokens = 1u << 11;
+inline constexpr std::uint64_t key_prefix_tokens = 1u << 12;
 
 /// Measured weight of one claim of the current ring, in any unit as long as all use the same.
 struct ClaimLoad {

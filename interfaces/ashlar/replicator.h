@@ -16,6 +16,9 @@
 
 namespace ashlar {
 
+/// A bit of Descriptor::capabilities: a table with N replicas has N in each data centre. Since revision 6.
+inline constexpr std::uint64_t replicas_per_datacentre = 1u << 13;
+
 /// The preference list of a token: its owners in order, then the stand-ins that step in for them.
 struct PreferenceList {
     std::vector<NodeId> nodes;  ///< each node once

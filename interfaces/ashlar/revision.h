@@ -9,10 +9,10 @@
 
 namespace ashlar::revision {
 
-inline constexpr std::uint32_t partitioner = 5;
-inline constexpr std::uint32_t replicator = 5;
+inline constexpr std::uint32_t partitioner = 6;
+inline constexpr std::uint32_t replicator = 6;
 inline constexpr std::uint32_t failure_detector = 5;
-inline constexpr std::uint32_t conflict_resolver = 5;
+inline constexpr std::uint32_t conflict_resolver = 6;
 inline constexpr std::uint32_t storage_engine = 6;
 
 }  // namespace ashlar::revision

@@ -564,10 +564,11 @@ struct SettleResponse {
 
 /**
  * Fetches the ring, so that a client can send each request directly to a replica of its key.
- * With the partitioners equal_partitions and hash_ring, the token of a key is its 64-bit XXH3 hash with seed 0 ("cup"
- * has the token 0378e9d52ddcc356). With `ordered`, it is the first eight bytes of the key as a big-endian number,
- * padded with zero bytes. The token belongs to the last claim whose `first` is not greater than the token. The key's
- * preference list consists of the owners of that claim and the following ones around the ring, each counted once.
+ * With the token function "xxh3", the token of a key is its 64-bit XXH3 hash with seed 0 ("cup" has the token
+ * 0378e9d52ddcc356). With "key_prefix", it is the first eight bytes of the key as a big-endian number, padded with zero
+ * bytes. Older nodes name only the partitioner: equal_partitions and hash_ring use "xxh3", and `ordered` "key_prefix".
+ * The token belongs to the last claim whose `first` is not greater than the token. The key's preference list
+ * consists of the owners of that claim and the following ones around the ring, each counted once.
  * docs/client_author.md has sample code.
  */
 struct RingRequest {
@@ -617,6 +618,11 @@ struct RingResponse {
    * epoch, but granting a permission does not. Since API_VERSION 7.
    */
   7: optional list<RingTable> tables
+  /**
+   * How to compute the token of a key: "xxh3" or "key_prefix"; see RingRequest. Absent if the partitioner declares
+   * neither, and before version 0.14.0.
+   */
+  8: optional string token_function
 }
 
 /** The increment was applied, and `value` is the new value. After any other outcome the key is unchanged. */

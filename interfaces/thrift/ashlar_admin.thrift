@@ -552,12 +552,19 @@ struct DescribeTablesRequest {
   /** Empty for all tables. */
   1: optional string name
 }
+struct LoadedResolver {
+  1: string name
+  /** As in PluginCard. */
+  2: i64 capabilities
+}
 struct DescribeTablesResponse {
   1: i32 status
   /** A user without the status permission sees only the tables that they may read or write. */
   2: list<TableDescription> tables
   /** This node's ID. */
   3: optional string node
+  /** The conflict resolvers that this node has loaded. Nodes before 0.14.0 omit them. */
+  4: optional list<LoadedResolver> resolvers
 }
 struct DropTableRequest {
   1: string name
@@ -641,6 +648,8 @@ struct PluginCard {
   8: bool deterministic
   /** Why a module that was found cannot be loaded. */
   9: optional string refusal
+  /** The bits of Descriptor::capabilities, which the headers in ashlar/ define. Nodes before 0.14.0 omit them. */
+  10: optional i64 capabilities
 }
 struct PluginsResponse {
   1: i32 status
@@ -842,6 +851,8 @@ struct ExplainKeyResponse {
   9: list<ExplainedReplica> replicas
   /** The merged entry that a read from all of these nodes would return. */
   10: ExplainedEntry joined
+  /** Whether the table is serial. Nodes before 0.14.0 omit it. */
+  11: optional bool serial
 }
 
 /**

@@ -76,6 +76,7 @@ Result<port::AdminCall> explain_call(const thrift::ExplainKeyRequest& asked) {
 void tell_explained(const port::Explanation& explanation, thrift::ExplainKeyResponse& answer) {
     answer.table = explanation.table_name;
     answer.resolver = explanation.resolver;
+    answer.__set_serial(port::is_serial_resolver(explanation.resolver));
     answer.token = kit::hex16(explanation.token);
     answer.partition_first = kit::hex16(explanation.partition.first);
     answer.partition_last = kit::hex16(explanation.partition.last);

@@ -161,6 +161,7 @@ Result<void> fill_plugins(const Asking& asking, const thrift::PluginsRequest&, t
             card.summary = descriptor->summary;
             card.cluster_affecting = (descriptor->capabilities & cluster_affecting) != 0;
             card.deterministic = (descriptor->capabilities & deterministic) != 0;
+            card.__set_capabilities(static_cast<std::int64_t>(descriptor->capabilities));
         } else {
             card.__set_refusal(from.item->failure);
         }

@@ -125,12 +125,23 @@ void fill_dropped(const port::TableChanged& changed, thrift::DropTableResponse& 
     answer.id = static_cast<std::int32_t>(changed.table.id.value);
 }
 
+std::vector<thrift::LoadedResolver> loaded_resolvers(const std::vector<PluginStatus>& plugins) {
+    std::vector<thrift::LoadedResolver> out;
+    for (const auto& [item, used] : plugins) {
+        if (!used || item->kind != PluginKind::conflict_resolver || item->descriptor == nullptr) continue;
+        out.emplace_back().name = item->name;
+        out.back().capabilities = static_cast<std::int64_t>(item->descriptor->capabilities);
+    }
+    return out;
+}
+
 Result<void> fill_tables(const Asking& asking, const thrift::DescribeTablesRequest& asked,
                          thrift::DescribeTablesResponse& answer) {
     const ledger::Agreed& state = asking.node.state().agreed;
     if (state.epoch().value == 0)
         return fail(Code::unavailable, "this node has not joined a ring yet: run `ashlar status` to see why");
     answer.__set_node(kit::hex16(asking.node.state().node.value));
+    answer.__set_resolvers(loaded_resolvers(asking.node.plugins()));
     const std::optional<TableSizes> sizes = asking.node.table_sizes();
     for (const port::Table& table : state.tables) {
         if (!asked.name.empty() && table.name != asked.name) continue;

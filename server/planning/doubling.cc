@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "balance/cut_ring.h"
+#include "kit/equal_claims.h"
 #include "kit/text.h"
 
 namespace ashlar::server {
@@ -14,16 +15,8 @@ constexpr std::size_t doubled_max = 65'536;
 /// A plan warns below per_node_least partitions per node, and recommends per_node_advised.
 constexpr std::size_t per_node_least = 8, per_node_advised = 32;
 
-/// Returns the first token of a partition. `partitions` must be a power of two.
-Token first_token(std::size_t partition, std::size_t partitions) {
-    return partitions == 1 ? 0 : Token{partition} << (64 - std::countr_zero(partitions));
-}
-
-bool has_equal_partitions(const Ring& ring, const Partitioner& partitioner) {
-    if (!std::has_single_bit(ring.claims.size()) || balance::keeps_order(partitioner)) return false;
-    for (std::size_t i = 0; i < ring.claims.size(); ++i)
-        if (ring.claims[i].first != first_token(i, ring.claims.size())) return false;
-    return true;
+bool can_double(const Ring& ring, const Partitioner& partitioner) {
+    return kit::has_equal_partitions(ring) && !balance::keeps_order(partitioner);
 }
 
 Result<void> check_partition_count(std::size_t now, std::size_t wanted) {
@@ -48,7 +41,7 @@ Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint
         fail(Code::unsupported,
              "the number of partitions can be changed only with a partitioner such as equal_partitions. With "
              "hash_ring, every node adds its own partitions, and with ordered, plans split key ranges as needed");
-    if (!has_equal_partitions(state.ring, partitioner)) return unsupported;
+    if (!can_double(state.ring, partitioner)) return unsupported;
     if (auto valid = check_partition_count(state.ring.claims.size(), partitions); !valid) return valid.error();
     if (state.move.any())
         return fail(Code::conflict,
@@ -58,7 +51,7 @@ Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint
     out.ring.members = state.ring.members;
     const std::size_t parts = partitions / state.ring.claims.size();
     for (std::size_t i = 0; i < partitions; ++i)
-        out.ring.claims.push_back({first_token(i, partitions), state.ring.claims[i / parts].owner});
+        out.ring.claims.push_back({kit::first_token(i, partitions), state.ring.claims[i / parts].owner});
     // Reject a partitioner that takes the number of partitions from its own settings. It would undo the change in the
     // next plan and move all data.
     const auto next = partitioner.plan({out.ring.members, &out.ring, {}, balance::neighbours_of(state.tables)});
@@ -74,7 +67,7 @@ std::optional<std::string> few_partitions_warning(const Ring& ring, const Partit
     const auto nodes = static_cast<std::size_t>(
         std::ranges::count_if(ring.members, [](const Member& member) { return member.capacity > 0; }));
     const std::size_t partitions = ring.claims.size();
-    if (partitions >= std::min(nodes * per_node_least, doubled_max) || !has_equal_partitions(ring, partitioner))
+    if (partitions >= std::min(nodes * per_node_least, doubled_max) || !can_double(ring, partitioner))
         return std::nullopt;
     return kit::text("the ring would have ", partitions, " partitions for ", nodes, " nodes. With fewer than ",
                      per_node_least,

@@ -117,7 +117,7 @@ ANSWERS: dict[str, Any] = {"status": 1, "outcome": 1, "value": b"tea", "key": b"
                            "may_have_landed": None, "page": None, "mark": b"mark", "position": b"position",
                            "stored": True, "found": True, "group_by": b"/", "serial": False,
                            # The suite substitutes the node's real port.
-                           "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "first": "0" * 16, "owner": 0}
+                           "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "token_function": "xxh3", "first": "0" * 16, "owner": 0}
 
 
 def specs(struct: Any) -> list[Any]:

@@ -181,7 +181,7 @@ class Calls:
         self.assertEqual(ring.status, constants.STATUS_OK)
         self.assertEqual(len(ring.members), 1)
         self.assertEqual(ring.members[0].address, self.daemon.endpoint)
-        self.assertEqual(ring.partitioner, "equal_partitions")
+        self.assertEqual((ring.partitioner, ring.token_function), ("equal_partitions", "xxh3"))
         self.assertGreater(len(ring.claims), 0)
         self.assertEqual({claim.owner for claim in ring.claims}, {0})
         again = self.store.ring(RingRequest(epoch=ring.epoch))

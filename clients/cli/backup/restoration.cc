@@ -116,6 +116,7 @@ Result<Done> Restoration::plan(const kit::Names& revoked) {
     if (auto looked = look_at_access(session_, manifest_, here); !looked) return looked;
     for (const auto& table : tables_) {
         here.tables.push_back({&table->from, table->name, {}, !table->has_entries || after_.has_value()});
+        here.tables.back().had_crdts = table->target().facts().holds_crdts(table->from.resolver);
         if (table->exists) here.tables.back().settings = settings_of(*table->target().facts().table);
     }
     auto planned = plan_settings(manifest_, revoked, wanted_, here, import::now_us() / 1'000'000);

@@ -1,5 +1,6 @@
 #include "backup/restored_table.h"
 
+#include "ashlar/conflict_resolver.h"
 #include "connection/requests.h"
 
 namespace ashlar::cli::backup {
@@ -30,9 +31,12 @@ Result<Done> RestoredTable::look() {
     exists = target_.place().table_id.has_value();
     if (!target_.facts().told) return failed("cannot look up the table: " + target_.facts().why_not);
     const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;
-    is_serial = resolver == "serial";
-    // With other resolvers, a value with its old time might lose against the one that it is to overwrite.
-    habits.keeps_times = resolver == "dotted_version_vector" || resolver == "vector_clock";
+    is_serial = target_.facts().resolver_has(resolver, ordered_by_leader);
+    // Unless the causal context alone decides what a write replaces, a value with its old time might lose against the
+    // one that it is to overwrite.
+    const auto capabilities = target_.facts().capabilities_of(resolver);
+    habits.keeps_times =
+        capabilities && (*capabilities & (ordered_by_leader | merges_blind_writes | applies_operations)) == 0;
     if (!exists) return Done{};
     client::Pages pages(name, {}, {.limit = 1});
     return each_page(session_, pages, [&](const thrift::ScanResponse& page) {

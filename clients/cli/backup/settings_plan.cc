@@ -152,7 +152,7 @@ private:
         kit::TableSettings recorded;
         if (auto read = read_settings(table.from->settings, kit::table_settings, recorded); !read) return read;
         // Earlier releases let a CRDT table have a default TTL, which can no longer be set.
-        if (recorded.resolver == "crdt") recorded.ttl = table.settings ? table.settings->ttl : Duration{0};
+        if (table.had_crdts) recorded.ttl = table.settings ? table.settings->ttl : Duration{0};
         // The table may have been over its quota, so it gets the quota only after its keys.
         const kit::ByteCount quota =
             std::exchange(recorded.quota_bytes, table.settings ? table.settings->quota_bytes : 0);

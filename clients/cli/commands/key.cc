@@ -3,6 +3,7 @@
 
 #include "arguments/verb.h"
 #include "kit/joined.h"
+#include "kit/released_plugins.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -74,7 +75,8 @@ const Replica* leader_of(const Answer& answer) {
     const auto found = std::ranges::find_if(answer.replicas, [](const Replica& replica) {
         return replica.owner && replica.state != "down" && (replica.said == "entry" || replica.said == "nothing");
     });
-    return answer.resolver != "serial" || found == answer.replicas.end() ? nullptr : &*found;
+    const bool is_serial = answer.__isset.serial ? answer.serial : kit::released_with(PluginKind::conflict_resolver, answer.resolver, ordered_by_leader);
+    return !is_serial || found == answer.replicas.end() ? nullptr : &*found;
 }
 
 void print_json(const KeyExplain& wanted, const Answer& answer, Session& session) {

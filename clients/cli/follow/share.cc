@@ -2,6 +2,8 @@
 
 #include "arguments/duration.h"
 #include "kit/hash.h"
+#include "kit/released_plugins.h"
+#include "kit/token_function.h"
 
 namespace ashlar::cli::follow {
 
@@ -32,13 +34,17 @@ bool Share::overlaps(const Share& other) const {
            std::int64_t{other.number - 1} * count < std::int64_t{number} * other.count;
 }
 
-std::optional<std::uint64_t> token_of(std::string_view key, std::string_view partitioner, std::string_view group_by) {
+std::optional<std::uint64_t> token_of(std::string_view key, std::string_view function, std::string_view group_by) {
     if (const std::size_t separator = key.find(group_by); separator != 0) key = key.substr(0, separator);
-    if (partitioner == "equal_partitions" || partitioner == "hash_ring") return kit::hash64(key);
-    if (partitioner != "ordered") return std::nullopt;
+    if (function == kit::xxh3_function) return kit::hash64(key);
+    if (function != kit::key_prefix_function) return std::nullopt;
     std::uint64_t token = 0;
     for (std::size_t i = 0; i < 8; ++i) token = token << 8 | (i < key.size() ? static_cast<unsigned char>(key[i]) : 0u);
     return token;
+}
+
+std::string_view released_token_function(std::string_view partitioner) {
+    return kit::token_function(kit::released_capabilities(PluginKind::partitioner, partitioner).value_or(0));
 }
 
 }  // namespace ashlar::cli::follow

@@ -22,8 +22,11 @@ struct Share {
     std::int32_t number = 1, count = 1;
 };
 
-/// Returns the token that a cluster with this partitioner gives a key, as RingRequest in ashlar.thrift specifies it, or
-/// nothing for a custom partitioner. `group_by` is the table's separator, or empty.
-std::optional<std::uint64_t> token_of(std::string_view key, std::string_view partitioner, std::string_view group_by);
+/// Returns the token of a key, or nothing if `function`, a RingResponse.token_function, is unknown. `group_by` is the
+/// table's separator, or empty.
+std::optional<std::uint64_t> token_of(std::string_view key, std::string_view function, std::string_view group_by);
+
+/// Returns the token function of a node that names only its partitioner, or an empty string if it is unknown.
+std::string_view released_token_function(std::string_view partitioner);
 
 }  // namespace ashlar::cli::follow

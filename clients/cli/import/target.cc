@@ -4,6 +4,7 @@
 #include "ashlar_constants.h"
 #include "connection/session.h"
 #include "output/byte_text.h"
+#include "output/json_output.h"
 
 namespace ashlar::cli::import {
 namespace {
@@ -62,8 +63,8 @@ Result<Done> Target::make(const json::object& settings) {
     auto request = request_from(settings, wanted_.table);
     if (!request) return request.failure();
     // Earlier releases let a CRDT table have a default TTL. Its values are stored again with their own expiry times.
-    const json::value *resolver = settings.if_contains("resolver"), *ttl_s = settings.if_contains("ttl_s");
-    if (resolver != nullptr && *resolver == json::value("crdt") && ttl_s != nullptr && *ttl_s != json::value(0)) {
+    const json::value *ttl_s = settings.if_contains("ttl_s");
+    if (facts_.holds_crdts(text_in(settings, "resolver")) && ttl_s != nullptr && *ttl_s != json::value(0)) {
         request->settings.erase("ttl");
         session_.out.remark("(table " + escape(wanted_.table) +
                             " is created without its default TTL, which CRDT tables do not support)");
@@ -101,7 +102,7 @@ Result<Done> Target::wait_until_served() {
 
 std::optional<bool> Target::merges() const {
     if (!facts_.table) return std::nullopt;
-    return facts_.table->resolver == "crdt";
+    return facts_.holds_crdts(facts_.table->resolver);
 }
 
 bool Target::may_have(const std::string& key) {

@@ -20,11 +20,12 @@ Result<Done> RemoteFeed::open() {
     if (share_.count == 1) return Done{};
     const auto ring = source_.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return ring.failure();
-    partitioner_ = ring->partitioner;
+    token_function_ = ring->token_function;
+    if (token_function_.empty()) token_function_ = follow::released_token_function(ring->partitioner);
     for (const thrift::RingTable& table : ring->tables)
         if (table.name == source_.name) group_by_ = table.group_by;
-    if (follow::token_of("", partitioner_, group_by_)) return Done{};
-    return failed("a mirror cannot use --share with the partitioner " + escape(partitioner_));
+    if (follow::token_of("", token_function_, group_by_)) return Done{};
+    return failed("a mirror cannot use --share with the partitioner " + escape(ring->partitioner));
 }
 
 Result<Done> RemoteFeed::check() {
@@ -35,7 +36,7 @@ Result<Done> RemoteFeed::check() {
 }
 
 bool RemoteFeed::is_in_share(const std::string& key) const {
-    return share_.count == 1 || share_.contains(follow::token_of(key, partitioner_, group_by_).value_or(0));
+    return share_.count == 1 || share_.contains(follow::token_of(key, token_function_, group_by_).value_or(0));
 }
 
 Result<std::vector<Entry>> RemoteFeed::source_records() {

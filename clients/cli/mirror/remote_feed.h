@@ -29,7 +29,7 @@ private:
     RemoteTable& source_;
     const Share share_;
     RemoteRecords records_;
-    std::string partitioner_, group_by_;
+    std::string token_function_, group_by_;
     std::optional<client::PatientChannel> channel_;
     std::optional<Time> lacking_since_;
 };

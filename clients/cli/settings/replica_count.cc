@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/released_plugins.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
@@ -10,8 +11,11 @@ namespace {
 using Client = thrift::AshlarAdminClient;
 
 bool is_apart(const thrift::PluginsResponse& found) {
-    return std::any_of(found.plugins.begin(), found.plugins.end(),
-                       [](const auto& card) { return card.loaded && card.name == "datacentre_aware"; });
+    return std::ranges::any_of(found.plugins, [](const thrift::PluginCard& card) {
+        if (!card.loaded || card.kind != "replicator") return false;
+        if (card.__isset.capabilities) return (static_cast<std::uint64_t>(card.capabilities) & replicas_per_datacentre) != 0;
+        return kit::released_with(PluginKind::replicator, card.name, replicas_per_datacentre);
+    });
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ namespace ashlar::cli {
 /// Members of the ring that hold data.
 struct RingNodes {
     std::map<std::string, std::int32_t> by_datacentre;
-    bool apart = false;  ///< each data centre has all of a table's replicas (replicator datacentre_aware)
+    bool apart = false;  ///< Each data centre has all of a table's replicas (replicas_per_datacentre).
 };
 
 /// Asks the admin port; nothing when it does not say, or there is no ring.

@@ -4,6 +4,7 @@
 
 #include "ashlar/version.h"
 #include "ashlar_constants.h"
+#include "kit/released_plugins.h"
 #include "settings/json.h"
 
 namespace ashlar::cli {
@@ -47,6 +48,12 @@ Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std:
 
 }  // namespace
 
+std::optional<std::uint64_t> TableFacts::capabilities_of(View resolver) const {
+    for (const thrift::LoadedResolver& loaded : resolvers)
+        if (loaded.name == resolver) return static_cast<std::uint64_t>(loaded.capabilities);
+    return kit::released_capabilities(PluginKind::conflict_resolver, resolver);
+}
+
 std::vector<std::string> ring_nodes(Session& session) {
     auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     std::vector<std::string> out;
@@ -70,6 +77,7 @@ TableFacts table_facts(Session& session, const std::string& table, const std::ve
         return out;
     }
     out.told = true;
+    out.resolvers = described->resolvers;
     if (!described->tables.empty()) out.table = described->tables.front();
     return out;
 }

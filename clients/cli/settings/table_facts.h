@@ -7,6 +7,7 @@
 
 #include <boost/json.hpp>
 
+#include "ashlar/plugin.h"
 #include "settings/calls.h"
 
 namespace ashlar::cli {
@@ -16,6 +17,15 @@ struct TableFacts {
     bool told = false;
     std::string why_not;
     std::optional<thrift::TableDescription> table;  ///< Empty if the table does not exist or `told` is false.
+    std::vector<thrift::LoadedResolver> resolvers;
+
+    /// Returns the capabilities of a conflict resolver, or nothing if they are unknown because the node is too old to
+    /// report them or has not loaded the resolver.
+    std::optional<std::uint64_t> capabilities_of(View resolver) const;
+    bool resolver_has(View resolver, std::uint64_t capability) const {
+        return (capabilities_of(resolver).value_or(0) & capability) != 0;
+    }
+    bool holds_crdts(View resolver) const { return resolver_has(resolver, applies_operations); }
 };
 
 /// Returns the sorted IDs of the ring's nodes as the client endpoints report them, or an empty list on failure.

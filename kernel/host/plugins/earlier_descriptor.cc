@@ -2,6 +2,8 @@
 
 #include <cstring>
 
+#include "kit/released_plugins.h"
+
 namespace ashlar::host {
 namespace {
 
@@ -37,6 +39,12 @@ Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names) {
     out.revision = revision_with_hash(out.kind, out.contract);
     out.abi = abi_of(symbol_names);
     return out;
+}
+
+std::uint64_t completed_capabilities(const Descriptor& plugin) {
+    if (plugin.revision >= 6) return plugin.capabilities;
+    constexpr std::uint64_t added = ordered_by_leader | xxh3_tokens | key_prefix_tokens | replicas_per_datacentre;
+    return (plugin.capabilities & ~added) | (kit::released_capabilities(plugin.kind, plugin.name).value_or(0) & added);
 }
 
 Resources resources_of(const Descriptor& plugin) {

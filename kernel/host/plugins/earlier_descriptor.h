@@ -1,5 +1,5 @@
-// Supports the plugin descriptors of revisions 1 to 4, which identify their contract by a hash and end before
-// Descriptor::resources.
+// Supports the plugin descriptors of earlier revisions. Those of revisions 1 to 4 identify their contract by a hash and
+// end before Descriptor::resources.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +14,10 @@ inline constexpr std::size_t earlier_descriptor_bytes = offsetof(Descriptor, res
 /// unknown. These descriptors do not record the module's C++ ABI, so it is deduced from `symbol_names`, the module's
 /// dynamic string table.
 Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names);
+
+/// Returns a plugin's capabilities. Modules from before revision 6 could not declare the bits of that revision, so the
+/// bundled ones get them from kit/released_plugins.h.
+std::uint64_t completed_capabilities(const Descriptor& plugin);
 
 /// Returns the resources that a plugin declares. Storage engines from before revision 5 declare none, so their
 /// resources are recognised by the conventional names of their settings.

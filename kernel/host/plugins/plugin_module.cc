@@ -236,6 +236,7 @@ Result<const Descriptor*> load_module(const std::string& path, PluginKind kind, 
         auto copy = copy_descriptor(descriptor, bytes, symbol_names_of(module.native()));
         if (!copy) return refused(path, copy.error().detail);
         if (auto fine = check_descriptor(*copy, kind, name); !fine) return refused(path, fine.error().detail);
+        copy->capabilities = completed_capabilities(*copy);
         static auto& loaded = *new std::deque<Descriptor>;  // Like the modules, it lives as long as the process.
         return &loaded.emplace_back(*copy);
     } catch (const std::exception& error) {

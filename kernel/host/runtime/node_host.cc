@@ -6,6 +6,7 @@
 #include "host/startup/advertised.h"
 #include "host/startup/data_check.h"
 #include "kit/text.h"
+#include "kit/token_function.h"
 
 namespace ashlar::host {
 namespace {
@@ -179,6 +180,7 @@ ClientInfo NodeHost::client_info() const {
         facts.page_max = limits.page_entries;
         facts.frame_bytes_max = static_cast<std::uint32_t>(client_limits(config_).frame_bytes);
         facts.partitioner = config_.section("partitioner").text("use");
+        facts.token_function = kit::token_function(plugins_.partitioner_capabilities());
         return facts;
     };
     out.ring = [this]() -> const Ring& { return node_->ring(); };

@@ -10,6 +10,7 @@
 #include "host/files/posix_disk.h"
 #include "host/files/read_only_disk.h"
 #include "host/startup/advertised.h"
+#include "kit/equal_claims.h"
 #include "kit/text.h"
 #include "node/watermark.h"
 
@@ -84,7 +85,7 @@ std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger
     const auto planned = partitioner.plan(request);
     if (!planned || planned->claims.size() == ring.claims.size()) return {};
     // After `ashlar cluster plan --partitions`, the setting only records how the cluster began.
-    if (used == "equal_partitions" && planned->claims.size() < ring.claims.size()) return {};
+    if (keeps_first && planned->claims.size() < ring.claims.size() && kit::has_equal_partitions(ring)) return {};
     return kit::text(blamed(setup.config, "partitioner." + used, planned->claims.size()), "the ring has ",
                      ring.claims.size(), " partitions, but these settings specify ", planned->claims.size(),
                      keeps_first

@@ -98,11 +98,14 @@ std::vector<std::string> PluginSet::replicators() const {
     return out;
 }
 
+std::uint64_t PluginSet::partitioner_capabilities() const {
+    const std::string& used = setup_.config.section("partitioner").text("use");
+    return (*setup_.registry.find(PluginKind::partitioner, used))->capabilities;
+}
+
 void PluginSet::fill(node::Parts& parts) const {
     parts.partitioner = partitioner_->get();
-    parts.partitioner_capabilities =
-        (*setup_.registry.find(PluginKind::partitioner, setup_.config.section("partitioner").text("use")))
-            ->capabilities;
+    parts.partitioner_capabilities = partitioner_capabilities();
     parts.replicator = serialised_.at(setup_.config.section("replicator").text("use")).get();
     for (const auto& [name, replicator] : serialised_)
         parts.replicators[name] = {replicator.get(), (*setup_.registry.find(PluginKind::replicator, name))->version,

@@ -36,6 +36,7 @@ public:
     /// Valid after make_engine().
     StorageEngine& engine() const { return earlier_ != nullptr ? *earlier_ : *engine_->get(); }
     Partitioner& partitioner() { return **partitioner_; }
+    std::uint64_t partitioner_capabilities() const;
     Replicator& replicator() { return *replicators_.at(setup_.config.section("replicator").text("use")); }
     /// The names of all that can be used.
     std::vector<std::string> replicators() const;

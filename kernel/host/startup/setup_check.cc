@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "ashlar/conflict_resolver.h"
 #include "host/config/setting_value.h"
 #include "host/net/own_address.h"
 #include "host/os/cores.h"
@@ -143,8 +144,9 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
     judge.need(is_loaded, "conflict_resolver.load",
                kit::text("does not include '", resolver.text("use"), "', the value of conflict_resolver.use"));
     const auto engine = setup.registry.find(PluginKind::storage_engine, config.section("storage_engine").text("use"));
-    judge.need(
-        !port::is_serial_resolver(resolver.text("use")) || !engine || ((*engine)->capabilities & persistent) != 0,
+    const auto used = setup.registry.find(PluginKind::conflict_resolver, resolver.text("use"));
+    const bool is_serial = used && ((*used)->capabilities & ordered_by_leader) != 0;
+    judge.need(!is_serial || !engine || ((*engine)->capabilities & persistent) != 0,
         "conflict_resolver.use", "is serial, which requires a persistent storage engine such as lsm");
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);
 }

@@ -253,14 +253,15 @@ void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out) {
     write_message(to, message_reply, outcome, out);
 }
 
-void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, View partitioner,
+void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, const HelloFacts& facts,
                  std::span<const port::Table* const> tables, const KnownRing& known, Bytes& out) {
     thrift::Ashlar_ring_result outcome;
     outcome.__isset.success = true;
     thrift::RingResponse& answer = outcome.success;
     answer.status = thrift::g_ashlar_constants.STATUS_OK;
     answer.epoch = static_cast<std::int64_t>(ring.epoch.value);
-    answer.partitioner = partitioner;
+    answer.partitioner = facts.partitioner;
+    if (!facts.token_function.empty()) answer.__set_token_function(std::string(facts.token_function));
     answer.addresses = mark_of(addresses);
     const bool whole = known.epoch != answer.epoch || known.addresses.value_or(answer.addresses) != answer.addresses;
     for (std::size_t i = 0; whole && i < ring.members.size(); ++i) {

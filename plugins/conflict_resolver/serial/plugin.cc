@@ -20,4 +20,4 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 // table can use this resolver until all members have it.
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "serial", "1.0.0",
               "Makes a table linearizable and supports compare-and-set. Requires a majority of the replicas.",
-              ashlar::deterministic, settings, make)
+              ashlar::deterministic | ashlar::ordered_by_leader, settings, make)

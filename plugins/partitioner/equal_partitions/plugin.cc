@@ -31,4 +31,5 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "equal_partitions", "1.0.0",
               "Consistent hashing with equal-sized partitions (strategy 3 in the Dynamo paper).",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::plans_by_ring, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::plans_by_ring | ashlar::xxh3_tokens,
+              settings, make)

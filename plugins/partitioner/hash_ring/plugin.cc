@@ -23,4 +23,5 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 }  // namespace
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "hash_ring", "1.0.0", "Consistent hashing with random virtual nodes.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::plans_by_ring, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::plans_by_ring | ashlar::xxh3_tokens,
+              settings, make)

@@ -33,4 +33,5 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "ordered", "1.0.0",
               "An order-preserving partitioner. Scans return keys in order, but the load may be uneven.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::keeps_key_order, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::keeps_key_order | ashlar::key_prefix_tokens,
+              settings, make)

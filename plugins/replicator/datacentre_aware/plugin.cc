@@ -18,4 +18,4 @@ ashlar::Result<std::unique_ptr<ashlar::Replicator>> make(ashlar::Host&, const as
 
 ASHLAR_PLUGIN(replicator, ashlar::Replicator, "datacentre_aware", "1.0.0",
               "Places N replicas in each data centre, spread across as many racks as possible.",
-              ashlar::deterministic | ashlar::cluster_affecting, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::replicas_per_datacentre, settings, make)

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "kit/hash.h"
 #include "made.h"
 #include "outside_plugin.h"
 #include "partitioner/rings.h"
@@ -79,6 +80,16 @@ TEST_P(PartitionerContract, KeepsTheOrderOfKeysIfItSaysSo) {
                 if (length < 4 || key.starts_with("aaaa")) keys.insert(key + byte);
     keys.erase("");
     EXPECT_TRUE(std::ranges::is_sorted(keys, {}, [this](const Bytes& key) { return partitioner_->token(key); }));
+}
+
+TEST_P(PartitionerContract, ComputesTokensWithTheFunctionThatItDeclares) {
+    const std::uint64_t declared = GetParam().descriptor->capabilities;
+    for (const std::string& key : {std::string("cup"), std::string("{user}:17/\xff"), std::string(300, 'k')}) {
+        Token prefix = 0;
+        for (std::size_t i = 0; i < 8; ++i) prefix = prefix << 8 | (i < key.size() ? static_cast<unsigned char>(key[i]) : 0u);
+        EXPECT_TRUE((declared & xxh3_tokens) == 0 || partitioner_->token(key) == kit::hash64(key)) << key;
+        EXPECT_TRUE((declared & key_prefix_tokens) == 0 || partitioner_->token(key) == prefix) << key;
+    }
 }
 
 TEST_P(PartitionerContract, IsPure) {

@@ -33,14 +33,21 @@ TEST(Share, NeighboursDoNotOverlapAndHalvesAreContained) {
 }
 
 TEST(Share, TokensAreThoseOfTheApi) {
-    EXPECT_EQ(token_of("cup", "equal_partitions", ""), 0x0378e9d52ddcc356u);
-    EXPECT_EQ(token_of("cup/blue", "hash_ring", "/"), 0x0378e9d52ddcc356u);
-    EXPECT_EQ(token_of("/cup", "hash_ring", "/"), token_of("/cup", "hash_ring", ""));
+    EXPECT_EQ(token_of("cup", "xxh3", ""), 0x0378e9d52ddcc356u);
+    EXPECT_EQ(token_of("cup/blue", "xxh3", "/"), 0x0378e9d52ddcc356u);
+    EXPECT_EQ(token_of("/cup", "xxh3", "/"), token_of("/cup", "xxh3", ""));
     EXPECT_EQ(token_of("\xff"
                        "a",
-                       "ordered", ""),
+                       "key_prefix", ""),
               0xff61000000000000u);
     EXPECT_FALSE(token_of("cup", "custom", ""));
+}
+
+TEST(Share, OlderNodesNameOnlyTheirPartitioner) {
+    EXPECT_EQ(released_token_function("equal_partitions"), "xxh3");
+    EXPECT_EQ(released_token_function("hash_ring"), "xxh3");
+    EXPECT_EQ(released_token_function("ordered"), "key_prefix");
+    EXPECT_EQ(released_token_function("custom"), "");
 }
 
 }  // namespace

@@ -7,7 +7,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "ashlar/conflict_resolver.h"
 #include "host/config/manual.h"
+#include "host/plugins/earlier_descriptor.h"
 #include "host/plugins/plugin_module.h"
 #include "scratch.h"
 
@@ -34,6 +36,19 @@ protected:
     }
     Scratch scratch_;
 };
+
+TEST(EarlierDescriptor, OnlyBundledModulesGainTheCapabilitiesOfRevision6) {
+    Descriptor plugin{};
+    plugin.kind = PluginKind::conflict_resolver;
+    plugin.name = "serial";
+    plugin.revision = 5;
+    EXPECT_EQ(completed_capabilities(plugin), ordered_by_leader);
+    plugin.name = "custom";
+    plugin.capabilities = ordered_by_leader | prefers_later_expiry;
+    EXPECT_EQ(completed_capabilities(plugin), prefers_later_expiry) << "the bit had no meaning in revision 5";
+    plugin.revision = 6;
+    EXPECT_EQ(completed_capabilities(plugin), plugin.capabilities);
+}
 
 bool says(const std::string& text, const std::string& words) {
     return text.find(words) != std::string::npos;
