@@ -28,7 +28,7 @@ inline constexpr Unit size_units[] = {{"B", 1},          {"k", 1 << 10},    {"K"
                                       {"TB", 1LL << 40}, {"TiB", 1LL << 40}};
 
 /// Parses one number, or several with decreasing units as in 1h30m. `bare` is the unit size of a number that has no
-/// unit. Returns nothing if the text is malformed or the result overflows.
+/// unit, or 0 if a unit is required. Returns nothing if the text is malformed or the result overflows.
 inline std::optional<std::int64_t> read_quantity(std::string_view text, std::span<const Unit> units,
                                                  std::int64_t bare) {
     constexpr std::int64_t none = std::numeric_limits<std::int64_t>::max();
@@ -69,6 +69,20 @@ inline std::string written_seconds(std::int64_t seconds) {
         seconds %= size;
     }
     return out.empty() ? "0s" : out;
+}
+
+/// Formats a duration for people, with less precision the longer it is: "90 s", "5 min", "2 h 10 min" or "3 days". It is
+/// rounded down, and is given in seconds if it is shorter than `minutes_from`.
+inline std::string approximate_seconds(std::int64_t seconds, std::int64_t minutes_from = 120) {
+    if (seconds < minutes_from) return std::to_string(seconds) + " s";
+    if (seconds < 7200) return std::to_string(seconds / 60) + " min";
+    if (seconds < 172'800) return std::to_string(seconds / 3600) + " h " + std::to_string(seconds % 3600 / 60) + " min";
+    return std::to_string(seconds / 86'400) + " days";
+}
+
+/// Formats a number of tenths, for example 15 tenths of "s" as "1.5 s".
+inline std::string written_tenths(std::int64_t tenths, std::string_view unit) {
+    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " " + std::string(unit);
 }
 
 }  // namespace ashlar::kit

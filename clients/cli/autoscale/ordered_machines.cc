@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "kit/joined.h"
+#include "kit/quantity.h"
 
 namespace ashlar::cli::autoscale {
 namespace {
@@ -36,7 +37,7 @@ std::int64_t pause_after(std::int64_t tries) {
 }  // namespace
 
 std::string time_text(std::int64_t seconds) {
-    return seconds < 60 ? std::to_string(seconds) + " s" : std::to_string((seconds + 30) / 60) + " min";
+    return kit::approximate_seconds(seconds < 60 ? seconds : seconds + 30, 60);
 }
 
 std::int64_t OrderedMachines::next_try(const Place& where) const {

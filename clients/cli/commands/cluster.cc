@@ -5,6 +5,7 @@
 
 #include "arguments/duration.h"
 #include "commands/ring_text.h"
+#include "kit/quantity.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 #include "output/machine_column.h"
@@ -24,7 +25,7 @@ std::string bytes(std::int64_t count) {
 }
 
 std::string minutes(std::int64_t seconds) {
-    return seconds < 120 ? std::to_string(seconds) + " s" : std::to_string((seconds + 59) / 60) + " min";
+    return kit::approximate_seconds(seconds < 120 ? seconds : seconds + 59);
 }
 
 std::string survives(const thrift::Survival& survival) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/quantity.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -9,10 +10,6 @@ namespace ashlar::cli {
 namespace {
 
 namespace json = boost::json;
-
-std::string seconds_text(std::int64_t ms) {
-    return std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s";
-}
 
 json::object json_scrub(const thrift::ScrubReport& scrub) {
     json::array bad;
@@ -126,7 +123,7 @@ void print_repair(const std::vector<Asked>& nodes, bool dry_run, Session& sessio
     }
     out.line(verdict);
     out.line(grouped(sum.done - sum.failed) + " of " + grouped(sum.partitions) + " partitions compared in " +
-             seconds_text(sum.took_ms) + ", " + grouped(sum.equal) + " were in sync" +
+             kit::written_tenths(sum.took_ms / 100, "s") + ", " + grouped(sum.equal) + " were in sync" +
              (sum.failed == 0 ? "" : ", " + out.paint(Colour::red, grouped(sum.failed) + " failed")));
     if (sum.too_large != 0) out.line(grouped(sum.too_large) + " entries are too large to send between nodes");
     print_replicas(nodes, out);
@@ -150,7 +147,7 @@ void print_scrub(const std::vector<Asked>& nodes, Session& session) {
         if (asked.report.state != "done")
             verdict = out.paint(Colour::red, escape(asked.report.state + " " + asked.report.detail));
         out.line(escape(asked.status.name) + ": " + grouped(scrub.blocks) + " blocks, " +
-                 byte_size(static_cast<double>(scrub.bytes)) + " in " + seconds_text(asked.report.took_ms) + ": " +
+                 byte_size(static_cast<double>(scrub.bytes)) + " in " + kit::written_tenths(asked.report.took_ms / 100, "s") + ": " +
                  verdict);
         for (const thrift::BadBlock& bad : scrub.bad)
             out.line("  " + escape(bad.file) + " at offset " + std::to_string(bad.offset) + ": " + escape(bad.detail) +

@@ -61,7 +61,7 @@ boost::json::object slow_document(const thrift::SlowRequestsResponse& report) {
 }
 
 std::string slow_time(std::int64_t us) {
-    return us < 10'000 ? kit::text(us / 1000, ".", us / 100 % 10, " ms") : grouped(us / 1000) + " ms";
+    return us < 10'000 ? kit::written_tenths(us / 100, "ms") : grouped(us / 1000) + " ms";
 }
 
 std::string slow_age(std::int64_t ms) {

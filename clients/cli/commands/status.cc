@@ -5,6 +5,7 @@
 #include "ashlar_admin_constants.h"
 #include "commands/status_nodes.h"
 #include "kit/joined.h"
+#include "kit/quantity.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -150,15 +151,8 @@ void print_json(const thrift::StatusResponse& status, bool counters, Session& se
     session.document(document);
 }
 
-std::string uptime(std::int64_t seconds) {
-    if (seconds < 120) return std::to_string(seconds) + " s";
-    if (seconds < 7200) return std::to_string(seconds / 60) + " min";
-    if (seconds < 172'800) return std::to_string(seconds / 3600) + " h " + std::to_string(seconds % 3600 / 60) + " min";
-    return std::to_string(seconds / 86'400) + " days";
-}
-
 std::string age_text(std::int64_t ms) {
-    return ms < 10'000 ? std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s" : uptime(ms / 1000);
+    return ms < 10'000 ? kit::written_tenths(ms / 100, "s") : kit::approximate_seconds(ms / 1000);
 }
 
 /// How long ago the replicas of what this node owns were proven equal, and what waits for such proofs.
@@ -228,7 +222,7 @@ Exit run(const Status& wanted, Session& session) {
     out.line("cluster " + escape(status->cluster) +
              (status->__isset.cluster_id ? " (" + escape(status->cluster_id) + ")" : "") + ", ring epoch " +
              std::to_string(status->epoch));
-    out.line("node " + escape(status->name + ": " + status->state) + ", up " + uptime(status->uptime_s) + ", ashlard " +
+    out.line("node " + escape(status->name + ": " + status->state) + ", up " + kit::approximate_seconds(status->uptime_s) + ", ashlard " +
              escape(status->version) + security_text(*status));
     out.line("");
     if (!status->problem.empty()) {

@@ -1,5 +1,6 @@
 #include "mirror/link.h"
 
+#include "kit/quantity.h"
 #include "kit/text.h"
 #include "output/byte_text.h"
 
@@ -40,7 +41,7 @@ std::int64_t microseconds_between(Time earlier, Time later) {
 
 std::string lag_text(std::int64_t lag_us) {
     const std::int64_t tenths = (lag_us + 99'999) / 100'000;
-    return kit::text(tenths / 10, ".", tenths % 10, " s");
+    return kit::written_tenths(tenths, "s");
 }
 
 Result<Done> Link::persist(Side side, const Attempt& attempt) {

@@ -1,70 +1,49 @@
 #include "host/config/setting_value.h"
 
-#include <array>
 #include <charconv>
 #include <limits>
 #include <optional>
 #include <span>
 
+#include "kit/quantity.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
 namespace {
 
-struct Unit {
-    std::string_view name;
-    std::int64_t factor;
-};
-
-// Values are written in the first unit that divides them exactly. The last units are only accepted as input.
-constexpr std::array<Unit, 8> byte_units{{{"GiB", 1 << 30},
-                                          {"MiB", 1 << 20},
-                                          {"KiB", 1 << 10},
-                                          {"", 1},
-                                          {"G", 1 << 30},
-                                          {"M", 1 << 20},
-                                          {"K", 1 << 10},
-                                          {"k", 1 << 10}}};
-constexpr std::array<Unit, 6> time_units{{{"d", 86'400'000'000},
-                                          {"h", 3'600'000'000},
-                                          {"min", 60'000'000},
-                                          {"s", 1'000'000},
-                                          {"ms", 1'000},
-                                          {"m", 60'000'000}}};
+// A value is written in the first of these units that divides it exactly. The sizes are in bytes and microseconds.
+constexpr kit::Unit written_size_units[]{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"", 1}};
+constexpr kit::Unit written_time_units[]{
+    {"d", 86'400'000'000}, {"h", 3'600'000'000}, {"min", 60'000'000}, {"s", 1'000'000}, {"ms", 1'000}};
 
 Error refused(std::string_view text, std::string_view reason) {
     return fail(Code::invalid_request, kit::text("'", text, "' ", reason));
 }
 
-/// Reads a whole number with its unit. Fails on anything else and on overflow.
-bool measure(std::string_view text, std::span<const Unit> units, std::int64_t& out) {
-    std::int64_t number = 0;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{}) return false;
-    std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
-    if (number == 0 && unit.empty()) {
-        out = 0;
-        return true;
-    }
-    unit.remove_prefix(std::min(unit.find_first_not_of(' '), unit.size()));
-    for (const Unit& known : units)
-        if (unit == known.name) return !__builtin_mul_overflow(number, known.factor, &out);
-    return false;
+/// Parses a size into bytes or a duration into microseconds. Any duration but 0 needs a unit. A setting may be negative
+/// if its range allows that.
+bool measure(std::string_view text, SettingType type, std::int64_t& out) {
+    const std::int64_t sign = text.starts_with('-') ? -1 : 1;
+    if (sign < 0) text.remove_prefix(1);
+    const bool is_size = type == SettingType::bytes;
+    const bool is_zero = kit::read_quantity(text, {}, 1) == 0;
+    const auto number = is_size || is_zero ? kit::read_quantity(text, kit::size_units, 1) : kit::read_quantity(text, kit::time_units, 0);
+    return number && !__builtin_mul_overflow(*number, is_size ? sign : sign * 1000, &out);
 }
 
 /// Writes a number in the largest unit that divides it exactly.
-std::string written(std::int64_t number, std::span<const Unit> units) {
+std::string written(std::int64_t number, std::span<const kit::Unit> units) {
     if (number == 0) return "0";
-    for (const Unit& unit : units) {
-        if (number % unit.factor != 0) continue;
-        return unit.name.empty() ? kit::text(number / unit.factor) : kit::text(number / unit.factor, " ", unit.name);
+    for (const kit::Unit& unit : units) {
+        if (number % unit.size != 0) continue;
+        return unit.name.empty() ? kit::text(number / unit.size) : kit::text(number / unit.size, " ", unit.name);
     }
     return kit::text(number, " us");
 }
 
 std::string limit(SettingType type, std::int64_t number) {
-    if (type == SettingType::bytes) return written(number, byte_units);
-    if (type == SettingType::duration) return written(number, time_units);
+    if (type == SettingType::bytes) return written(number, written_size_units);
+    if (type == SettingType::duration) return written(number, written_time_units);
     return kit::text(number);
 }
 
@@ -147,10 +126,8 @@ Result<Settings::Value> parse_setting(const SettingSpec& spec, std::string_view 
             break;
         }
         case SettingType::bytes:
-            good = measure(text, byte_units, value.number);
-            break;
         case SettingType::duration:
-            good = measure(text, time_units, value.number);
+            good = measure(text, spec.type, value.number);
             break;
         case SettingType::boolean:
             value.number = text == "true" ? 1 : 0;

@@ -5,19 +5,12 @@
 #include <utility>
 
 #include "../outside_plugin.h"
+#include "kit/quantity.h"
 #include "rig.h"
 
 namespace ashlar::contract {
 
 namespace {
-
-struct Unit {
-    std::string_view name;
-    std::int64_t factor;
-};
-constexpr Unit byte_units[] = {{"", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}};
-constexpr Unit time_units[] = {{"us", 1},           {"ms", 1000},         {"s", 1'000'000},
-                               {"min", 60'000'000}, {"h", 3'600'000'000}, {"d", 86'400'000'000}};
 
 [[noreturn]] void refuse(const SettingSpec& spec, const std::string& text) {
     std::fprintf(stderr, "setting %s: cannot read '%s'\n", spec.name, text.c_str());
@@ -27,18 +20,14 @@ constexpr Unit time_units[] = {{"us", 1},           {"ms", 1000},         {"s", 
 std::int64_t number_of(const SettingSpec& spec, const std::string& text) {
     if (spec.type == SettingType::text) return 0;
     if (spec.type == SettingType::boolean) return text == "true" ? 1 : 0;
-    char* end = nullptr;
-    std::int64_t number = std::strtoll(text.c_str(), &end, 10);
-    if (end == text.c_str()) refuse(spec, text);
-    std::string_view unit(end);
-    while (!unit.empty() && unit.front() == ' ') unit.remove_prefix(1);
-    if (spec.type == SettingType::integer && unit.empty()) return number;
-    if (spec.type == SettingType::bytes)
-        for (const Unit& u : byte_units)
-            if (unit == u.name) return number * u.factor;
-    if (spec.type == SettingType::duration)
-        for (const Unit& u : time_units)
-            if (unit == u.name) return number * u.factor;
+    const std::int64_t sign = text.starts_with('-') ? -1 : 1;
+    const std::string_view digits = std::string_view(text).substr(sign < 0 ? 1 : 0);
+    const bool is_duration = spec.type == SettingType::duration;
+    std::span<const kit::Unit> units;
+    if (is_duration) units = kit::time_units;
+    if (spec.type == SettingType::bytes) units = kit::size_units;
+    if (const auto number = kit::read_quantity(digits, units, is_duration && digits != "0" ? 0 : 1))
+        return sign * *number * (is_duration ? 1000 : 1);
     refuse(spec, text);
 }
 
