@@ -8,24 +8,13 @@
 #include <unistd.h>
 
 #include "output/byte_text.h"
-#include "output/output.h"
+#include "output/output_file.h"
 
 namespace ashlar::cli::follow {
 namespace {
 
 /// Several times the size of a position in the largest cluster.
 constexpr std::size_t position_bytes_max = 1024 * 1024;
-
-/// Opens a file or a directory, writes `bytes` and syncs it. Sets errno if it fails.
-bool write_synced(const std::string& path, int flags, std::string_view bytes) {
-    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0666);
-    if (descriptor < 0) return false;
-    const bool is_synced = write_all(descriptor, bytes) == 0 && (::fsync(descriptor) == 0 || errno == EINVAL);
-    const int error = errno;
-    ::close(descriptor);
-    errno = error;
-    return is_synced;
-}
 
 }  // namespace
 
@@ -75,14 +64,10 @@ Result<Done> PositionFile::read() {
 Result<Done> PositionFile::save(const std::string& position) {
     if (position == position_) return Done{};
     const std::string beside = real_ + ".new";
-    if (!write_synced(beside, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, to_base64(position) + "\n") ||
-        ::rename(beside.c_str(), real_.c_str()) != 0) {
-        const Failure why = cannot("write the position to", path_);
-        ::unlink(beside.c_str());
-        return why;
-    }
-    if (!write_synced(std::filesystem::path(real_).parent_path().string(), O_RDONLY | O_DIRECTORY, {}))
-        return cannot("sync the directory of", path_);
+    const int file = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+    if (!replace_file(file, beside, real_, to_base64(position) + "\n", Durability::synced))
+        return cannot("write the position to", path_);
+    if (!sync_directory_of(real_)) return cannot("sync the directory of", path_);
     position_ = position;
     return Done{};
 }

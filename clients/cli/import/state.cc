@@ -13,6 +13,7 @@
 
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "output/output_file.h"
 
 namespace ashlar::cli::import {
 namespace {
@@ -121,15 +122,8 @@ Result<Done> NoteFile::save(const State& state) {
     if (path_.empty()) return Done{};
     std::string beside = path_ + ".XXXXXX";
     const int descriptor = ::mkostemp(beside.data(), O_CLOEXEC);
-    if (descriptor < 0) return note_trouble("write", path_);
-    const std::string text = state_text(state);
-    bool written = ::write(descriptor, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-    written = ::close(descriptor) == 0 && written;
-    if (!written || ::rename(beside.c_str(), path_.c_str()) != 0) {
-        Failure why = note_trouble("write", path_);
-        ::unlink(beside.c_str());
-        return why;
-    }
+    if (!replace_file(descriptor, beside, path_, state_text(state), Durability::cached))
+        return note_trouble("write", path_);
     is_ours_ = true;
     return Done{};
 }

@@ -21,6 +21,7 @@ Result<Done> write_all(const std::string& directory, const std::vector<NewFile>&
         auto file = OutputFile::open(path);
         if (!file) return file.failure();
         if (auto done = (*file)->write(one.text); !done) return done;
+        if (auto done = (*file)->sync(); !done) return done;
         files.push_back(std::move(*file));
     }
     for (const auto& file : files)

@@ -32,8 +32,8 @@ struct NewFile {
     bool is_public = false;  ///< Certificates contain no secrets, so everybody may read them.
 };
 
-/// Writes files that belong together, replacing existing ones. Each file is replaced atomically, but a failure can
-/// leave only some of them replaced.
+/// Writes files that belong together, replacing existing ones. All files are on disk before the first is
+/// replaced, so a full disk leaves the old ones unchanged. A crash between the renames can still replace only some.
 Result<Done> write_all(const std::string& directory, const std::vector<NewFile>& all);
 Result<std::string> text_of(const std::string& path);
 

@@ -45,16 +45,37 @@ mode_t usual_mode() {
     return 0666 & ~mask;
 }
 
-/// A rename survives a crash only once the directory has been synced.
-void sync_directory(const std::string& of) {
-    const std::string parent = std::filesystem::path(of).parent_path().string();
-    const int directory = ::open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory < 0) return;
-    ::fsync(directory);
-    ::close(directory);
+/// Closes a descriptor. If `is_written` is false, errno keeps the reason for that earlier failure.
+bool close_after(int descriptor, bool is_written) {
+    const int error = errno;
+    const bool is_closed = ::close(descriptor) == 0;
+    if (!is_written) errno = error;
+    return is_written && is_closed;
+}
+
+/// Pipes, terminals and some file systems have nothing to sync, which is not a failure.
+bool sync_if_supported(int descriptor) {
+    return ::fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP || errno == ENOSYS;
 }
 
 }  // namespace
+
+bool replace_file(int descriptor, const std::string& temporary, const std::string& path, std::string_view bytes,
+                  Durability durability) {
+    if (descriptor < 0) return false;
+    const bool is_written = write_all(descriptor, bytes) == 0 && (durability == Durability::cached || sync_if_supported(descriptor));
+    if (close_after(descriptor, is_written) && ::rename(temporary.c_str(), path.c_str()) == 0) return true;
+    const int error = errno;
+    ::unlink(temporary.c_str());
+    errno = error;
+    return false;
+}
+
+bool sync_directory_of(const std::string& path) {
+    const std::string parent = std::filesystem::path(path).parent_path().string();
+    const int directory = ::open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return directory >= 0 && close_after(directory, sync_if_supported(directory));
+}
 
 Failure OutputFile::trouble() const {
     return failed("cannot write " + path_ + ": " + std::strerror(errno) +
@@ -130,20 +151,19 @@ Result<Done> OutputFile::flush() {
 }
 
 Result<Done> OutputFile::finish() {
-    if (auto closed = close_synced(); !closed) return closed;
+    if (auto synced = sync(); !synced) return synced;
     if (beside_.empty()) return Done{};
     // A file that is itself a mount point cannot be replaced by a rename.
     if (::rename(beside_.c_str(), target_.c_str()) != 0) return errno == EBUSY ? copy_over() : trouble();
     beside_.clear();
-    sync_directory(target_);
+    sync_directory_of(target_);
     return Done{};
 }
 
-Result<Done> OutputFile::close_synced() {
+Result<Done> OutputFile::sync() {
+    if (descriptor_ < 0) return Done{};
     if (auto flushed = flush(); !flushed) return flushed;
-    // A pipe or a terminal has nothing to sync.
-    if (::fsync(descriptor_) != 0 && errno != EINVAL && errno != EROFS && errno != ENOTSUP && errno != ENOSYS)
-        return trouble();
+    if (!sync_if_supported(descriptor_) && errno != EROFS) return trouble();
     return ::close(std::exchange(descriptor_, -1)) == 0 ? Result<Done>(Done{}) : trouble();
 }
 
@@ -159,7 +179,7 @@ Result<Done> OutputFile::copy_over() {
         done = count < 0 ? Result<Done>(trouble()) : flush();
     }
     if (from >= 0) ::close(from);
-    return done ? close_synced() : done;
+    return done ? sync() : done;
 }
 
 /// Reserves space for the new content before the old is destroyed, because the target may be on another disk than the

@@ -22,6 +22,8 @@ public:
     OutputFile& operator=(const OutputFile&) = delete;
 
     Result<Done> write(std::string_view bytes);
+    /// Writes everything to disk and ends the writing, but does not replace the old file yet. Calling this is optional.
+    Result<Done> sync();
     Result<Done> finish();
 
 private:
@@ -30,7 +32,6 @@ private:
     Result<Done> open_beside();
     Result<Done> open_over();
     Result<Done> flush();
-    Result<Done> close_synced();
     Result<Done> copy_over();
     Result<Done> reserve_space(int from) const;
     Failure trouble() const;
@@ -42,5 +43,16 @@ private:
     int descriptor_ = -1;
     bool over_ = false;  ///< descriptor_ refers to an existing file that has been truncated.
 };
+
+enum class Durability { cached, synced };
+
+/// Replaces a small file that a command rewrites as it runs. Unlike OutputFile, this never writes in place and leaves
+/// signals alone. It writes `bytes` to `descriptor`, which is open on the file `temporary`, closes it, and renames that
+/// file to `path`. On failure it removes the temporary file and sets errno. It also fails if `descriptor` is -1.
+bool replace_file(int descriptor, const std::string& temporary, const std::string& path, std::string_view bytes,
+                  Durability durability);
+
+/// Syncs the directory that contains a file, without which a rename may not survive a crash. Sets errno on failure.
+bool sync_directory_of(const std::string& path);
 
 }  // namespace ashlar::cli

@@ -15,6 +15,7 @@
 
 #include "host/security/certificate.h"
 #include "keys/authority_change.h"
+#include "keys/folder_files.h"
 #include "test_folder.h"
 
 namespace ashlar::cli::keys {
@@ -253,6 +254,15 @@ TEST_F(Keys, AMissingCaSuggestsTheCommandThatCreatesOne) {
     auto issued = issue(Role::node, "n1");
     ASSERT_FALSE(issued);
     EXPECT_NE(issued.failure().sentence.find("ashlar cert init"), std::string::npos);
+}
+
+TEST(FolderFiles, AFullDiskDoesNotLeaveANewKeyBesideAnOldCertificate) {
+    TestFolder folder;
+    ASSERT_TRUE(write_all(folder / ".", {{"node.key", "old key"}}));
+    std::filesystem::create_symlink("/dev/full", folder / "node.crt");
+    EXPECT_FALSE(write_all(folder / ".", {{"node.key", "new key"}, {"node.crt", "new certificate"}}));
+    EXPECT_EQ(text_in(folder / "node.key"), "old key");
+    EXPECT_EQ(folder.names().size(), 2u) << "no temporary file is left";
 }
 
 }  // namespace
