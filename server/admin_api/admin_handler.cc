@@ -12,7 +12,8 @@ bool AdminHandler::take(host::Connection& from, View payload) {
     if (!head || head->type != host::message_call) return false;
     const AdminMethod* method = admin_method(head->method);
     if (method == nullptr) {
-        from.answer_now([&](Bytes& out) { host::encode_unknown_method(head->format, head->number, head->method, out); });
+        from.answer_now(
+            [&](Bytes& out) { host::encode_unknown_method(head->format, head->number, head->method, out); });
         return true;
     }
     const host::ReplyTo to{head->format, head->number, method->name};
@@ -38,7 +39,9 @@ bool AdminHandler::refuse_call(host::Connection& from, View beginning, const Err
     if (method == nullptr) return false;
     port::Failure failure;
     failure.error = why;
-    from.answer_now([&](Bytes& out) { host::encode_refusal({head->format, head->number, method->name}, failure, out); });
+    from.answer_now([&](Bytes& out) {
+        host::encode_refusal({head->format, head->number, method->name}, failure, out);
+    });
     return true;
 }
 

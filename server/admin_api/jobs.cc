@@ -6,8 +6,6 @@
 namespace ashlar::server {
 namespace {
 
-using AdminJob;
-
 const char* name_of(AdminJob::Kind kind) {
     return std::array{"scrub", "repair", "verify"}.at(static_cast<std::size_t>(kind));
 }

@@ -43,7 +43,7 @@ thrift::HotKey described(const port::HotKeyReport& from) {
 thrift::CapacityAdvice described(const port::CapacityAdvice& from) {
     thrift::CapacityAdvice out;
     out.datacentre = from.datacentre;
-    out.state = name_of(from.state);
+    out.state = server::name_of(from.state);
     out.have = static_cast<std::int32_t>(from.have);
     out.wanted = static_cast<std::int32_t>(from.wanted);
     out.busy_milli = static_cast<std::int32_t>(from.busy_milli);

@@ -54,7 +54,7 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.incarnation = static_cast<std::int32_t>(ledger::incarnation_of(from.entry.incarnation));
     out.epoch = static_cast<std::int64_t>(from.entry.epoch.value);
     out.heard_ms_ago = from.heard_ms_ago;
-    for (Channel channel : from.against) out.against.emplace_back(name_of(channel));
+    for (Channel channel : from.against) out.against.emplace_back(server::name_of(channel));
     out.accused_by = from.accusers;
     out.load_milli = static_cast<std::int32_t>(from.entry.load_milli);
     out.hints_kept = static_cast<std::int64_t>(from.entry.hints);

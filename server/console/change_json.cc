@@ -87,7 +87,7 @@ json::object change_json(const ConsoleFacts& facts) {
     json::array advice, members;
     for (const port::CapacityAdvice& one : facts.status.capacity)
         advice.push_back({{"datacentre", one.datacentre},
-                          {"state", name_of(one.state)},
+                          {"state", server::name_of(one.state)},
                           {"text", one.sentence},
                           {"have", one.have},
                           {"wanted", one.wanted},

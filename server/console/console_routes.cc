@@ -116,7 +116,7 @@ std::vector<Column<NodeStatus>> ring_columns(const ConsoleFacts& facts) {
         {"against",
          [](const NodeStatus& node) {
              json::array out;
-             for (const Channel channel : node.against) out.emplace_back(name_of(channel));
+             for (const Channel channel : node.against) out.emplace_back(server::name_of(channel));
              return json::value(std::move(out));
          }},
         {"accused_by",

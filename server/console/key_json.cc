@@ -25,7 +25,7 @@ bool has(const Replica& replica, const port::ExplainedVersion& version) {
 
 json::object version_json(const port::ExplainedVersion& version, const port::Explanation& explanation,
                           const std::vector<FoundValue>& values) {
-    json::object out{{"what", name_of(version.kind)},
+    json::object out{{"what", server::name_of(version.kind)},
                      {"value_bytes", version.bytes},
                      {"writer", version.writer.empty() ? kit::hex16(version.dot.actor.node.value) : version.writer},
                      {"written", host::iso_text(version.wall)},
@@ -47,7 +47,7 @@ json::object replica_json(const Replica& replica, const port::Explanation& expla
                      {"rank", replica.rank},
                      {"owner", replica.owner},
                      {"state", member::name_of(replica.state)},
-                     {"said", name_of(replica.said)},
+                     {"said", server::name_of(replica.said)},
                      {"lacks", replica.lacks},
                      {"outdated", replica.outdated},
                      {"owes", std::move(owes)}};

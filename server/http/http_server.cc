@@ -15,7 +15,8 @@ constexpr Duration admit_retry = milliseconds(10);
 
 }  // namespace
 
-HttpServer::HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits, host::PortSecurity* security)
+HttpServer::HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits,
+                       host::PortSecurity* security)
     : reactor_(reactor),
       pages_(std::move(pages)),
       limits_(limits),

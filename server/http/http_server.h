@@ -51,7 +51,8 @@ public:
     using Site = std::function<bool(const HttpRequest&, const Answer&)>;
 
     /// The references must outlive the server. If `security` is null, only plaintext connections are served.
-    HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits = {}, host::PortSecurity* security = nullptr);
+    HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits = {},
+               host::PortSecurity* security = nullptr);
     ~HttpServer();
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
@@ -74,7 +75,9 @@ public:
     }
     const HttpLimits& limits() const { return limits_; }
     host::PortSecurity* security() const { return security_; }
-    host::SecurityMode security_mode() const { return security_ == nullptr ? host::SecurityMode::off : security_->mode(); }
+    host::SecurityMode security_mode() const {
+        return security_ == nullptr ? host::SecurityMode::off : security_->mode();
+    }
     /// A shared buffer for the decrypted bytes of one read. It is valid only within one event handler.
     Bytes& plain_scratch();
     Instant now() { return reactor_.now().steady; }

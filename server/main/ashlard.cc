@@ -108,9 +108,9 @@ int start(const host::Flags& flags) {
         log.write(LogLevel::warn,
                   "listening on a non-loopback address without encryption or authentication, because "
                   "listen.insecure_without_tls is set");
-    for (const std::string& note :
-         {shares.note, cores_note,
-          host::memory_note(host::memory_needed(setup->config, setup->clustered), host::memory_share(setup->config), setup->config)})
+    for (const std::string& note : {shares.note, cores_note,
+                                    host::memory_note(host::memory_needed(setup->config, setup->clustered),
+                                                      host::memory_share(setup->config), setup->config)})
         if (!note.empty()) log.write(LogLevel::warn, note);
     ::umask(0077);
     auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,

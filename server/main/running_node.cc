@@ -126,7 +126,7 @@ private:
         "Configuration reloads that were rejected because of an error. A restart would fail with the same error.");
 
     host::NodeHost host_{setup_, process_.plugins, *process_.directory, ledger_, reactor_, security_,
-                   log_,   meter_,           process_.random};
+                         log_,   meter_,           process_.random};
     host::NodeLoop& loop_ = host_.loop();
     std::optional<OperatorModules> modules_;
     std::optional<host::DiskProbe> disk_probe_;
@@ -159,9 +159,9 @@ private:
 Result<void> RunningNode::run() {
     // Bind the ports first, so that a port in use prevents the start before any data changes.
     if (auto bound = bind_ports(); !bound) return bound;
-    const host::NodeHost::Start start{start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
-                                [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); },
-                                admin_at_};
+    const host::NodeHost::Start start{
+        start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
+        [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); }, admin_at_};
     if (auto started = host_.start(start); !started) return started;
     modules_.emplace(*host_.node());
     loop_.on_busy([this] { return start_.http.client_times(loop_.now().steady); });
@@ -189,7 +189,8 @@ Result<void> RunningNode::bind_ports() {
 }
 
 void RunningNode::watch_for_alarms() {
-    host::DiskProbe& disk = disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
+    host::DiskProbe& disk =
+        disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
     alarms_.emplace(reactor_, disk, meter_, log_, host_.node()->services().members.self());
     modules_->stop_check->test_disk_with([&disk](Instant moment) { return disk.confirms(moment); });
 }
@@ -229,8 +230,9 @@ Result<void> RunningNode::serve_ports() {
     if (auto served = admin_.serve(); !served) return served;
     if (auto served = start_.http.serve(info_, host_.calls(), [this] { return loop_.is_stopping(); }); !served)
         return served;
-    log_.write(LogLevel::info, start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
-                                          host_.node()->services().engine.figures(), host::steady_now() - start_.began));
+    log_.write(LogLevel::info,
+               start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
+                          host_.node()->services().engine.figures(), host::steady_now() - start_.began));
     return {};
 }
 

@@ -40,6 +40,6 @@ Result<void> serve(const Process& process);
 /// Reads the configured TLS credentials, and checks that other nodes would accept them from the node named `node`. May
 /// be called on any thread.
 Result<std::shared_ptr<const host::TlsKeys>> read_own_keys(const host::Config& config, const std::string& node,
-                                                     host::KeyUse use = host::KeyUse::serve);
+                                                           host::KeyUse use = host::KeyUse::serve);
 
 }  // namespace ashlar::server

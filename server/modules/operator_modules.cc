@@ -36,7 +36,7 @@ OperatorModules::OperatorModules(node::Node& node)
     mirror_lags = &attach<LagWatch>(node, at);
     stop_check = &attach<StopCheck>(node, at);
     jobs = &attach<AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
-                                    at.missing, at.changes, at.guard);
+                              at.missing, at.changes, at.guard);
     const auto& slow = attach<SlowLog>(node, at);
     watch.explain_slowness([&slow] { return slow.recent_cause(); });
 }

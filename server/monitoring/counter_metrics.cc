@@ -39,8 +39,8 @@ bool are_labels(View text) {
 std::optional<Series> series_of(const host::Figure& figure) {
     const View metric = figure.metric;
     const View name = metric.substr(0, metric.find('{'));
-    if (!name.starts_with("ashlar_") || name == host::plugin_value || !is_metric_word(name) || !is_plain_ascii(metric) ||
-        !is_plain_ascii(figure.help))
+    if (!name.starts_with("ashlar_") || name == host::plugin_value || !is_metric_word(name) ||
+        !is_plain_ascii(metric) || !is_plain_ascii(figure.help))
         return std::nullopt;
     if (name == metric) return Series{name, {}};
     const View labels = metric.substr(name.size() + 1, metric.size() - name.size() - 2);

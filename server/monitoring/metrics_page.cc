@@ -33,7 +33,8 @@ void write_latency(const host::Latency& latency, const std::string& label, Metri
     std::uint64_t below = 0;
     for (std::size_t i = 0; i < latency.buckets.size(); ++i) {
         below += latency.buckets[i];
-        const std::string bound = i == host::latency_bounds_us.size() ? "+Inf" : seconds_text(Duration{host::latency_bounds_us[i]});
+        const std::string bound =
+            i == host::latency_bounds_us.size() ? "+Inf" : seconds_text(Duration{host::latency_bounds_us[i]});
         out.value(below, kit::text(label, label.empty() ? "" : ",", label_text({{"le", bound}})), "_bucket");
     }
     out.value(microseconds(static_cast<std::int64_t>(latency.sum_us)), label, "_sum").value(below, label, "_count");
@@ -179,7 +180,7 @@ void write_replication(const MetricsFacts& facts, MetricText& out) {
     if (!status.capacity.empty())
         out.metric("ashlar_capacity_advice_info", "The state reported by `ashlar cluster advice`, as a label.");
     for (const port::CapacityAdvice& advice : status.capacity)
-        out.value(1, label_text({{"datacentre", advice.datacentre}, {"state", name_of(advice.state)}}));
+        out.value(1, label_text({{"datacentre", advice.datacentre}, {"state", server::name_of(advice.state)}}));
     repair::Convergence::Table sum;
     for (const ConvergenceFacts& table : status.convergence) {
         sum.partitions += table.figures.partitions;

@@ -5,7 +5,8 @@
 
 namespace ashlar::server {
 
-MonitoringPort::MonitoringPort(const host::Setup& setup, host::Reactor& reactor, Meter& meter, Log& log, host::PortSecurity& security)
+MonitoringPort::MonitoringPort(const host::Setup& setup, host::Reactor& reactor, Meter& meter, Log& log,
+                               host::PortSecurity& security)
     : setup_(setup),
       meter_(meter),
       log_(log),

@@ -19,7 +19,8 @@ namespace ashlar::server {
 class MonitoringPort {
 public:
     /// The arguments must outlive this object.
-    MonitoringPort(const host::Setup& setup, host::Reactor& reactor, Meter& meter, Log& log, host::PortSecurity& security);
+    MonitoringPort(const host::Setup& setup, host::Reactor& reactor, Meter& meter, Log& log,
+                   host::PortSecurity& security);
 
     /// Starts to serve the startup pages. `progress` describes the current stage of startup, and is called on another
     /// thread. Fails with io if an explicitly configured port cannot be bound.

@@ -25,7 +25,8 @@ std::string metrics() {
 
 }  // namespace
 
-StartingPages::StartingPages(Meter& meter, Log& log, const host::PortSecurity& as, std::function<std::string()> progress)
+StartingPages::StartingPages(Meter& meter, Log& log, const host::PortSecurity& as,
+                             std::function<std::string()> progress)
     : progress_(std::move(progress)),
       security_(reactor_, log),
       server_(

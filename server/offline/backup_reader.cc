@@ -117,10 +117,11 @@ template <class Contract>
 Result<host::PluginInstance<Contract>> BackupReader::make(PluginKind kind, const std::string& name, Disk* disk) {
     auto descriptor = setup_.registry.find(kind, name);
     if (!descriptor)
-        return fail(Code::not_found, kit::text("reading the backup requires the plugin ", host::kind_name(kind), " ", name,
-                                               " on this machine: ", descriptor.error().detail));
+        return fail(Code::not_found, kit::text("reading the backup requires the plugin ", host::kind_name(kind), " ",
+                                               name, " on this machine: ", descriptor.error().detail));
     const std::string section = kit::text(host::kind_name(kind), ".", name);
-    auto host = std::make_unique<host::PluginHost>(log_, section, *meter_, 1, disk, disk != nullptr ? &*joiner_ : nullptr);
+    auto host =
+        std::make_unique<host::PluginHost>(log_, section, *meter_, 1, disk, disk != nullptr ? &*joiner_ : nullptr);
     return host::PluginInstance<Contract>::make(**descriptor, std::move(host), setup_.config.section(section));
 }
 

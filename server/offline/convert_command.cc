@@ -135,7 +135,8 @@ Result<std::shared_ptr<StorageEngine>> InstalledEngines::open(const std::string&
     if (!disk) return disk.error();
     auto made = host::PluginInstance<StorageEngine>::make(
         **setup_.registry.find(PluginKind::storage_engine, engine),
-        std::make_unique<host::PluginHost>(log_, "storage_engine." + engine, *meter_, random_.next(), disk->get(), &*joiner_),
+        std::make_unique<host::PluginHost>(log_, "storage_engine." + engine, *meter_, random_.next(), disk->get(),
+                                           &*joiner_),
         **settings);
     if (!made) return made.error();
     const auto opened = std::make_shared<Opened>(Opened{std::move(*disk), std::move(*made)});

@@ -35,7 +35,8 @@ std::string setup_json(const host::Setup& setup, const host::TlsKeys* keys, Wall
                   ", \"disk_reserve_bytes\": ", reserves.empty() ? 0 : config.number(reserves.front()->name),
                   "}, \"memory_limit\": {\"bytes\": ", memory.bytes, ", \"is_of_cgroup\": ", memory.is_of_cgroup, "}");
     if (keys != nullptr) {
-        const host::CertificateNote note = host::note_of(keys->own(), keys->first_to_end(), host::RenewalAdvice(config), now);
+        const host::CertificateNote note =
+            host::note_of(keys->own(), keys->first_to_end(), host::RenewalAdvice(config), now);
         out += kit::text(", \"certificate\": {\"name\": ", json_text(keys->own().name),
                          ", \"ends\": ", keys->first_to_end().ends.us / 1'000'000,
                          ", \"remedy\": ", json_text(note.is_problem ? note.remedy : ""), "}");

@@ -27,8 +27,8 @@ std::uint32_t units_among(const std::vector<Member>& members, const balance::Nam
     return count_units(group);
 }
 
-CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const balance::NamedMachines& machines,
-                         const std::string& datacentre, Instant now) {
+CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members,
+                         const balance::NamedMachines& machines, const std::string& datacentre, Instant now) {
     const balance::SharedDisks disks(members);
     CapacitySample out;
     out.at = now;
@@ -57,8 +57,8 @@ CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& me
 bool CapacityWatch::has_datacentres() const {
     const Ring& ring = agreed().ring;
     const auto needs = replicators_.of(agreed().replicator)
-                           .needs(Consistency{Level::each_quorum, 0}, ring, balance::widest_replication(agreed().tables),
-                                  ring.members.front().datacentre);
+                           .needs(Consistency{Level::each_quorum, 0}, ring,
+                                  balance::widest_replication(agreed().tables), ring.members.front().datacentre);
     return needs && std::ranges::any_of(*needs, [](const Need& need) { return !need.datacentre.empty(); });
 }
 

@@ -18,7 +18,8 @@ std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm) {
     return bytes / ppm_whole * ppm + bytes % ppm_whole * ppm / ppm_whole;
 }
 
-CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread, const std::vector<balance::MeasuredNode>& measured) {
+CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread,
+                     const std::vector<balance::MeasuredNode>& measured) {
     CopyBytes out;
     std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // Shares by replication.
     for (const port::Table& table : placed.tables) {

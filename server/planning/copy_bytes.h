@@ -12,7 +12,8 @@ inline constexpr std::uint64_t bytes_a_second = 30'000'000;
 /// Estimates the size of one copy of each table. Each member's size is extrapolated from its share, and the median is
 /// used, because some members may still be receiving data and others may still hold data that has moved away. Tables
 /// that no member reports are omitted.
-CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread, const std::vector<balance::MeasuredNode>& measured);
+CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread,
+                     const std::vector<balance::MeasuredNode>& measured);
 
 /// Returns `ppm` parts per million of `bytes`.
 std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm);

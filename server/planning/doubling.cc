@@ -35,8 +35,8 @@ Result<void> check_partition_count(std::size_t now, std::size_t wanted) {
 
 }  // namespace
 
-Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions, const Partitioner& partitioner,
-                                 const ring::Replicators& replicators) {
+Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions,
+                                          const Partitioner& partitioner, const ring::Replicators& replicators) {
     const Error unsupported =
         fail(Code::unsupported,
              "the number of partitions can be changed only with a partitioner such as equal_partitions. With "

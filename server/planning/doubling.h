@@ -13,8 +13,8 @@
 namespace ashlar::server {
 
 /// Fails, with the reason, unless the ring can be split into `partitions` equal partitions now.
-Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions, const Partitioner& partitioner,
-                                 const ring::Replicators& replicators);
+Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions,
+                                          const Partitioner& partitioner, const ring::Replicators& replicators);
 
 /// Returns a warning if a ring has too few partitions for its nodes and could be doubled.
 std::optional<std::string> few_partitions_warning(const Ring& ring, const Partitioner& partitioner);

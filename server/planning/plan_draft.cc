@@ -140,10 +140,10 @@ private:
             });
             const std::string problem = kit::text("table '", name, "' would have no replicas on the remaining nodes");
             if (survives && out_.report.plan != 0)
-                return fail(Code::invalid_request,
-                            kit::text(problem, ": first ", balance::unplaced_table_advice(name), ", and then plan again"));
-            out_.report.warnings.push_back(
-                kit::text(problem, ", and would reject all requests: afterwards, ", balance::unplaced_table_advice(name)));
+                return fail(Code::invalid_request, kit::text(problem, ": first ", balance::unplaced_table_advice(name),
+                                                             ", and then plan again"));
+            out_.report.warnings.push_back(kit::text(problem, ", and would reject all requests: afterwards, ",
+                                                     balance::unplaced_table_advice(name)));
         }
         return {};
     }

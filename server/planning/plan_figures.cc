@@ -54,7 +54,8 @@ struct Change {
     Replication now, then;
     std::uint64_t weight = 0;
 };
-std::vector<Change> changes(const balance::PlacedTables& now, const balance::PlacedTables& then, const Weights& weights) {
+std::vector<Change> changes(const balance::PlacedTables& now, const balance::PlacedTables& then,
+                            const Weights& weights) {
     std::vector<Change> out;
     for (const port::Table& table : then.tables) {
         const auto before = std::ranges::find(now.tables, table.id, &port::Table::id);
@@ -161,7 +162,8 @@ std::uint32_t busiest(const Ring& ring, const std::map<NodeId, std::uint32_t>& h
     return static_cast<std::uint32_t>(most);
 }
 
-port::Survival survival(const balance::PlacedTables& placed, const std::string& datacentre, const std::set<NodeId>& down) {
+port::Survival survival(const balance::PlacedTables& placed, const std::string& datacentre,
+                        const std::set<NodeId>& down) {
     port::Survival least{~std::uint32_t{0}, ~std::uint32_t{0}};
     std::set<std::pair<std::size_t, std::pair<Level, std::uint32_t>>> seen;
     Losses losses(placed.ring, down);
@@ -181,8 +183,8 @@ port::Survival survival(const balance::PlacedTables& placed, const std::string& 
     return {std::min(least.nodes, all), std::min(least.racks, all), least.machines};
 }
 
-port::RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then, const std::string& datacentre,
-                         const DataSpread& spread, const CopyBytes& copies) {
+port::RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then,
+                         const std::string& datacentre, const DataSpread& spread, const CopyBytes& copies) {
     port::RingReport out;
     const Weights weights(then.tables, copies);
     const auto held_now = held_shares(now, spread, copies);

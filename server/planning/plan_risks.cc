@@ -120,8 +120,8 @@ std::string shares_text(const std::vector<LostKeys>& lost) {
     return keys;
 }
 
-Result<void> check_risks(const port::RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
-                         const std::vector<std::string>& allowed) {
+Result<void> check_risks(const port::RingReport& report, const balance::PlacedTables& now,
+                         const balance::PlacedTables& then, const std::vector<std::string>& allowed) {
     const auto is_allowed = [&allowed](const char* name) { return std::ranges::count(allowed, name) != 0; };
     if (!is_allowed("few-nodes"))
         if (auto safe = check_nodes(now.ring, then); !safe) return safe;

@@ -143,7 +143,8 @@ std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
     return out;
 }
 
-std::vector<LostKeys> RingChanges::lost_keys(const balance::RingEdit& edit, const DataSpread& spread, AtStake what) const {
+std::vector<LostKeys> RingChanges::lost_keys(const balance::RingEdit& edit, const DataSpread& spread,
+                                             AtStake what) const {
     std::vector<NodeId> incomplete;
     for (const Member& member : agreed().members()) {
         const wire::RosterEntry* entry = parts_.members.entry(member.node);
@@ -276,10 +277,10 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                                     fail(Code::conflict,
                                          "load cannot be measured during rebalancing: wait until `ashlar cluster "
                                          "status` shows that it has finished"));
-            return survey_.ask(
-                turn, [this, request, asked](const port::Turn& later, const std::vector<balance::MeasuredNode>& measured) {
-                    plan(later, request, asked, measured);
-                });
+            return survey_.ask(turn, [this, request, asked](const port::Turn& later,
+                                                            const std::vector<balance::MeasuredNode>& measured) {
+                plan(later, request, asked, measured);
+            });
         case Action::commit:
             return commit(turn, request, asked.plan);
         case Action::pause:

@@ -29,7 +29,8 @@ namespace ashlar::server {
 
 class RingChanges final : public node::Module {
 public:
-    RingChanges(const balance::RingMover& mover, balance::LoadSurvey& survey, CapacityWatch& capacity, access::Guard& guard)
+    RingChanges(const balance::RingMover& mover, balance::LoadSurvey& survey, CapacityWatch& capacity,
+                access::Guard& guard)
         : parts_(mover.parts()),
           names_(parts_.changes, parts_.members),
           agreement_(parts_.changes, parts_.members),
@@ -52,7 +53,8 @@ private:
     void handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked);
     void plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
               const std::vector<balance::MeasuredNode>& measured);
-    Result<PlanInputs> inputs_of(const port::RingRequest& asked, const std::vector<balance::MeasuredNode>& measured) const;
+    Result<PlanInputs> inputs_of(const port::RingRequest& asked,
+                                 const std::vector<balance::MeasuredNode>& measured) const;
     std::map<NodeId, NodeSnapshot> snapshots(const balance::RingEdit& edit) const;
     /// Checks a draft against the present state of the cluster, completes its report, and remembers it for a commit.
     Result<void> offer(PlanDraft& draft, const port::RingRequest& asked);
@@ -61,7 +63,8 @@ private:
     std::vector<LostKeys> lost_keys(const balance::RingEdit& edit, const DataSpread& spread, AtStake what) const;
     /// Checks that enough nodes are up to agree on the edit, and that it loses no data unless the operator has allowed
     /// the loss.
-    Result<void> check(const balance::RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
+    Result<void> check(const balance::RingEdit& edit, const DataSpread& spread,
+                       const std::vector<std::string>& allow) const;
     void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);
     void cancel(const port::Turn& turn, const port::AdminRequest& request);
     std::vector<std::string> warnings_of(const PlanDraft& draft) const;

@@ -41,7 +41,8 @@ std::vector<DataFlow> flows_of(const ledger::Agreed& agreed, const ring::Replica
     const port::RingMove& move = agreed.move;
     if (!move.any() || agreed.tables.empty()) return {};
     const auto topology = tables::topology_of(agreed, replicators);
-    const auto widest = std::ranges::find(agreed.tables, balance::widest_replication(agreed.tables), &port::Table::replication);
+    const auto widest =
+        std::ranges::find(agreed.tables, balance::widest_replication(agreed.tables), &port::Table::replication);
     std::vector<std::shared_ptr<const ring::PreferenceLists>> lists;
     for (const Replication& replication : tables::replications_of(*widest, move))
         lists.push_back(
@@ -66,7 +67,7 @@ RingView ring_view(const ledger::Agreed& agreed, const ring::Replicators& replic
                    const std::set<NodeId>& down) {
     if (agreed.ring.claims.empty()) return {};
     const balance::PlacedTables placed{agreed.ring, agreed.tables, replicators.of(agreed.replicator),
-                              balance::served_lists(agreed, replicators)};
+                                       balance::served_lists(agreed, replicators)};
     return {held_shares(placed, {}), flows_of(agreed, replicators), survival(placed, datacentre, down)};
 }
 

@@ -23,7 +23,7 @@ struct Destination {
         std::string name;
         std::optional<kit::TableSettings> settings;  ///< Empty if the restore creates the table.
         bool is_unused = false;                      ///< The table holds nothing but what this restore has written.
-        bool had_crdts = false;  ///< The table in the backup is a CRDT table.
+        bool had_crdts = false;                      ///< The table in the backup is a CRDT table.
     };
     std::vector<Table> tables;
     std::optional<kit::ClusterSettings> cluster;  ///< Empty if the user may not read them or the nodes are too old.

@@ -66,7 +66,8 @@ void Exporting::look_at_table() {
     const TableFacts facts = table_facts(session_, wanted_.table, ring_nodes(session_));
     const auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     constexpr std::int32_t reports_kinds = 3;  // The first API version that reports the kinds of values.
-    may_hide_crdts_ = facts.table ? facts.holds_crdts(facts.table->resolver) : !hello || hello->api_version < reports_kinds;
+    may_hide_crdts_ =
+        facts.table ? facts.holds_crdts(facts.table->resolver) : !hello || hello->api_version < reports_kinds;
     if (facts.table) {
         settings_ = json_settings(*facts.table);
         // The table stays restricted wherever it is imported.

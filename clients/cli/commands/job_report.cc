@@ -147,8 +147,8 @@ void print_scrub(const std::vector<Asked>& nodes, Session& session) {
         if (asked.report.state != "done")
             verdict = out.paint(Colour::red, escape(asked.report.state + " " + asked.report.detail));
         out.line(escape(asked.status.name) + ": " + grouped(scrub.blocks) + " blocks, " +
-                 byte_size(static_cast<double>(scrub.bytes)) + " in " + kit::written_tenths(asked.report.took_ms / 100, "s") + ": " +
-                 verdict);
+                 byte_size(static_cast<double>(scrub.bytes)) + " in " +
+                 kit::written_tenths(asked.report.took_ms / 100, "s") + ": " + verdict);
         for (const thrift::BadBlock& bad : scrub.bad)
             out.line("  " + escape(bad.file) + " at offset " + std::to_string(bad.offset) + ": " + escape(bad.detail) +
                      " (" + bad.healing + ")");

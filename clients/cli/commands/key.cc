@@ -75,7 +75,9 @@ const Replica* leader_of(const Answer& answer) {
     const auto found = std::ranges::find_if(answer.replicas, [](const Replica& replica) {
         return replica.owner && replica.state != "down" && (replica.said == "entry" || replica.said == "nothing");
     });
-    const bool is_serial = answer.__isset.serial ? answer.serial : kit::released_with(PluginKind::conflict_resolver, answer.resolver, ordered_by_leader);
+    const bool is_serial = answer.__isset.serial
+                               ? answer.serial
+                               : kit::released_with(PluginKind::conflict_resolver, answer.resolver, ordered_by_leader);
     return !is_serial || found == answer.replicas.end() ? nullptr : &*found;
 }
 

@@ -222,8 +222,9 @@ Exit run(const Status& wanted, Session& session) {
     out.line("cluster " + escape(status->cluster) +
              (status->__isset.cluster_id ? " (" + escape(status->cluster_id) + ")" : "") + ", ring epoch " +
              std::to_string(status->epoch));
-    out.line("node " + escape(status->name + ": " + status->state) + ", up " + kit::approximate_seconds(status->uptime_s) + ", ashlard " +
-             escape(status->version) + security_text(*status));
+    out.line("node " + escape(status->name + ": " + status->state) + ", up " +
+             kit::approximate_seconds(status->uptime_s) + ", ashlard " + escape(status->version) +
+             security_text(*status));
     out.line("");
     if (!status->problem.empty()) {
         out.line(out.paint(Colour::yellow, escape(status->problem)));

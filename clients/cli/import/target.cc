@@ -63,7 +63,7 @@ Result<Done> Target::make(const json::object& settings) {
     auto request = request_from(settings, wanted_.table);
     if (!request) return request.failure();
     // Earlier releases let a CRDT table have a default TTL. Its values are stored again with their own expiry times.
-    const json::value *ttl_s = settings.if_contains("ttl_s");
+    const json::value* ttl_s = settings.if_contains("ttl_s");
     if (facts_.holds_crdts(text_in(settings, "resolver")) && ttl_s != nullptr && *ttl_s != json::value(0)) {
         request->settings.erase("ttl");
         session_.out.remark("(table " + escape(wanted_.table) +

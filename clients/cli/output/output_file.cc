@@ -63,7 +63,8 @@ bool sync_if_supported(int descriptor) {
 bool replace_file(int descriptor, const std::string& temporary, const std::string& path, std::string_view bytes,
                   Durability durability) {
     if (descriptor < 0) return false;
-    const bool is_written = write_all(descriptor, bytes) == 0 && (durability == Durability::cached || sync_if_supported(descriptor));
+    const bool is_written =
+        write_all(descriptor, bytes) == 0 && (durability == Durability::cached || sync_if_supported(descriptor));
     if (close_after(descriptor, is_written) && ::rename(temporary.c_str(), path.c_str()) == 0) return true;
     const int error = errno;
     ::unlink(temporary.c_str());

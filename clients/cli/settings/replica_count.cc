@@ -13,7 +13,8 @@ using Client = thrift::AshlarAdminClient;
 bool is_apart(const thrift::PluginsResponse& found) {
     return std::ranges::any_of(found.plugins, [](const thrift::PluginCard& card) {
         if (!card.loaded || card.kind != "replicator") return false;
-        if (card.__isset.capabilities) return (static_cast<std::uint64_t>(card.capabilities) & replicas_per_datacentre) != 0;
+        if (card.__isset.capabilities)
+            return (static_cast<std::uint64_t>(card.capabilities) & replicas_per_datacentre) != 0;
         return kit::released_with(PluginKind::replicator, card.name, replicas_per_datacentre);
     });
 }

@@ -111,8 +111,7 @@ bool ClientHandler::handle_ring(Connection& from, View payload, const ReplyTo& t
     KnownRing known;
     if (parse_ring(to.format, payload, known) != ReadOutcome::fine) return false;
     from.answer_now([&](Bytes& out) {
-        encode_ring(to, info_.ring(), info_.addresses(), info_.hello(), info_.tables(from.user()), known,
-                    out);
+        encode_ring(to, info_.ring(), info_.addresses(), info_.hello(), info_.tables(from.user()), known, out);
     });
     return true;
 }

@@ -27,7 +27,8 @@ bool measure(std::string_view text, SettingType type, std::int64_t& out) {
     if (sign < 0) text.remove_prefix(1);
     const bool is_size = type == SettingType::bytes;
     const bool is_zero = kit::read_quantity(text, {}, 1) == 0;
-    const auto number = is_size || is_zero ? kit::read_quantity(text, kit::size_units, 1) : kit::read_quantity(text, kit::time_units, 0);
+    const auto number = is_size || is_zero ? kit::read_quantity(text, kit::size_units, 1)
+                                           : kit::read_quantity(text, kit::time_units, 0);
     return number && !__builtin_mul_overflow(*number, is_size ? sign : sign * 1000, &out);
 }
 

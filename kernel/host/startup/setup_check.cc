@@ -146,8 +146,8 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
     const auto engine = setup.registry.find(PluginKind::storage_engine, config.section("storage_engine").text("use"));
     const auto used = setup.registry.find(PluginKind::conflict_resolver, resolver.text("use"));
     const bool is_serial = used && ((*used)->capabilities & ordered_by_leader) != 0;
-    judge.need(!is_serial || !engine || ((*engine)->capabilities & persistent) != 0,
-        "conflict_resolver.use", "is serial, which requires a persistent storage engine such as lsm");
+    judge.need(!is_serial || !engine || ((*engine)->capabilities & persistent) != 0, "conflict_resolver.use",
+               "is serial, which requires a persistent storage engine such as lsm");
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);
 }
 

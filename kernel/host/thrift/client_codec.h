@@ -91,8 +91,9 @@ void encode_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& out)
 void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out);
 /// `addresses` are those of the ring's members, in their order. Members and claims are omitted if the client's cached
 /// ring is current.
-void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, const HelloFacts& facts,
-                 std::span<const port::Table* const> tables, const KnownRing& known, Bytes& out);
+void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses,
+                 const HelloFacts& facts, std::span<const port::Table* const> tables, const KnownRing& known,
+                 Bytes& out);
 /// Encodes a TApplicationException of type UNKNOWN_METHOD that names the method.
 void encode_unknown_method(WireFormat format, std::int32_t number, View method, Bytes& out);
 

@@ -253,8 +253,9 @@ void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out) {
     write_message(to, message_reply, outcome, out);
 }
 
-void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, const HelloFacts& facts,
-                 std::span<const port::Table* const> tables, const KnownRing& known, Bytes& out) {
+void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses,
+                 const HelloFacts& facts, std::span<const port::Table* const> tables, const KnownRing& known,
+                 Bytes& out) {
     thrift::Ashlar_ring_result outcome;
     outcome.__isset.success = true;
     thrift::RingResponse& answer = outcome.success;

@@ -41,7 +41,7 @@ std::vector<MeasuredNode> having(const Ring& ring, std::uint64_t first, std::uin
 
 constexpr std::uint64_t mega = 1'000'000;
 
-TEST(server::CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
+TEST(CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
     const Ring ring = ring_of(contract::equals(5));
     const std::vector<port::Table> tables = two_tables();
     std::vector<MeasuredNode> measured = having(ring, 900 * mega, 50 * mega);
@@ -54,7 +54,7 @@ TEST(server::CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
     EXPECT_TRUE(server::copy_bytes({ring, tables, next_nodes}, {}, {}).empty());
 }
 
-TEST(server::CopyBytes, WeightEachTableOfAPlanByItsSize) {
+TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
     const std::vector<Member> members = contract::equals(4);
     const Ring ring = ring_of(members);
     const Member more = contract::member(9);
@@ -62,7 +62,7 @@ TEST(server::CopyBytes, WeightEachTableOfAPlanByItsSize) {
     const std::vector<port::Table> tables = two_tables();
     const auto share_of_newcomer = [&](std::uint64_t first, std::uint64_t second) {
         const port::RingReport report = server::figures({ring, tables, next_nodes}, {next, tables, next_nodes}, "", {},
-                                                server::CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
+                                                        server::CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
         return std::ranges::find(report.nodes, more.node, &port::PlannedNode::node)->receives;
     };
     // Each of five nodes holds three fifths of the first table and one fifth of the second.
@@ -72,7 +72,7 @@ TEST(server::CopyBytes, WeightEachTableOfAPlanByItsSize) {
     EXPECT_NEAR(share_of_newcomer(0, 0), 400'000, 10'000) << "nothing is known: the mean of both";
 }
 
-TEST(server::CopyBytes, AreDividedWithoutOverflow) {
+TEST(CopyBytes, AreDividedWithoutOverflow) {
     EXPECT_EQ(server::part_of(7'000'000'000'000'000, 250'000), 1'750'000'000'000'000u);
     EXPECT_EQ(server::part_of(999, 500'000), 499u);
 }

@@ -64,7 +64,7 @@ TEST(CutRing, EachNodeGetsItsShareOfKeysWithACommonPrefix) {
         const WantedRing wanted = plan_ring(state, edit, in_order, spreads).value();
         const port::RingReport report =
             server::figures({state.ring, state.tables, spreads}, {wanted.ring, state.tables, spreads}, "",
-                    server::DataSpread::exactly(cut.ring, cut.bytes));
+                            server::DataSpread::exactly(cut.ring, cut.bytes));
         EXPECT_EQ(wanted.ring.claims.size(), cut.ring.claims.size()) << "nobody knows where to cut further";
         const auto share = static_cast<std::uint32_t>(3'000'000 / (nodes + 1));
         for (const port::PlannedNode& node : report.nodes) {

@@ -22,7 +22,7 @@ Ring ring_of(std::size_t partitions) {
     return out;
 }
 
-TEST(server::DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
+TEST(DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
     const Ring ring = ring_of(64);
     const TokenRange half{0, ~Token{0} / 2};
     EXPECT_EQ(server::DataSpread().of(half), server::DataSpread::whole / 2);
@@ -36,7 +36,7 @@ TEST(server::DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
     EXPECT_EQ(server::DataSpread(ring, {}).of(half), server::DataSpread::whole / 2);
 }
 
-TEST(server::DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
+TEST(DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
     const Ring ring = ring_of(64);
     std::vector<std::uint64_t> sizes(64);
     sizes[3] = 75 * mebibyte;
@@ -54,7 +54,7 @@ TEST(server::DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
 }
 
 /// Nodes 1, 2 and 3 own the only partition with data. Node 2 lacks some of it, node 4 has an old copy.
-TEST(server::ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
+TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
     const datacentre_aware::DatacentreAware replicator;
     const Ring ring = ring_of(8);
     std::vector<MeasuredNode> measured;
@@ -68,7 +68,7 @@ TEST(server::ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
 }
 
 /// Nobody can report the size of a partition whose only replica is dead.
-TEST(server::DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
+TEST(DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
     ledger::Agreed state;
     state.ring = ring_of(4);
     port::Table& table = state.tables.emplace_back();

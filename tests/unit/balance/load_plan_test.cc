@@ -40,7 +40,7 @@ server::KeyOwners owners_in(const Ring& ring) {
     return {ring, replicator, Replication{}};
 }
 
-TEST(server::ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
+TEST(ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
     const Ring ring = agreed_on(6).ring;
     const std::vector<MeasuredNode> counts = measured(ring, 10);
     const server::ClaimLoads found = server::claim_loads(owners_in(ring), counts);
@@ -50,7 +50,7 @@ TEST(server::ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
     EXPECT_EQ(found.loads[27].requests, 10u * 3);
 }
 
-TEST(server::ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
+TEST(ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
     const Ring ring = agreed_on(6).ring;
     std::vector<MeasuredNode> counts = measured(ring, 10);
     counts[1].counted = seconds(1);
@@ -68,7 +68,7 @@ protected:
         wanted_ = plan_ring(state_, edit, partitioner_, replicator).value().ring;
         const std::vector<port::Table> tables(1);
         port::RingReport report = server::figures({state_.ring, tables, replicator}, {wanted_, tables, replicator}, "",
-                                          server::DataSpread(state_.ring, loads.copies));
+                                                  server::DataSpread(state_.ring, loads.copies));
         for (port::PlannedNode& node : report.nodes)
             node.disk_bytes = std::ranges::find(disks_, node.node, &server::DiskUse::node)->size;
         server::judge_balance(report, owners_in(state_.ring), owners_in(wanted_), loads, disks_);

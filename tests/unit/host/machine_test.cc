@@ -161,7 +161,7 @@ TEST(ConsoleLog, QueuedLinesAreFlushedAtACrash) {
     }
 }
 
-TEST(server::ReadyFile, ExistsOnlyWhileItsProcessServes) {
+TEST(ReadyFile, ExistsOnlyWhileItsProcessServes) {
     Scratch scratch;
     const std::string path = scratch / "ready";
     std::ofstream(path) << "of a process that was killed\n";

@@ -403,7 +403,8 @@ TEST(SettingValue, AcceptsTheUnitsOfTheCommandLine) {
     EXPECT_EQ(number(SettingType::duration, "1h30m"), 5'400'000'000);
     EXPECT_EQ(number(SettingType::duration, "1w"), 604'800'000'000);
     EXPECT_EQ(number(SettingType::duration, "-5 ms"), -5000);
-    for (const char* bad : {"90", "30m1h", "1h30", "--5s", "0 B"}) EXPECT_FALSE(number(SettingType::duration, bad)) << bad;
+    for (const char* bad : {"90", "30m1h", "1h30", "--5s", "0 B"})
+        EXPECT_FALSE(number(SettingType::duration, bad)) << bad;
 }
 
 TEST(SettingValue, UnitsAndBounds) {
@@ -411,8 +412,7 @@ TEST(SettingValue, UnitsAndBounds) {
     EXPECT_EQ(parse_setting(bytes, "3 MiB")->number, 3 << 20);
     EXPECT_EQ(parse_setting(bytes, "3MiB")->number, 3 << 20);
     EXPECT_EQ(parse_setting(bytes, "17")->number, 17);
-    for (const char* bad :
-         {"", "3 mib", "-", "1.5 MiB", " 3", "99999999999999999999", "9999999999 GiB", "-1"})
+    for (const char* bad : {"", "3 mib", "-", "1.5 MiB", " 3", "99999999999999999999", "9999999999 GiB", "-1"})
         EXPECT_FALSE(parse_setting(bytes, bad).has_value()) << bad;
     SettingSpec time{"t", SettingType::duration, "1 s", 0, 1LL << 60, nullptr, ""};
     EXPECT_EQ(parse_setting(time, "2 min")->number, 120'000'000);

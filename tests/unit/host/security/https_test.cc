@@ -41,12 +41,12 @@ protected:
     Metrics meter_;
     PortSecurity security_{reactor_, log_};
     server::HttpServer server_{reactor_,
-                       meter_,
-                       [](View path) {
-                           return server::HttpResponse{200, std::string(path)};
-                       },
-                       {},
-                       &security_};
+                               meter_,
+                               [](View path) {
+                                   return server::HttpResponse{200, std::string(path)};
+                               },
+                               {},
+                               &security_};
     std::uint16_t port_ = 0;
     std::thread loop_;
 };

@@ -24,7 +24,7 @@ bool has(const std::string& page, const std::string& line) {
     return ("\n" + page).find("\n" + line + "\n") != std::string::npos;
 }
 
-TEST(host::RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
+TEST(RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
     host::RequestMetrics metrics;
     metrics.answered(port::Call::get, Level::quorum, host::result_ok, Instant{1000});
     metrics.answered(port::Call::get, Level::quorum, host::result_of(Code::timed_out), Instant{0});
@@ -44,8 +44,8 @@ TEST(host::RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
     EXPECT_EQ(metrics.latency(port::Call::put).sum_us, 0u);
 }
 
-TEST(host::SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
-    const test::Scratch scratch;
+TEST(SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
+    const host::test::Scratch scratch;
     host::SyncTimes times;
     const auto write = [&](const char* name) {
         auto disk = host::PosixDisk::on(scratch.path());
@@ -111,8 +111,8 @@ TEST(CounterMetrics, TheNameInStatusFollowsFromTheMetricUnlessItIsGiven) {
     meter.metric(R"(ashlar_pots_total{of="tea_total"})", "Pots.").add(2);
     meter.metric("ashlar_spoons", "Spoons.", "cutlery", "silver").add(3);
     meter.metric("ashlar_forks", "Comes too late.", "cutlery").add(1);
-    EXPECT_EQ(meter.figures(),
-              (std::vector<host::Figure>{{"cups", 1, "ashlar_cups_total", "Cups."},
+    EXPECT_EQ(meter.figures(), (std::vector<host::Figure>{
+                                   {"cups", 1, "ashlar_cups_total", "Cups."},
                                    {"cutlery", 4, "ashlar_spoons", "Spoons.", "silver"},
                                    {R"(pots{of="tea_total"})", 2, R"(ashlar_pots_total{of="tea_total"})", "Pots."}}));
     meter.describe("fact", "ashlar_fact", "Kept elsewhere.", {});
@@ -124,7 +124,8 @@ TEST(CounterMetrics, ABadDescriptionDoesNotSpoilThePage) {
     const auto page_with = [](View metric, View help) {
         MetricText out;
         out.metric("ashlar_ready", "Of the node.").value(1);
-        write_counters(std::vector<host::Figure>{{"first", 2, R"(ashlar_a{b="c"})", "Good."}, {"odd", 3, metric, help}}, out);
+        write_counters(std::vector<host::Figure>{{"first", 2, R"(ashlar_a{b="c"})", "Good."}, {"odd", 3, metric, help}},
+                       out);
         return out.text();
     };
     const std::string undescribed = page_with(host::plugin_value, "");

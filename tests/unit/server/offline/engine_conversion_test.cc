@@ -206,9 +206,9 @@ private:
             {"memtable_bytes", "64KiB"}, {"log_reserve_bytes", "0"}, {"disk_reserve_bytes", "0"}, {"frozen_max", "64"}};
         Settings settings;
         for (const SettingSpec& spec : std::span(descriptor.settings, descriptor.settings_count))
-            settings.set(
-                spec.name,
-                host::parse_setting(spec, small.contains(spec.name) ? small.at(spec.name) : spec.default_value).value());
+            settings.set(spec.name,
+                         host::parse_setting(spec, small.contains(spec.name) ? small.at(spec.name) : spec.default_value)
+                             .value());
         return settings;
     }
     static ledger::State first_state(const std::string& engine, std::uint64_t members) {

@@ -31,7 +31,7 @@ protected:
     void SetUp() override {
         if (::geteuid() != 0) GTEST_SKIP() << "needs root";
     }
-    test::Scratch root_;
+    host::test::Scratch root_;
 };
 
 TEST_F(HandOver, TheDirectoryIsCreatedAndItsContentsChangeOwner) {
