@@ -185,12 +185,13 @@ const (
 	ringRequestEpoch     = 1
 	ringRequestAddresses = 2
 
-	ringResponseEpoch       = 2
-	ringResponsePartitioner = 3
-	ringResponseMembers     = 4
-	ringResponseClaims      = 5
-	ringResponseAddresses   = 6
-	ringResponseTables      = 7
+	ringResponseEpoch         = 2
+	ringResponsePartitioner   = 3
+	ringResponseMembers       = 4
+	ringResponseClaims        = 5
+	ringResponseAddresses     = 6
+	ringResponseTables        = 7
+	ringResponseTokenFunction = 8
 
 	ringTableName    = 1
 	ringTableGroupBy = 2

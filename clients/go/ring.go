@@ -11,7 +11,7 @@ import (
 // ring routes keys to their replicas. It is immutable, and is replaced as a whole.
 type ring struct {
 	epoch, addresses int64
-	partitioner      string
+	tokenFunction    string // how the token of a key is computed; empty if that is unknown
 	datacentre       string // the data centre whose nodes are tried first
 	claims           []claim
 	members          []member
@@ -152,6 +152,9 @@ type ringTable struct {
 	serial    bool
 }
 
+// releasedFunctions has the token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one.
+var releasedFunctions = map[string]string{"equal_partitions": "xxh3", "hash_ring": "xxh3", "ordered": "key_prefix"}
+
 // ring reads a RingResponse.
 func (r *reader) ring() (out ring) {
 	out.tables = map[string]ringTable{}
@@ -160,7 +163,11 @@ func (r *reader) ring() (out ring) {
 		case ringResponseEpoch:
 			out.epoch = r.i64()
 		case ringResponsePartitioner:
-			out.partitioner = r.text()
+			if released := releasedFunctions[r.text()]; out.tokenFunction == "" {
+				out.tokenFunction = released
+			}
+		case ringResponseTokenFunction:
+			out.tokenFunction = r.text()
 		case ringResponseMembers:
 			r.structs(func() { out.members = append(out.members, r.member()) })
 		case ringResponseClaims:
@@ -268,9 +275,9 @@ func (r *ring) placeOf(q *request) (int, bool) {
 // place returns the index of the claim that contains the key, or false if the client cannot compute its token.
 func (r *ring) place(key string) (int, bool) {
 	token, longest := xxh3, hashedMax
-	switch r.partitioner {
-	case "equal_partitions", "hash_ring":
-	case "ordered":
+	switch r.tokenFunction {
+	case "xxh3":
+	case "key_prefix":
 		token, longest = ordered, math.MaxInt
 	default:
 		return 0, false

@@ -52,6 +52,17 @@ def ordered_partitioner_routes_by_the_key_prefix(t: Trial) -> None:
 
 
 @case(nodes=3)
+def reported_token_function_decides(t: Trial) -> None:
+    """A partitioner that the library has never heard of is routed by the token function that the node reports."""
+    claims = [(0, 0), (ord("h") << 56, 1), (ord("p") << 56, 2)]
+    for node in t.nodes:
+        node.ring = {**scripted_node.ring([one.address for one in t.nodes], claims, partitioner="custom"), "token_function": "key_prefix"}
+    t.ask("get", key="warm")
+    asked = nodes_asked(t, [f"{letter}{number}" for number in range(5) for letter in "ahp"])
+    expect(asked == [0, 1, 2] * 5, f"asked {asked}")
+
+
+@case(nodes=3)
 def asks_the_owner(t: Trial) -> None:
     claims = [(0, 0), (0x4000 << 48, 1), (0xC000 << 48, 2)]
     for node in t.nodes:

@@ -59,7 +59,7 @@ module.exports = Object.freeze({
   RingClaim: Object.freeze({ first: 1, owner: 2 }),
   RingMember: Object.freeze({ node: 1, address: 2, datacentre: 3 }),
   RingRequest: Object.freeze({ epoch: 1, addresses: 2 }),
-  RingResponse: Object.freeze({ epoch: 2, partitioner: 3, members: 4, claims: 5, addresses: 6, tables: 7 }),
+  RingResponse: Object.freeze({ epoch: 2, partitioner: 3, members: 4, claims: 5, addresses: 6, tables: 7, token_function: 8 }),
   RingTable: Object.freeze({ name: 1, group_by: 2, serial: 3 }),
   ScanEntry: Object.freeze({ key: 1, values: 2, context: 3 }),
   ScanRequest: Object.freeze({ table: 1, page: 2, limit: 3, prefix: 4, reverse: 5, keys_only: 6, options: 7, from_key: 8, to_key: 9 }),

@@ -4,6 +4,8 @@ const api = require('./api.js')
 const { ordered, xxh3 } = require('./token.js')
 
 const HASHED_BYTES_MAX = 240
+/** The token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one. */
+const RELEASED_FUNCTIONS = new Map([['equal_partitions', 'xxh3'], ['hash_ring', 'xxh3'], ['ordered', 'key_prefix']])
 
 /** @typedef {{ address: string, node: string, datacentre: string }} Member */
 
@@ -87,10 +89,10 @@ class Ring {
     this.datacentre ??= advertised.find(one => one.node === teller)?.datacentre
     const remote = advertised.filter(one => one.datacentre !== this.datacentre)
     this.remote = new Set(remote.length < advertised.length ? remote.map(one => one.node) : [])
-    const partitioner = String(ring[api.RingResponse.partitioner])
-    const known = ['equal_partitions', 'hash_ring', 'ordered'].includes(partitioner)
-    this.#token = partitioner === 'ordered' ? ordered : xxh3
-    this.#longest = partitioner === 'ordered' ? Infinity : HASHED_BYTES_MAX
+    const tokenFunction = String(ring[api.RingResponse.token_function] ?? '') || RELEASED_FUNCTIONS.get(String(ring[api.RingResponse.partitioner]))
+    const known = tokenFunction === 'xxh3' || tokenFunction === 'key_prefix'
+    this.#token = tokenFunction === 'key_prefix' ? ordered : xxh3
+    this.#longest = tokenFunction === 'key_prefix' ? Infinity : HASHED_BYTES_MAX
     /** @type {import('./wire.js').Fields[]} */
     const claimed = known ? ring[api.RingResponse.claims] : []
     // Unusable claims are skipped, so their keys go to the previous node on the ring for now.

@@ -11,6 +11,8 @@ from ._codec import Fields
 from ._token import token
 
 REMEMBERED = 10_000  # the number of keys whose routes are cached
+# The token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one.
+RELEASED_FUNCTIONS = {"equal_partitions": "xxh3", "hash_ring": "xxh3", "ordered": "key_prefix"}
 
 
 def readable(address: str) -> bool:
@@ -34,7 +36,8 @@ class Ring:
         members: List[Fields] = answer.get(api.RING_RESPONSE_MEMBERS) or []
         self.epoch: int = answer.get(api.RING_RESPONSE_EPOCH, 0)
         self.addresses: int = answer.get(api.RING_RESPONSE_ADDRESSES, 0)
-        self.partitioner = text(answer.get(api.RING_RESPONSE_PARTITIONER))
+        partitioner = text(answer.get(api.RING_RESPONSE_PARTITIONER))
+        self._function = text(answer.get(api.RING_RESPONSE_TOKEN_FUNCTION)) or RELEASED_FUNCTIONS.get(partitioner)
         advertised = [text(one.get(api.RING_MEMBER_ADDRESS)) for one in members]
         if reached:
             advertised = [reached_at(one, reached) for one in advertised]
@@ -57,7 +60,7 @@ class Ring:
             except ValueError:
                 pass
         self.whole = len(self.nodes) == len(members) and len(self._firsts) == len(claims)
-        self.routed = bool(self._firsts) and self.partitioner in ("equal_partitions", "hash_ring", "ordered")
+        self.routed = bool(self._firsts) and self._function in ("xxh3", "key_prefix")
         if not self._firsts:
             self._owners = self.nodes
         tables = {text(one.get(api.RING_TABLE_NAME)): one for one in answer.get(api.RING_RESPONSE_TABLES) or []}
@@ -118,7 +121,7 @@ class Ring:
         """Returns the key's token, or None if the client cannot compute it."""
         if not self.routed:
             return None
-        return int.from_bytes(key[:8].ljust(8, b"\0"), "big") if self.partitioner == "ordered" else token(key)
+        return int.from_bytes(key[:8].ljust(8, b"\0"), "big") if self._function == "key_prefix" else token(key)
 
     def _from(self, claim: int, near_first: bool = True) -> List[str]:
         known = self._of_claim.get((claim, near_first))
