@@ -8,6 +8,9 @@ namespace ashlar::host {
 namespace {
 
 constexpr std::uint64_t samples_per_decision = 256;
+/// One request may ask for its block several times. A repetition within this many samples is therefore not counted.
+constexpr std::uint32_t repeat_samples = 8;
+constexpr std::uint32_t sample_mask = 0xfff;
 /// The bypass begins below the first hit rate and ends at the second.
 constexpr std::uint64_t bypass_below_percent = 20, bypass_until_percent = 30;
 
@@ -35,9 +38,14 @@ void PageCacheBypass::record_read(std::uint64_t file, std::uint64_t offset, std:
     if (kit::hash64(place, file) % slot_bytes >= length) return;
 
     const std::uint64_t hash = kit::hash64(place, ~file);
-    const auto fingerprint = static_cast<std::uint32_t>(hash >> 32) | 1;
-    if (slots_[hash % slot_count].exchange(fingerprint, std::memory_order_relaxed) == fingerprint)
+    // A slot holds some bits of its block's hash, and below them the number of the sample that last read the block.
+    const auto fingerprint = static_cast<std::uint32_t>(hash >> 32) & ~sample_mask;
+    const auto number = static_cast<std::uint32_t>(samples_.load(std::memory_order_relaxed)) & sample_mask;
+    const std::uint32_t before = slots_[hash % slot_count].exchange(fingerprint | number, std::memory_order_relaxed);
+    if ((before & ~sample_mask) == fingerprint) {
+        if (((number - before) & sample_mask) < repeat_samples) return;
         hits_.fetch_add(1, std::memory_order_relaxed);
+    }
     const std::uint64_t samples = samples_.fetch_add(1, std::memory_order_relaxed) + 1;
     if (samples % samples_per_decision != 0) return;
     const std::uint64_t percent = hits_.exchange(0, std::memory_order_relaxed) * 100 / samples_per_decision;
