@@ -112,11 +112,11 @@ std::optional<Compaction> CompactionPicker::by_size(const Version& version) {
 
 std::uint64_t CompactionPicker::backlog_percent(const Version& version) const {
     if (tuning_.l0_stop_tables <= tuning_.l0_compact_tables) return 100;
-    // Every compaction of level 0 leaves a surplus. Beyond that, a tenth of the data is reason to compact at full speed.
+    // Every compaction of level 0 leaves a surplus. Beyond that, 5% of the data is reason to compact at full speed.
     const LevelSizes sizes(version, tuning_);
     const double surplus =
         sizes.surplus_bytes() - static_cast<double>(tuning_.l0_compact_tables * tuning_.memtable_bytes);
-    const double wasteful = surplus <= 0 ? 0 : std::min(surplus / sizes.largest_bytes() * 500, 50.0);
+    const double wasteful = surplus <= 0 ? 0 : std::min(surplus / sizes.largest_bytes() * 1000, 50.0);
     return std::max(overload_percent(version), static_cast<std::uint64_t>(wasteful));
 }
 

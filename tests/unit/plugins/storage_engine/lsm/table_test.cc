@@ -258,6 +258,25 @@ TEST(BlockCache, AFullOneTakesABlockThatIsReadAgain) {
     EXPECT_NE(cache.find(4, 0), nullptr) << "what a flush knows to be read";
 }
 
+TEST(BlockCache, AFullOneKeepsABlockFromTheDiskForAMoment) {
+    BlockCache cache(4'000'000, 1000);
+    const auto block = std::make_shared<const Bytes>(1000, 'b');
+    for (std::uint64_t n = 0; n < 10'000; ++n) cache.keep(1, n * 1000, block);
+    const auto held = [&cache] {
+        int count = 0;
+        for (std::uint64_t n = 0; n < 10'000; ++n) count += cache.find(1, n * 1000) != nullptr;
+        return count;
+    };
+    const int before = held();
+    for (std::uint64_t n = 0; n < 10'000; ++n) {
+        cache.keep(2, n * 1000, block, BlockCache::Offer::from_disk);
+        ASSERT_NE(cache.find(2, n * 1000), nullptr);
+        ASSERT_LE(cache.bytes(), 4'000'000u);
+    }
+    EXPECT_EQ(cache.find(2, 0), nullptr);
+    EXPECT_GE(held(), before - 5) << "blocks that are read once displace almost nothing";
+}
+
 TEST(BlockIndexSearch, FindsTheFirstBlockThatMayHoldAKeyHoweverTheTokensAreSpread) {
     const std::function<Token(std::uint64_t)> layouts[] = {
         [](std::uint64_t n) { return spread(n); },
