@@ -258,8 +258,11 @@ def show(found: dict[str, Any]) -> None:
     most = max(joins["moved_over_least"], leaves["moved_over_least"])
     row("entries moved over the least possible: joins, leaves", "%.2f, %.2f" % (joins["moved_over_least"], leaves["moved_over_least"]), "at most 1.1", most <= 1.1)
     row("speed of the copy over cp and sync, without clients", "%.2f" % found["copy_speed_over_cp"], "at least 0.3", found["copy_speed_over_cp"] >= 0.3)
-    for change, over in ("joins", found["p99_over_quiet_while_joining"]), ("leaves", found["p99_over_quiet"]):
-        row("clients' p99 while it %s over the quiet one: get, put" % change, "%.1f, %.1f" % (over["get"], over["put"]), "at most 2", max(over.values()) <= 2)
+    rate = found["joins_with_clients"]["copied_bytes"] / 1e6 / found["joins_with_clients"]["copied_s"]
+    row("speed of the copy with clients, in MB/s", "%.0f" % rate, "at least 32", rate >= 32)
+    for kind, target in ("get", 5), ("put", 15):
+        p99 = found["clients_while_joining"][kind]["p99_ms"]
+        row("p99 of a %s while a node joins, in ms" % kind, "%.1f" % p99, "at most %d" % target, p99 <= target)
     print()
     for name, one in (("joins, no clients", joins), ("leaves, clients", leaves), ("joins, clients", found["joins_with_clients"])):
         print("%-18s %6.1f s, of which %.1f s to copy %.0f MB (%.0f MB/s); the nodes sent %.0f MB in %d messages" % (

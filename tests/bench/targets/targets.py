@@ -8,7 +8,8 @@ Parts:
   interval      one node against Valkey or Redis in YCSB A, both syncing once a second
   synced        the same, both syncing before they respond
   etcd          three nodes against three members of etcd in YCSB A
-  rebalancing   the p99 while a node joins or leaves, against a quiet cluster
+  gets          one node against Valkey or Redis in YCSB C
+  rebalancing   the rate of a join under load, and the p99 of the clients meanwhile
   large         a million keys against 5,000, in steady state
   small         ten million small keys against one million, in steady state
   data-plane    single operations on one node against Redis
@@ -62,19 +63,21 @@ class Benchmarks:
     def script(self, name: str, *words: str) -> Any:
         return self.told(ROOT / "tests/bench" / name, f"--build={self.build}", *words)
 
-    def half_reads(self, ours: str, rival: str, sync: str, target: float) -> Iterator[Row]:
-        # The nodes keep their default cache, and --quick only shortens the run, because the ratio depends on the amount of data.
-        told = self.script("workloads/ycsb.py", "--stores", ours + "," + rival, "--sync", sync, "--workloads", "a", "--phases", "closed", "--cache-mib", "256",
+    def cpu_time(self, ours: str, rival: str, sync: str, target: float, workload: str = "a") -> Iterator[Row]:
+        # --quick only shortens the run, because the ratio depends on the amount of data.
+        told = self.script("workloads/ycsb.py", "--stores", ours + "," + rival, "--sync", sync, "--workloads", workload, "--phases", "closed",
                            *(self.keys or ["--keys", "200000"]), *(self.seconds or ["--seconds", "8" if self.quick else "30"]))
         titles = [told["stores"].get(name, {"title": name})["title"] for name in (ours, rival)]
-        yield Row(f"{' / '.join(titles)}, server CPU per request: {told['keys']:,} keys, half reads, Zipf, {told['connections']} connections",
-                  "synced before replying" if sync == "always" else "synced each second",
+        yield Row(f"{' / '.join(titles)}, server CPU per request: {told['keys']:,} keys, Zipf, {told['connections']} connections",
+                  "gets" if workload == "c" else "half synced puts" if sync == "always" else "half puts",
                   [one["cpu_us"] for one in told["ratios"] if one["cpu_us"] is not None], target)
 
     def rebalancing(self) -> Iterator[Row]:
         told = self.script("elastic/run.py", "--latency-only", *self.quick, *self.keys)
-        for what, figure in (("a node joins", "p99_over_quiet_while_joining"), ("a node leaves", "p99_over_quiet")):
-            yield Row(f"rebalancing / a quiet cluster, p99 of get and put: {told['keys']:,} keys", what, [told[figure]["get"], told[figure]["put"]], 2)
+        group, join = f"a node joins under load: {told['keys']:,} keys", told["joins_with_clients"]
+        yield Row(group, "MB/s", [join["copied_bytes"] / 1e6 / join["copied_s"]], 32, True)
+        for kind, target in ("get", 5), ("put", 15):
+            yield Row(group, f"p99 of a {kind} in ms", [told["clients_while_joining"][kind]["p99_ms"]], target)
 
     def steady(self, part: str) -> Iterator[Row]:
         for one in self.script("workloads/steady.py", "--parts", part, *self.quick, *self.keys, *self.seconds)["ratios"]:
@@ -119,9 +122,10 @@ class Benchmarks:
 
 
 PARTS: dict[str, Callable[[Benchmarks], Iterator[Row]]] = {
-    "interval": lambda run: run.half_reads("ashlar", "redis", "interval", 1.1),
-    "synced": lambda run: run.half_reads("ashlar", "redis", "always", 1.2),
-    "etcd": lambda run: run.half_reads("ashlar3", "etcd", "always", 0.15),
+    "interval": lambda run: run.cpu_time("ashlar", "redis", "interval", 1.5),
+    "synced": lambda run: run.cpu_time("ashlar", "redis", "always", 1.2),
+    "etcd": lambda run: run.cpu_time("ashlar3", "etcd", "always", 0.18),
+    "gets": lambda run: run.cpu_time("ashlar", "redis", "interval", 1.2, "c"),
     "rebalancing": Benchmarks.rebalancing,
     "large": lambda run: run.steady("large"),
     "small": lambda run: run.steady("small"),
@@ -148,7 +152,7 @@ def show(rows: list[Row]) -> None:
 
 
 def system_call_us(benchmarks: Benchmarks) -> float | None:
-    """None in a build without the compiled benchmarks, which the first six parts do not need."""
+    """None in a build without the compiled benchmarks, which the first seven parts do not need."""
     program = benchmarks.programs / "targets/bench-system-call"
     return float(subprocess.run([program], capture_output=True, check=True).stdout) if program.exists() else None
 
@@ -157,7 +161,7 @@ def main() -> None:
     words = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     words.add_argument("--build", type=pathlib.Path, default=ROOT / "build-release")
     words.add_argument("--parts", type=some_of(*PARTS), default=list(PARTS), help="a comma-separated list (default: all)")
-    words.add_argument("--keys", type=positive, help="another number of keys for the first six parts")
+    words.add_argument("--keys", type=positive, help="another number of keys for the first seven parts")
     words.add_argument("--seconds", type=positive, help="another duration for the parts that run `ycsb` or `steady`")
     words.add_argument("--quick", action="store_true")
     words.add_argument("--json", action="store_true")

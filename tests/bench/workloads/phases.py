@@ -49,15 +49,21 @@ def load(store: Store, data: Data, settle_s: int) -> Figures:
     begun = time.monotonic()
     # `ashlar bench` always runs a workload after loading, so ask for the smallest one.
     bench(store, data, "--connections", str(LOAD_CONNECTIONS), "--workload", "c", "--for", "1s", "--rate", "10", *store.load_options)
-    loaded_at, reported = time.monotonic(), ""
-    while settle_s and (work := store.background_work(loaded_at)):
-        if time.monotonic() - loaded_at > settle_s:
-            raise InvalidRun(f"{store.title} is still waiting for {work} {settle_s} s after the load; raise --settle, or pass --settle 0 to measure anyway")
+    loaded_at = time.monotonic()
+    await_rest(store, settle_s)
+    return {"load_s": round(loaded_at - begun, 1), "settle_s": round(time.monotonic() - loaded_at, 1)}
+
+
+def await_rest(store: Store, settle_s: int) -> None:
+    """Waits for the background work that earlier writes have caused. With 0 seconds, it does not wait."""
+    written_at, reported = time.monotonic(), ""
+    while settle_s and (work := store.background_work(written_at)):
+        if time.monotonic() - written_at > settle_s:
+            raise InvalidRun(f"{store.title} is still waiting for {work} after {settle_s} s; raise --settle, or pass --settle 0 to measure anyway")
         if work != reported:
             progress(f"{store.title}: waiting for {work}")
         reported = work
         time.sleep(0.5)
-    return {"load_s": round(loaded_at - begun, 1), "settle_s": round(time.monotonic() - loaded_at, 1)}
 
 
 def measure(store: Store, data: Data, seconds: int, rate: int, *options: str) -> Figures:
@@ -108,15 +114,15 @@ def some_of(*names: str) -> Callable[[str], list[str]]:
     return selection
 
 
-def common_parser(description: str | None) -> argparse.ArgumentParser:
+def common_parser(description: str | None, connections: int = 16) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False)
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build-release", help="the build to measure (default: build-release)")
     parser.add_argument("--quick", action="store_true", help="use fewer keys and shorter phases")
     parser.add_argument("--json", action="store_true", help="print one JSON document")
-    parser.add_argument("--connections", type=positive, default=16, help="connections, each with one request in flight (default: 16)")
+    parser.add_argument("--connections", type=positive, default=connections, help=f"connections, each with one request in flight (default: {connections})")
     parser.add_argument("--set", type=setting, action="append", default=[], metavar="NAME=VALUE", help="a setting of Ashlar's nodes; can be repeated")
     parser.add_argument("--settle", type=int, default=1800, metavar="SECONDS",
-                        help="the longest wait for background work after the load; 0 measures at once (default: 1800)")
+                        help="the longest wait for background work before a phase; 0 measures at once (default: 1800)")
     return parser
 
 

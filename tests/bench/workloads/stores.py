@@ -12,7 +12,7 @@ import socket
 import subprocess
 import sys
 import time
-from typing import Any, Iterator
+from typing import Any, Iterator, Sequence
 
 from resource_usage import Usage, usage_of
 
@@ -41,6 +41,7 @@ class Store(abc.ABC):
 
     title: str
     pids: list[int]
+    directory: str                # holds the data of all servers
     address: list[str]            # the options that point `ashlar bench` at the servers
     load_options: list[str] = []  # further options for writing the initial keys
 
@@ -62,14 +63,19 @@ class Ashlar(Store):
     # The load is not measured. Waiting for all replicas keeps the slowest one from falling behind.
     load_options = ["--sync", "interval", "--level", "all"]
 
-    def __init__(self, workspace: Any, nodes: int, settings: dict[str, str], ttl: str = "") -> None:
+    def __init__(self, workspace: Any, nodes: int, settings: dict[str, str], ttl: str = "", launcher: Sequence[str] = ()) -> None:
+        """`launcher` is a command prefix for the nodes."""
         from cluster import Cluster  # type: ignore[import]
 
         try:
-            self.cluster = Cluster(workspace, nodes, **settings).start()
+            self.cluster = Cluster(workspace, nodes, **settings)
         except subprocess.CalledProcessError as error:
             raise InvalidRun("cannot configure the nodes: " + error.stderr.decode().strip()) from None
         daemons = self.cluster.daemons
+        for daemon in daemons:
+            daemon.command = [*launcher, *daemon.command]
+        self.cluster.start()
+        self.directory = workspace.path
         created = harness().Cli(daemons[0])("table", "create", TABLE, "--replicas", str(nodes), *(["--ttl", ttl] if ttl else []))
         if created.returncode != 0:
             raise InvalidRun("cannot create the table: " + created.stderr.decode().strip())
@@ -77,6 +83,13 @@ class Ashlar(Store):
         self.title = "Ashlar, 1 node" if nodes == 1 else f"Ashlar, {nodes} nodes"
         self.pids = [daemon.process.pid for daemon in daemons]
         self.address = ["--endpoints", ",".join(daemon.endpoint for daemon in daemons), "--admin", daemons[0].admin_endpoint, "--table", TABLE]
+
+    def restart(self, *arguments: str) -> None:
+        for daemon in self.cluster.daemons:
+            daemon.terminate()
+            daemon.start(*arguments)
+        self.cluster.wait_table(TABLE)
+        self.pids = [daemon.process.pid for daemon in self.cluster.daemons]
 
     def counters(self) -> collections.Counter[str]:
         out: collections.Counter[str] = collections.Counter()
@@ -108,10 +121,12 @@ class Redis(Store):
     def __init__(self, workspace: Any, program: str, sync: str) -> None:
         version = re.search(r"v=(\S+)", subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout)
         self.title = ("Valkey" if "valkey" in os.path.basename(program) else "Redis") + (" " + version[1] if version else "")
-        self.port = harness().closed_port()
-        self.process = subprocess.Popen(
-            [program, "--bind", "127.0.0.1", "--port", str(self.port), "--dir", workspace.path, "--save", "", "--appendonly", "yes",
-             "--appendfsync", "always" if sync == "always" else "everysec"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        self.start(workspace, [program, "--save", "", "--appendonly", "yes", "--appendfsync", "always" if sync == "always" else "everysec"])
+
+    def start(self, workspace: Any, command: list[str]) -> None:
+        self.port, self.directory = harness().closed_port(), workspace.path
+        self.process = subprocess.Popen([*command, "--bind", "127.0.0.1", "--port", str(self.port), "--dir", workspace.path],
+                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         workspace.daemons.append(self)
         self.pids, self.address = [self.process.pid], ["--redis", f"127.0.0.1:{self.port}"]
         harness().wait_until(self.title + " to start", self.is_ready)
@@ -139,6 +154,21 @@ class Redis(Store):
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
+
+
+class Kvrocks(Redis):
+    """Kvrocks with the block size and compression of Ashlar, and with the given cache and memtable. It never syncs its log."""
+
+    def __init__(self, workspace: Any, launcher: Sequence[str], cache_mib: int, memtable_mib: int) -> None:
+        self.title = "Kvrocks " + subprocess.run(["kvrocks", "--version"], capture_output=True, text=True, check=True).stdout.split()[2]
+        settings = {"block_cache_size": cache_mib, "write_buffer_size": memtable_mib, "block_size": 4096, "compression": "lz4",
+                    "compression_start_level": 0}
+        self.start(workspace, [*launcher, "kvrocks", *(word for name, value in settings.items() for word in (f"--rocksdb.{name}", str(value)))])
+
+    def background_work(self, loaded_at: float) -> str:
+        before = self.usage()
+        time.sleep(1)
+        return "compaction" if self.usage().since(before).cpu_s > 0.03 else ""
 
 
 class EtcdCluster(Store):

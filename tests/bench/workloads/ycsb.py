@@ -2,23 +2,23 @@
 """Runs YCSB workloads A, B and C against one Ashlar node and Valkey or Redis, and against three nodes and three members of etcd.
 
 `ashlar bench` generates the load for every store and verifies every value that it reads. The stores run one after another, each alone.
-Each workload runs first as a closed loop, for throughput and CPU time, and then at a fixed rate, for latency. The exit code is 1 if a
-request fails, a response is wrong, or a store cannot sustain the rate. docs/internals/benchmarks.md describes the method.
+Each workload runs first as a closed loop, for throughput and CPU time, and then at a fixed rate, for latency. Every phase begins at rest.
+The exit code is 1 if a request fails, a response is wrong, or a store cannot sustain the rate.
+docs/internals/benchmarks.md describes the method.
 """
 
 import argparse
 import contextlib
 import shutil
 
-from phases import Data, Figures, common_parser, finish, load, measure, positive, progress, ratio, ratio_text, some_of
+from phases import Data, Figures, await_rest, common_parser, finish, load, measure, positive, progress, ratio, ratio_text, some_of
 from stores import Ashlar, EtcdCluster, Redis, Store, redis_program, started
 
 # Each configuration of Ashlar, its rival, and the fixed rate of both.
 PAIRS = (("ashlar", "redis", 5000), ("ashlar3", "etcd", 1000))
 STORES = [name for pair in PAIRS for name in pair[:2]]
 PHASES = ("closed", "fixed")
-MIB = 1 << 20
-DEFAULT_CACHE_MIB = 256
+CACHE = "storage_engine.lsm.block_cache_bytes"
 
 
 def start(name: str, given: argparse.Namespace, settings: dict[str, str]) -> contextlib.AbstractContextManager[Store] | None:
@@ -47,9 +47,9 @@ def compare(results: list[Figures]) -> list[Figures]:
 def run(given: argparse.Namespace, document: Figures) -> None:
     data = Data(given.keys or (200_000 if given.quick else 1_000_000), given.value_bytes)
     seconds = given.seconds or (5 if given.quick else 60)
-    cache_mib = given.cache_mib or max(4, min(DEFAULT_CACHE_MIB, data.keys * data.value_bytes // 4 // MIB))
-    # The memtable shrinks with the cache, or it would serve the reads instead.
-    settings = {"storage_engine.lsm.block_cache_bytes": f"{cache_mib}MiB", "storage_engine.lsm.memtable_bytes": f"{cache_mib * 256}KiB", **dict(given.set)}
+    settings = dict(given.set)
+    if given.cache_mib:  # The memtable shrinks with the cache, or it would serve the reads instead.
+        settings = {CACHE: f"{given.cache_mib}MiB", "storage_engine.lsm.memtable_bytes": f"{given.cache_mib * 256}KiB", **settings}
     document.update(data._asdict(), seconds=seconds, connections=given.connections, sync=given.sync, settings=settings,
                     stores={}, skipped=[], results=[], ratios=[])
     for name in given.stores:
@@ -60,10 +60,16 @@ def run(given: argparse.Namespace, document: Figures) -> None:
         rate = given.rate or next(pair[2] for pair in PAIRS if name in pair)
         with servers as store:
             document["stores"][name] = {"title": store.title, **load(store, data, given.settle)}
+            is_at_rest = True
             for workload in given.workloads:
-                progress(f"{store.title}: workload {workload.upper()}")
-                result = {phase: measure(store, data, seconds, rate if phase == "fixed" else 0, "--workload", workload, "--connections", str(given.connections))
-                          for phase in given.phases}
+                result = {}
+                for phase in given.phases:
+                    if not is_at_rest:
+                        await_rest(store, given.settle)
+                    progress(f"{store.title}: workload {workload.upper()}, {phase}")
+                    result[phase] = measure(store, data, seconds, rate if phase == "fixed" else 0, "--workload", workload,
+                                            "--connections", str(given.connections))
+                    is_at_rest = workload == "c"
                 document["results"].append({"store": name, "workload": workload, **result})
                 if not all(figures["kept_rate"] for figures in result.values()):
                     document["problems"].append(f"{store.title} did not sustain {rate:,} req/s in workload {workload.upper()}; choose a lower --rate")
@@ -87,7 +93,7 @@ def show(document: Figures) -> None:
     titles = {name: store["title"] for name, store in document["stores"].items()}
     print(f"{document['keys']:,} keys of {document['value_bytes']:,} bytes ({document['keys'] * document['value_bytes'] / 1e6:,.0f} MB), Zipf distribution, "
           f"{document['connections']} connections, {document['seconds']} s per phase.")
-    print(f"Ashlar's block cache has {document['settings']['storage_engine.lsm.block_cache_bytes']} per node.",
+    print(f"Ashlar's block cache has {document['settings'].get(CACHE, 'its default size')}.",
           "Every store syncs before it responds." if document["sync"] == "always" else "Single servers sync once a second, and clusters before they respond.")
     print(f"\n{'':28}{'closed loop':^20}{'fixed rate':^50}".rstrip())
     rows = [("", ["req/s", "CPU us", "req/s", "p50 ms", "p99 ms", "p99.9 ms", "CPU us", "RSS MB", "failed"])]
@@ -117,7 +123,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=positive, help="duration of each phase (default: 60, or 5 with --quick)")
     parser.add_argument("--rate", type=positive, help="the fixed rate (default: 5,000 req/s for single servers and 1,000 for clusters)")
     parser.add_argument("--sync", choices=("always", "interval"), default="always", help="whether single servers sync before responding or once a second")
-    parser.add_argument("--cache-mib", type=positive, help="Ashlar's block cache, which also scales the memtable (default: a quarter of the data, at most 256)")
+    parser.add_argument("--cache-mib", type=positive, help="Ashlar's block cache, which also scales the memtable (default: the node's own setting)")
     finish(parser.parse_args(), run, show)
 
 
