@@ -13,7 +13,7 @@
 
 namespace ashlar::kit {
 
-/// XXH3 uses vectors only for more than 240 bytes.
+/// Whether to hash with AVX2. XXH3 uses vector instructions only for inputs of more than 240 bytes.
 inline bool is_for_avx2([[maybe_unused]] std::size_t bytes) {
 #ifdef __x86_64__
     return bytes > 240 && __builtin_cpu_supports("avx2");

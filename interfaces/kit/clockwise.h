@@ -11,8 +11,8 @@
 
 namespace ashlar::kit {
 
-/// A hash table from node ID to member index. A walk looks up thousands of claims, so the slots hold the IDs
-/// themselves, which keeps a lookup within little memory.
+/// A hash table from node ID to member index. A walk around the ring makes thousands of lookups, so the slots hold the
+/// IDs themselves, which avoids cache misses.
 class MemberIndex {
 public:
     explicit MemberIndex(const std::vector<Member>& members)
@@ -42,7 +42,7 @@ private:
 };
 
 /// A resumable walk around the ring. It visits each member that can hold data once, clockwise from a token, and ends
-/// with the members that have no claim.
+/// with the members that own no partition.
 class ClockwiseWalk {
 public:
     ClockwiseWalk(const Ring& ring, Token token)
@@ -81,7 +81,7 @@ private:
 
     const Ring& ring_;
     MemberIndex index_;
-    std::vector<unsigned char> passed_;  ///< The last element stands for owners that are not members.
+    std::vector<unsigned char> passed_;  ///< Which members to skip. The extra last element stands for non-members.
     std::size_t claim_;
     std::size_t claims_left_;
     std::size_t able_ = 0;

@@ -40,7 +40,7 @@ private:
         for (const char letter : name) seed = seed * 33 + static_cast<unsigned char>(letter);
         return seed;
     }
-    /// Names are short, so a loop is faster than a call of memcmp.
+    /// Compares two names. They are short, so a loop is faster than a call of memcmp.
     static bool same(View one, View other) {
         if (one.size() != other.size()) return false;
         for (std::size_t i = 0; i < one.size(); ++i)

@@ -1,7 +1,7 @@
 // A map from a node to a failure detector's record of it, stored as a sorted array.
 //
-// In a large cluster a detector hears of most peers every second, in ascending order. find() therefore tries the places
-// just after the last one that it found before it searches. Adding or removing a peer takes linear time and invalidates
+// In a large cluster a detector looks up most peers every second, in ascending order. find() therefore tries the rows
+// just after its last result before it does a full search. Adding or removing a peer takes linear time and invalidates
 // all iterators. Use the table only on the event loop.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The stored entry of a key in a serial table. The key's leader creates entries, and the resolver `serial` joins them.
+// The stored entry of a key in a serial table. The key's leader creates entries, and the resolver `serial` merges them.
 //
 // It is an ordinary entry (kit/entry.h) with a single version, which is a value or a tombstone. The version's time
 // rises with every change of the key. Its dot has that time as its counter and a hash of the writing request as its
@@ -21,8 +21,8 @@ namespace ashlar::kit {
 inline constexpr View serial_name = "serial";
 inline constexpr EntryHead serial_head{0xd5449cb9, 1};
 
-/// A leader's right to order the writes of one partition. An owner that has promised a ballot accepts nothing under a
-/// lower one.
+/// A Paxos ballot: a leader's right to order the writes of one partition. A replica that has promised a ballot accepts
+/// nothing under a lower one.
 struct SerialBallot {
     Epoch term;  ///< The epoch of the cluster metadata.
     std::uint64_t round = 0;
@@ -95,7 +95,7 @@ struct SerialEntry {
     Dot dot() const { return Dot{Actor{NodeId{writer}, 0, 0}, static_cast<std::uint64_t>(time.us)}; }
     /// Whether the entry is a tombstone or has expired by `now`.
     bool is_over(WallTime now) const { return !has_value || (expires.us != 0 && expires <= now); }
-    /// Returns the latest time that the entry mentions. Once is_over() holds, a purge up to a later time loses nothing.
+    /// Returns the latest time in the entry. Once is_over() holds, the entry may be purged when this time has passed.
     WallTime last_time() const {
         WallTime out = std::max({time, expires, forgotten});
         for (std::size_t i = 0; i < record_count(); ++i)

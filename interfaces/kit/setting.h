@@ -25,7 +25,7 @@ using ByteCount = std::uint64_t;
 /// The values of settings as users type them, by setting name.
 using SettingTexts = std::map<std::string, std::string>;
 
-/// Settings up to this release have fields of their own. Later ones are stored and sent as pairs of name and text.
+/// The last release (0.3.0) whose settings have dedicated fields. Later ones are stored and sent as name-text pairs.
 inline constexpr std::uint32_t last_with_fields = 300;
 
 /// When a setting may be set, and whether exports include it.

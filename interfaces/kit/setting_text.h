@@ -37,7 +37,7 @@ inline std::vector<View> comma_parts(View text) {
     return out;
 }
 
-/// X.509 allows 64 characters in a common name, each of up to four bytes.
+/// The size limit of a user name. X.509 allows 64 characters in a common name, each of up to four bytes.
 inline constexpr std::size_t name_bytes_max = 256;
 
 /// Whether the name is valid in a list of names.
@@ -71,7 +71,7 @@ struct Form<ByteCount> {
         out = static_cast<ByteCount>(bytes.value_or(0));
         return bytes.has_value();
     }
-    /// Uses the largest unit that divides the size exactly.
+    /// Formats a size with the largest unit that divides it exactly.
     static std::string write(ByteCount value) {
         constexpr std::array<View, 5> units{"", "KiB", "MiB", "GiB", "TiB"};
         std::size_t unit = 0;
@@ -90,7 +90,7 @@ struct Form<std::string> {
 };
 template <>
 struct Form<Duration> {
-    /// About a hundred years, which is far from an overflow in microseconds.
+    /// The longest duration, about a hundred years, which is far from an overflow in microseconds.
     static constexpr std::int64_t most_s = 3'200'000'000;
     static bool read(View text, std::uint32_t, Duration& out) {
         const auto whole = read_seconds(text);

@@ -34,8 +34,8 @@ public:
         }
     }
 
-    /// Sorts the members of one data centre that a walk has met so far by turns. `met` must not be empty. The result
-    /// leaves out the members that one met later could still precede.
+    /// Sorts `met`, the members of one data centre that a walk has met so far, so that racks or machines alternate.
+    /// Returns only the prefix that cannot change as the walk goes on. `met` must not be empty.
     MemberOrder certain(const MemberOrder& met) const {
         std::vector<std::uint32_t> seen(groups_.size());
         std::vector<std::pair<std::uint32_t, std::size_t>> turns;
@@ -97,7 +97,7 @@ inline std::vector<MemberOrder> walk_datacentres(const Ring& ring, ClockwiseWalk
     }
 }
 
-/// Returns enough of clockwise() for a list of `replicas` replicas and their fallback nodes.
+/// Returns a prefix of clockwise() that is long enough for `replicas` replicas and their fallback nodes.
 inline MemberOrder short_clockwise(const Ring& ring, Token token, std::uint32_t replicas) {
     ClockwiseWalk walk(ring, token);
     walk.extend(replicas + fallback_nodes);

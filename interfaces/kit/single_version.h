@@ -24,8 +24,8 @@ public:
     bool is_value() const { return (flags_ & 3) == static_cast<unsigned>(VersionKind::value); }
     bool names_request() const { return (flags_ & has_request) != 0; }
 
-    /// Whether this entry has seen everything in `older`, and `older` has not seen this version. This entry is then
-    /// their join.
+    /// Whether this entry's causal context covers that of `older`, and `older` has not seen this version. Merging the
+    /// two then yields this entry unchanged.
     bool succeeds(const SingleVersion& older) const {
         std::size_t mine = 0;
         for (std::size_t theirs = 0; theirs < older.actors_; ++theirs, ++mine) {
@@ -71,8 +71,8 @@ private:
     bool byte_is(std::uint8_t expected) { return at_ != end_ && static_cast<std::uint8_t>(*at_++) == expected; }
 
     bool read_head() { return byte_is(entry_format) && fixed(head_.tag) && head_.tag != 0 && fixed(head_.format); }
-    /// Accepts only a plain version vector, without dots above a base and without the node 0 that summarises retired
-    /// actors.
+    /// Parses the causal context. Accepts only a plain version vector, without separate dots and without the
+    /// placeholder node 0 that summarises retired writers.
     bool read_context() {
         if (!fixed(actors_) || actors_ > actors_max) return false;
         for (std::size_t i = 0; i < actors_; ++i) {
@@ -86,7 +86,7 @@ private:
         }
         return true;
     }
-    /// Accepts only a single value or tombstone without `extra`.
+    /// Parses the versions. Accepts only a single value or tombstone without resolver-specific `extra` bytes.
     bool read_version() {
         if (!byte_is(1) || !fixed(writer_) || writer_ >= actors_) return false;
         if (!varint(counter_) || counter_ == 0 || counter_ > seen_[writer_].base) return false;
@@ -107,7 +107,7 @@ private:
     Seen seen_[actors_max];
     std::uint64_t counter_ = 0;
     std::uint8_t actors_ = 0;
-    std::uint8_t writer_ = 0;  ///< An index into seen_.
+    std::uint8_t writer_ = 0;  ///< The index in seen_ of the version's writer.
     std::uint8_t flags_ = 0;
     bool ok_ = false;
 };

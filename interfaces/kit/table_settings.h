@@ -73,8 +73,8 @@ inline constexpr Setting<TableSettings> table_settings[] = {
      "The number of nodes that were lost while the table was a mirror target", INT32_MAX, Use::derived},
 };
 
-/// The serial table in which mirrors keep their records. The key of a record is the name of the target, a slash and the
-/// share, as in "carts/3/8".
+/// The serial table in which mirrors keep their locks and progress. Each key is the name of a target table followed by
+/// the mirror's share of it, as in "carts/3/8" for the third of eight token ranges.
 inline constexpr View mirror_records_table = "ashlar-mirrors";
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");

@@ -14,7 +14,7 @@ namespace {
 
 using namespace ashlar::rocks;
 
-/// RocksDB reports a failure to save its options only at the very end of an open.
+/// A file system that cannot create the OPTIONS file. This makes an open fail at its very end, after scheduling jobs.
 class FilesWithoutOptions final : public rocksdb::FileSystemWrapper {
 public:
     FilesWithoutOptions() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}

@@ -13,7 +13,7 @@ struct Renamed {
     std::string_view released, current;
 };
 
-/// The commands are top-level ones. tests/process/cases_aliases.py runs every row.
+/// Only top-level commands can be listed here. tests/process/cases_aliases.py tests every row.
 inline constexpr Renamed renamed[] = {
     {"errand", "job"},
     {"keys", "cert"},
@@ -47,7 +47,7 @@ inline std::string released_name(std::string_view name) {
     return std::string(name);
 }
 
-/// The option for a row of settings (kit/setting.h), whose stored name cannot change: "named-only" is --restricted.
+/// Returns the option for a setting (kit/setting.h). Stored names never change, so "named-only" has --restricted.
 inline std::string option_of_setting(std::string_view setting) {
     return current_name("--" + std::string(setting));
 }

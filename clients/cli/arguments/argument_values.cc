@@ -73,7 +73,7 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
     }
     if (typed.owners_only) {
         wanted.__set_owners_only(*typed.owners_only);
-        wanted.__set_strict(*typed.owners_only);  // Nodes before 0.3.0 know only this field.
+        wanted.__set_strict(*typed.owners_only);  // Nodes before 0.3.0 read only `strict`.
     }
     if (!typed.level.empty() || typed.replicas || typed.owners_only) out.__set_consistency(wanted);
     if (!typed.request_id.empty()) {

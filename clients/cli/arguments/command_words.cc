@@ -64,8 +64,8 @@ constexpr std::array<Elsewhere, 12> elsewhere{{
     {"restore", "ashlar import"},
 }};
 
-/// The options for which an empty value is meaningful. Elsewhere it probably comes from an unset shell variable, and
-/// accepting it could select another table, all tables or no limit.
+/// The options that accept an empty value. For any other option, an empty value probably comes from an unset shell
+/// variable, and accepting it could select another table, all tables or no limit.
 constexpr std::array<std::string_view, 9> may_be_empty = {
     "--value", "--prefix", "--key-prefix", "--page", "--if-context", "--add", "--remove", "--assign", "--field"};
 

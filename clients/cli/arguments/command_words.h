@@ -51,7 +51,7 @@ private:
     bool needs_no_verb_ = false;  ///< --help or --version was given, so no command is required.
 };
 
-/// Whether a command line that may be wrong asks for JSON.
+/// Whether the command line contains --json. This also works on a command line that cannot be parsed.
 bool asks_for_json(const std::vector<std::string>& typed);
 
 }  // namespace ashlar::cli

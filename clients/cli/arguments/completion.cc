@@ -74,7 +74,7 @@ int Grammar::complete(const std::vector<std::string>& typed, Output& out) {
     const std::vector<std::string> before(typed.begin(), typed.end() - 1);
     std::string word = typed.back();
     Words words(app_);
-    (void)words.read(before);  // An incomplete line fails to parse, but its command is found first.
+    (void)words.read(before);  // Finds the command, even if the incomplete line fails to parse.
 
     // An option's value is either the next word or follows an equals sign.
     std::string name = before.empty() ? "" : before.back();

@@ -22,7 +22,7 @@ public:
     Grammar();
 
     Reading read(int count, char** arguments);
-    /// See completion.h.
+    /// Prints the shell completions for the words typed so far (see completion.h).
     int complete(const std::vector<std::string>& typed, Output& out);
 
 private:

@@ -89,7 +89,7 @@ void Verb::request_options(thrift::RequestOptions& target, Requests kind) {
            std::string("Consistency level: one, two, three, quorum, all, local_one, local_quorum, each_quorum") +
                (writes ? ", any" : ""))
         .offers(Offers::listed);
-    // The limit is only that of the request's field. The node checks the number against the table's replicas.
+    // The upper limit is that of the 32-bit field. The node checks the number against the table's replica count.
     number("--replicas", typed.replicas, "Number of replicas that must respond, instead of --level", 1,
            std::numeric_limits<std::int32_t>::max());
     option("--owners-only", &typed.owners_only,

@@ -24,7 +24,7 @@ namespace ashlar::cli {
 enum class Offers : std::uint8_t { nothing, files, tables, plugins, listed };
 
 struct Option {
-    /// Stores a typed value. Returns an error message, or an empty string on success.
+    /// Stores the text that the user gave for an option. Returns an error message, or an empty string on success.
     using Take = std::function<std::string(const std::string& typed)>;
     using Target = std::variant<std::string*, std::optional<std::string>*, std::vector<std::string>*, bool*,
                                 std::optional<bool>*, Take>;
@@ -73,7 +73,7 @@ struct Verb {
         run = [asked, function](Session& session) { return function(*asked, session); };
         return *asked;
     }
-    /// Allocates storage that lives as long as the verb, for raw option values that only checks read.
+    /// Allocates storage that lives as long as the verb, for raw option values that a Check function converts later.
     template <class Typed>
     Typed& keep() {
         return *static_cast<Typed*>(kept.emplace_back(std::make_shared<Typed>()).get());

@@ -11,10 +11,10 @@
 
 namespace ashlar::cli::autoscale {
 
-/// Returns an empty text if there is no state. Orders whose commands are still running are left out, because those
-/// commands end with this autoscaler and the next one runs them again.
+/// Returns the state as text, which is empty if there is no state. Machines whose add commands are still running are
+/// left out, because those commands end with this autoscaler and the next autoscaler runs them again.
 std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t time_of_day);
-/// Skips lines that cannot be parsed, such as those of a later version.
+/// Parses the result of memory_text(). Skips lines that it does not understand, such as those of a later version.
 Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of_day);
 
 }  // namespace ashlar::cli::autoscale

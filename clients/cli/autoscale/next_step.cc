@@ -9,10 +9,10 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-/// A machine is released again if its node is still up this long after the first attempt.
+/// If a removed node is still up this long after its machine was released, the release is repeated.
 constexpr std::int64_t stops_within_s = 30 * 60;
-/// How long duplicate names are ignored. A node that restarts with an empty disk gets a new ID, and gossip remembers
-/// the old one for a while.
+/// How long to wait before acting on two new nodes with the same name. They may be one node that has restarted with an
+/// empty disk and a new ID, whose old ID gossip still remembers.
 constexpr std::int64_t former_s = 60;
 
 std::string name_of(const thrift::CapacityAdvice& advice) {
@@ -71,8 +71,8 @@ void Autoscale::look_for_twins(const Seen& seen, std::int64_t now) {
     twins_ = std::move(found);
 }
 
-/// Returns the nodes that are waiting to join, named as a plan requires. The advice omits nodes that share a name, so
-/// one of each such group is added here by its ID.
+/// Returns the names of the nodes that are waiting to join. The capacity advice omits nodes that share a name, so one
+/// node of each such group is added here by its ID.
 std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                                  std::vector<Step>& out) {
     std::vector<std::string> waiting = advice.waiting;
@@ -99,7 +99,7 @@ void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
         if (!machines_.is_awaited(node.name) && !is_in_use(seen, node.name) && !returned_.contains(node.name))
             leaving_.insert(node.name);
     }
-    // The removal was cancelled, or another machine now has the name.
+    // A node whose name is in use again is not leaving: its removal was cancelled, or a new machine has the name.
     if (!seen.moves) std::erase_if(leaving_, [&](const std::string& name) { return is_in_use(seen, name); });
 }
 
@@ -107,7 +107,7 @@ void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
 void Autoscale::release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
     find_leaving(seen, now);
     for (auto at = leaving_.begin(); at != leaving_.end();) {
-        // A node that knows a newer ring may be a member of that ring, perhaps under a reused name.
+        // Keep the machine if its node holds hints, or knows a newer ring in which it may be a member.
         const bool is_needed = std::ranges::any_of(seen.nodes, [&](const auto& node) {
             return node.name == *at && (node.hints_kept != 0 || node.epoch > seen.epoch);
         });
@@ -130,7 +130,7 @@ bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
                });
     };
     for (const thrift::CapacityAdvice& advice : seen.advice) {
-        // A removal that goes below --min-nodes was requested by an operator, and is not cancelled.
+        // If the cluster is below --min-nodes, an operator must have requested the removal, so it is not cancelled.
         if (advice.have < rules_.least || std::min(advice.wanted, rules_.most) <= advice.have ||
             std::ranges::none_of(advice.leaving, is_ours))
             continue;
@@ -149,7 +149,7 @@ bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
 /// appear.
 bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
                       std::int64_t now, std::vector<Step>& out) {
-    // Further machines would start in the wrong data centre too.
+    // If a requested node started in the wrong data centre, request no more, because they would do the same.
     if (const thrift::NodeStanding* node = find_misplaced(seen, advice.datacentre)) {
         log_once(out, advice.datacentre,
                  node->name + " was requested in " + advice.datacentre + " but started in " + node->datacentre +
@@ -164,8 +164,8 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         taken.merge(machines_.awaited());
         taken.merge(machines_.set_aside());
         std::string name = free_name(seen, advice.datacentre, taken);
-        // At the machine limit, request a broken machine's name again. That adds no machine, and the operator may have
-        // stopped the broken one meanwhile.
+        // At the machine limit, reuse the name of a machine whose node never appeared. This cannot exceed the limit,
+        // and starts a fresh machine if the operator has stopped the broken one meanwhile.
         const std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
         if (waiting + coming + broken.size() >= lack.machines) {
             name = broken.front();
@@ -189,8 +189,8 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
                                                                   const Lack& lack, std::int64_t now,
                                                                   std::vector<Step>& out) {
     std::vector<std::string> known = find_waiting(advice, now, out);
-    // Gossip reports a new node shortly before the advice lists it. The advice never lists a node that has a member's
-    // name.
+    // Gossip reports a new node shortly before the capacity advice lists it, so such a node is waited for. A node with
+    // a member's name is not, because the advice never lists it.
     const auto is_coming = [&](const thrift::NodeStanding& node) {
         return is_new(node) && is_in(node, advice.datacentre) && !is_member(seen, node.name) &&
                std::ranges::count(known, node.name) == 0 &&
@@ -238,7 +238,7 @@ void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std
 
 void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, std::vector<Step>& out) {
     if (advice.have <= rules_.least || advice.leave.empty()) return;
-    // Wait until the hints for members have been delivered, or they would have to be moved too.
+    // Remove no node while members are still owed hints, because the hints would have to be moved too.
     if (std::ranges::any_of(seen.nodes, [](const auto& node) { return node.member && node.hints_owed != 0; })) return;
     Step step;
     step.kind = Step::Kind::leave;
@@ -249,8 +249,8 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
     out.push_back(std::move(step));
 }
 
-/// Records since when each member that is down has been silent. If the responding node has restarted and does not know,
-/// the earlier record is kept, or else the time at which the member was first seen down.
+/// Records when each member that is down was last heard from. If the responding node has restarted and does not know
+/// that time, the earlier record is kept, or else the time at which the member was first seen down.
 void Autoscale::note_silent(const Seen& seen, std::int64_t now) {
     std::map<std::string, std::int64_t> silent;
     for (const thrift::NodeStanding& node : seen.nodes) {
@@ -324,7 +324,7 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     std::vector<Step> out;
     refusals_.clear();
-    // A node with an older ring would advise the last step again, and would mistake a new member for one that has left.
+    // Ignore a node with an outdated ring. It would advise the last step again, and mistake new members for ex-members.
     if (seen.epoch < epoch_) {
         log_once(out, "", "waiting: the node that responded has not received the latest ring change yet");
         return out;

@@ -21,7 +21,7 @@ namespace ashlar::cli::autoscale {
 
 struct Rules {
     std::int32_t most = 0;   ///< The limit on nodes per data centre, including removed ones that still run.
-    std::int32_t least = 0;  ///< The minimum number of nodes. The advice also keeps one for each replica.
+    std::int32_t least = 0;  ///< The minimum number of nodes. The replica count is a further minimum.
     bool adds = false;       ///< There is a command that starts a machine.
     std::int64_t replace_dead_after = 0;  ///< In seconds. 0 means never.
     bool returns = false;                 ///< There is a command that releases a machine.
@@ -49,7 +49,7 @@ class Autoscale {
 public:
     explicit Autoscale(const Rules& rules) : rules_(rules), machines_(rules.returns) {}
 
-    /// Returns the steps that are due. A purely informative step is not repeated while its cause lasts.
+    /// Returns the steps that are due. A step that only logs a message is not repeated while its cause lasts.
     std::vector<Step> next(const Seen& seen, std::int64_t now);
     /// Records the end of the add command for this machine. `how` is a text such as "with exit code 3 after 12 s".
     Step added(const std::string& node, bool well, const std::string& how, std::int64_t now);
@@ -69,7 +69,7 @@ public:
     /// Records that the cluster has rejected a step, for the reason in `sentence`.
     void refused(const std::string& datacentre, const std::string& sentence) { refusals_[datacentre] = sentence; }
 
-    /// Returns a sentence for the cluster status about each data centre in which something has failed. Call this after
+    /// Returns a message for `ashlar status` about each data centre in which scaling has failed. Call this after
     /// carrying out the steps of next().
     std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
     const Memory& memory() const { return machines_.memory(); }
@@ -77,10 +77,10 @@ public:
     void recall(Memory memory) { machines_.recall(std::move(memory)); }
 
 private:
-    /// The nodes that a data centre needs.
+    /// Describes how many nodes a data centre lacks, where they should go, and why.
     struct Lack {
         std::size_t nodes = 0;
-        std::size_t machines = 0;    ///< The limit on machines of non-members: new, waiting or broken ones.
+        std::size_t machines = 0;    ///< How many new, waiting or broken machines --max-nodes leaves room for.
         std::optional<Place> where;  ///< The preferred rack. The emptiest racks are the fallback.
         std::string why;
     };
@@ -111,7 +111,7 @@ private:
     OrderedMachines machines_;
     std::map<std::string, Twins> twins_;  ///< By node name.
     std::set<std::string> leaving_;
-    /// The time since which each member that is down has been silent.
+    /// For each member that is down, the time at which it was last heard from.
     std::map<std::string, std::int64_t> silent_since_;
     std::set<std::string> given_up_;                ///< Force-removed nodes, whose machines may still exist.
     std::map<std::string, std::int64_t> returned_;  ///< When each removed node's machine was released.

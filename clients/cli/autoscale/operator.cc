@@ -17,7 +17,7 @@ std::int64_t now() {
         .count();
 }
 
-/// The timeout for storing the autoscaler's note on a node. It is short, so that the next poll is not delayed.
+/// The timeout for sending the autoscaler's note (its problems and state) to a node. It must not delay the next poll.
 constexpr std::int64_t note_ms = 2000;
 /// An unchanged note is sent again after this time, for nodes that have restarted.
 constexpr std::int64_t noted_for_s = 60;
@@ -108,10 +108,10 @@ void Operator::recall() {
     for (const thrift::ChangeRingResponse& answer : ask_each(session_, request))
         if (answer.autoscale.written_s > noted_.written_s) noted_ = answer.autoscale;
     next_.recall(memory_of(noted_.memory, now(), now() - clocks_.first + clocks_.second));
-    noted_.sentences.clear();  // They have not appeared in this autoscaler's log yet.
+    noted_.sentences.clear();  // Makes this autoscaler log the earlier one's problems if they persist.
 }
 
-/// An autoscaler with nothing to report sends no note, so that it does not overwrite that of another autoscaler.
+/// Sends the note if it has changed or is due again. An empty note is not repeated, as it could erase another's.
 void Operator::leave_note(const Seen& seen) {
     thrift::AutoscaleNote note;
     note.sentences = next_.troubles(seen, now());

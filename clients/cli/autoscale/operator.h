@@ -59,15 +59,15 @@ private:
     Return give_back_;
     Autoscale next_;
     WholeMachines machines_;  ///< The cluster at the last poll.
-    /// The monotonic and the wall-clock time at startup. A fixed pair ensures that the same state always yields the
-    /// same text.
+    /// The monotonic and the wall-clock time at startup. Converting times with this fixed pair ensures that an
+    /// unchanged state is always serialised to the same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
     bool has_recalled_ = false;
     thrift::AutoscaleNote noted_;  ///< The last note that was sent or loaded.
     std::int64_t note_again_ = 0;
     std::string last_logged_;
-    std::set<std::string> due_;  ///< In a dry run, the sentences of the last poll.
+    std::set<std::string> due_;  ///< In a dry run, the messages of the last poll, to avoid repeating them.
 };
 
 }  // namespace ashlar::cli::autoscale

@@ -15,8 +15,8 @@ using BrokenState = Memory::Broken::State;
 /// After a successful add command, the node has this long to appear in the cluster.
 constexpr std::int64_t patience_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
-/// Other racks are preferred after this many failed attempts or a single slow one, because the cluster lacks a node
-/// meanwhile.
+/// A rack is avoided after this many failed attempts to start a machine there, or after one failure that took this
+/// long, because the cluster is short of a node meanwhile.
 constexpr std::int64_t tries_most = 3, slow_try_s = 5 * 60;
 constexpr std::int64_t passed_over_s = 30 * 60;
 /// Failed racks are remembered this long, because a rack that has lost its last node is recorded nowhere else.
@@ -29,7 +29,7 @@ bool lies_in(const Place& where, const std::string& datacentre) {
     return datacentre.empty() || where.first == datacentre;
 }
 
-/// The pause doubles from one minute up to 30 minutes.
+/// Returns the pause before the next attempt to start a machine. It doubles from one minute up to 30 minutes.
 std::int64_t pause_after(std::int64_t tries) {
     return std::min<std::int64_t>(60 << std::clamp<std::int64_t>(tries - 1, 0, 10), retry_most_s);
 }
@@ -46,8 +46,8 @@ std::int64_t OrderedMachines::next_try(const Place& where) const {
     return rack->second.failed + pause_after(rack->second.tries);
 }
 
-/// A rack is avoided for a time that counts from the last failure of any rack in its data centre. Otherwise two racks
-/// that fail slowly would be tried in turn, and a third never.
+/// Whether a failing rack is still being avoided. The period counts from the last failure of any rack in its data
+/// centre, because otherwise two racks that fail slowly would be tried in turn, and a third never.
 bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const {
     const auto rack = memory_.racks.find(where);
     if (rack == memory_.racks.end() || !rack->second.is_hopeless) return false;

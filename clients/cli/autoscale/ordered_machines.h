@@ -57,9 +57,9 @@ public:
     /// Records the end of an add command. `how` is a text such as "with exit code 3 after 12 s". Returns the message to
     /// log, if any.
     std::string ended(const std::string& node, bool well, const std::string& how, std::int64_t now);
-    /// Forgets an order whose command was never run.
+    /// Forgets a requested machine whose add command was never run.
     void forget(const std::string& node) { memory_.orders.erase(node); }
-    /// Closes the orders whose nodes have appeared or are overdue. Returns a message for each overdue one.
+    /// Stops tracking requested machines whose nodes have appeared or are overdue. Returns a message per overdue one.
     std::vector<std::string> look(const Seen& seen, std::int64_t now);
     /// Returns the broken machines to release now, and marks them as being released.
     std::vector<std::pair<std::string, Place>> to_return(std::int64_t now);
@@ -76,14 +76,14 @@ public:
     std::vector<std::string> unreturned(const std::string& datacentre) const;
     /// Whether the machine has been or is being released. Its node must not be added if it appears late.
     bool is_given_back(const std::string& node) const;
-    /// Describes the problems with machines in the data centre, as clauses that can follow "autoscale".
+    /// Describes the data centre's problems with machines. Each text continues a sentence that begins "autoscale".
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre, std::int64_t now) const;
 
     const Memory& memory() const { return memory_; }
     void recall(Memory memory) { memory_ = std::move(memory); }
 
 private:
-    /// Records a failure in the order's rack. Returns the end of the log message, which says what happens next.
+    /// Records that the rack has failed to supply the machine. Returns the part of the log message about the retry.
     std::string fail(const Memory::Order& order, std::string why, std::int64_t now);
     bool is_passed_over(const Place& where, std::int64_t now) const;
     /// The earliest time at which a machine may be requested in this rack again.

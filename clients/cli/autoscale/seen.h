@@ -17,7 +17,7 @@ struct Seen {
     std::int64_t epoch = 0;  ///< The ring epoch of the responding node.
 };
 
-/// An empty `datacentre` matches every node.
+/// Whether the node is in the data centre. An empty `datacentre` matches every node.
 bool is_in(const thrift::NodeStanding& node, const std::string& datacentre);
 /// Whether the node is up and waiting to join for the first time.
 bool is_new(const thrift::NodeStanding& node);
@@ -27,8 +27,8 @@ bool is_member(const Seen& seen, const std::string& name);
 bool is_dead(const Seen& seen, const thrift::NodeStanding& node);
 /// Whether the node's name has the form that free_name() generates for its data centre.
 bool is_own_name(const thrift::NodeStanding& node);
-/// Whether a node with this name is a member or is waiting to join. Being up is not enough, because gossip remembers an
-/// earlier node of that name for a while, and a node that has just started assumes that it is alive.
+/// Whether a node with this name is a member or is waiting to join. A node that merely appears to be up does not count,
+/// because gossip may still remember an earlier node of that name.
 bool is_in_use(const Seen& seen, const std::string& name);
 /// Returns a name such as "east-5" with the lowest number that is not in `taken`, in use, or held by a node that seems
 /// to be up.

@@ -39,7 +39,7 @@ thrift::NodeStanding as_one(const Standings& all) {
     return out;
 }
 
-/// Whether some nodes of a new machine have not appeared yet. This is unknown in a data centre without members.
+/// Whether a new machine still lacks some of its nodes, judging by whether the capacity advice lists it as waiting.
 bool is_incomplete(const thrift::NodeStanding& machine, const std::vector<thrift::CapacityAdvice>& all) {
     return is_new(machine) && std::ranges::any_of(all, [&](const thrift::CapacityAdvice& advice) {
                return is_in(machine, advice.datacentre) && std::ranges::count(advice.waiting, machine.name) == 0;
@@ -56,7 +56,7 @@ WholeMachines::WholeMachines(Seen nodes) : seen_(std::move(nodes)) {
     const auto unwrap = [this](std::string& word) {
         if (std::string machine(kit::machine_in(word)); machines_.contains(machine)) word = std::move(machine);
     };
-    // A machine replaces its members in a list if the list has all of them, apart from force-removed ones.
+    // Replaces the names of a machine's members by the machine's name, if all but the force-removed ones are listed.
     const auto fold = [&by_machine](std::vector<std::string>& names, const std::vector<std::string>& down) {
         for (const auto& [machine, there] : by_machine) {
             const auto is_named = [&](const thrift::NodeStanding& node) {

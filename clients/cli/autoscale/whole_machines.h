@@ -17,7 +17,7 @@ public:
     /// The cluster with each machine as one node. A machine counts as down only if all of its members are, because a
     /// single failed process needs no new machine. A new machine appears once all of its nodes are waiting.
     const Seen& seen() const { return seen_; }
-    /// Translates a name from seen() into the word that selects that node or machine in a plan.
+    /// Translates a name from seen() into the argument for a ring change: a node's name, or "machine:NAME".
     std::string word_for(const std::string& name) const;
 
 private:

@@ -44,7 +44,7 @@ std::vector<std::string> lacks(const Store& store, const Contents& contents, con
 bool has_size(const Contents& contents, const BackupFile& file, bool as_written) {
     const auto at = contents.names.find(file.object);
     if (at == contents.names.end()) return false;
-    if (!at->second) return true;  // The store lists no sizes.
+    if (!at->second) return true;  // Without a listed size, assume that the file is intact.
     if (as_written || file.stored_bytes) return *at->second == file.stored_bytes.value_or(file.bytes);
     return *at->second > 0 || file.bytes == 0;
 }
@@ -54,7 +54,7 @@ Result<std::map<std::string, BackupFile>> known_files(Store& store, const Conten
     constexpr int looked_at = 7;
     std::map<std::string, BackupFile> out;
     auto add = [&](const std::string& name) {
-        // An unreadable manifest is harmless here: it only causes more files to be copied.
+        // An unreadable manifest is skipped. Its files then cannot be reused, and are copied again.
         auto manifest = read_manifest(store, name);
         if (!manifest || !cluster.has(*manifest)) return false;
         for (const BackupNode& node : manifest->nodes)

@@ -9,7 +9,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// A backup with less than this fraction of an earlier one's entries was probably made after the data was lost.
+/// A backup with less than a tenth of an earlier backup's entries was probably taken after a loss of data.
 constexpr std::uint64_t shrunk_by = 10;
 
 Failure not_there(std::string sentence) {
@@ -126,7 +126,7 @@ Result<std::size_t> Search::choose_cluster() const {
                                    ", which contains backups of " + clusters_.text(clusters_.found()));
     }
     if (clusters_.here() && newest(*clusters_.here()) != nullptr) return *clusters_.here();
-    // The damaged manifest may belong to the wanted cluster.
+    // Fail rather than guess, because a damaged manifest may belong to the wanted cluster.
     if (damage_) return *damage_;
     // `get` and `restore` must not pass off another cluster's data as the user's own.
     if (!clusters_.here() && (!wanted_.whole || clusters_.found().size() == 1)) return clusters_.found().front();
@@ -153,7 +153,7 @@ bool Search::may_precede(const Candidate& other, const Candidate& chosen) const 
     for (const Candidate& one : all_)
         if (one.cluster == chosen.cluster) since_us = std::min(since_us, one.manifest.began_us);
     if (clusters_.here() == chosen.cluster && here_->began_us > 0) since_us = std::min(since_us, here_->began_us);
-    // Two clusters that ran at the same time merely share the store.
+    // If the older cluster took a backup after the newer one had started, the two merely share the store.
     if (newest(other.cluster)->manifest.began_us >= since_us) return false;
     if (other.manifest.cluster != chosen.manifest.cluster)
         return wanted_.cluster.empty() && chosen.is_far_smaller_than(other);

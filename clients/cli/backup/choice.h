@@ -13,7 +13,7 @@ namespace ashlar::cli::backup {
 struct Wanted {
     std::string id;       ///< Empty for the newest backup.
     std::string cluster;  ///< A cluster ID or name. Empty for the connected cluster.
-    bool whole = false;   ///< Prefers an older backup that has all writes to a newer partial one.
+    bool whole = false;   ///< Prefers a complete backup to a newer one that may lack writes.
     /// Makes the search fail with a list of candidates if the user may mean another backup. This reads all manifests.
     bool certain = false;
     std::vector<std::string> tables = {};  ///< The tables that matter for the choice. Empty for all tables.

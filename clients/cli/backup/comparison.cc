@@ -10,7 +10,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// An empty causal context names no actor, so it is shorter than any other (docs/internals/disk.md, Context).
+/// The size of a client's context for a key that was never written (docs/internals/disk.md, Context).
 constexpr std::size_t empty_context_max = 36;
 
 std::vector<std::string> sorted_values(const import::Record& record) {
@@ -58,8 +58,8 @@ std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     return kit::CausalContext::parse(bytes.substr(0, bytes.size() - checksum_bytes));
 }
 
-/// Whether the context `read` shows a write or removal by an actor that is not in the restore's `own` contexts. A
-/// concurrent write through the same node would have been noticed by that node.
+/// Whether the context `read` shows a write or removal through a coordinator that made none of the restore's `own`
+/// writes. A concurrent write through one of the restore's coordinators would have been noticed there.
 bool is_touched(const std::vector<std::string>& own, const std::string& read) {
     std::vector<Actor> actors;
     for (const std::string& context : own)

@@ -21,8 +21,8 @@ enum class Held {
 /// What the cluster has under the key of a record.
 struct Seen {
     Held held = Held::nothing;
-    /// True if all of the key's values were written before the record's, or if it has the same value with an earlier
-    /// expiry.
+    /// True if all of the key's values are older than the backup's value, or if the key has the backup's value but with
+    /// an earlier expiry time.
     bool is_older = false;
     std::int64_t written_us = 0;  ///< The write time of the key's newest value.
     std::string context;          ///< The causal context, which is set only if `is_older` is true.
@@ -32,13 +32,13 @@ class Comparison {
 public:
     explicit Comparison(Session& session) : session_(session) {}
 
-    /// The state to wait for. Reads are retried for some seconds, because a replica that has not received a write yet
-    /// may answer.
+    /// When to stop reading a key: after one read, once it exists, or once it matches the backup. Reads are retried for
+    /// some seconds, because the answering replica may not have received a write yet.
     enum class Until { once, there, same };
-    /// Returns one result for each record.
+    /// Reads the key of each record from the cluster, and returns one result for each record.
     Result<std::vector<Seen>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until);
-    /// Compares a batch that has just been written. If it filled gaps, the causal contexts of its writes reveal
-    /// concurrent removals by other clients.
+    /// Compares a batch that has just been written. If the batch was written without --overwrite, the causal contexts
+    /// of its writes reveal concurrent removals by other clients.
     Result<std::vector<Seen>> of(const import::Batch& written, Until until);
 
 private:

@@ -9,7 +9,7 @@
 namespace ashlar::cli::backup {
 
 /// Returns the minimum number of nodes that hold a write acknowledged at the table's default consistency level.
-/// Fallback nodes count like owners, because each keeps the write until it has reached an owner.
+/// Fallback nodes count like replicas, because each keeps the write until a replica has received it.
 std::int32_t copies_when_acknowledged(const thrift::TableDescription& table, const std::vector<Copies>& replicas);
 
 }  // namespace ashlar::cli::backup

@@ -10,13 +10,13 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// A running `backup create` rewrites its manifest well within this time, even if the machines' clocks differ.
+/// An unfinished backup counts as abandoned if its manifest has not been rewritten for this long.
 constexpr std::int64_t silence_max_us = std::int64_t{3600} * 1'000'000;
-/// Release 0.6.0 rewrites its manifest only after a file is complete, and records no time of writing.
+/// The same limit for release 0.6.0, which rewrites its manifest only after each file and records no time of writing.
 constexpr std::int64_t older_release_us = std::int64_t{86'400} * 1'000'000;
 constexpr std::chrono::seconds look_again{1};
 
-/// Also matches the temporary file NAME.data.XXXXXX that a killed copy leaves behind.
+/// Whether this is a data file, or the temporary file NAME.data.XXXXXX that a killed copy leaves behind.
 bool is_data(const std::string& name) {
     return name.ends_with(".data") || (name.size() > 12 && name.substr(name.size() - 12, 6) == ".data.");
 }

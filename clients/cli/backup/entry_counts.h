@@ -1,4 +1,4 @@
-// Collects the counts of entries that the nodes make while their checkpoints are copied.
+// Collects each node's count of the entries in its checkpoint, against which the backup is verified later.
 #pragma once
 
 #include <functional>

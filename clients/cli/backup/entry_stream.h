@@ -49,13 +49,13 @@ public:
     Result<bool> next(Position& at, import::Record& record);
     /// The damage found so far. A node that cannot be read at all is listed after the first call of next().
     const std::vector<Damage>& damage() const { return damage_; }
-    /// Names of the nodes whose entries could not be compared with a count. Complete at the end.
+    /// Returns the nodes for which the number of entries read could not be verified. Call this after the last entry.
     std::vector<std::string> uncounted() const;
 
 private:
     Result<bool> fill(std::size_t bytes);
     Failure ended_early();
-    /// Unless `is_exact`, the engine may have copied writes that came after the node had counted its entries.
+    /// Compares the entries read with the node's own count. Unless `is_exact`, later writes may have changed them.
     void compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read, bool is_exact);
 
     const Manifest* manifest_ = nullptr;

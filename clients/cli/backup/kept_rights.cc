@@ -63,7 +63,7 @@ Result<Done> look_at_access(Session& session, const Manifest& manifest, Destinat
         return why;
     }
     destination.cluster = settings_of(*cluster);
-    // Only a node's certificate is an administrator without being listed as one.
+    // A user with the admin permission who is not on the list of administrators must be using a node's certificate.
     destination.user_is_node = !std::ranges::binary_search(destination.cluster->admin, hello->user) &&
                                std::ranges::any_of(hello->rights, [](const thrift::Grant& grant) {
                                    return grant.table.empty() && grant.rights.ends_with("admin");
@@ -87,7 +87,7 @@ Result<Done> apply_step(Session& session, const SettingsPlan& plan, SettingChang
         return Done{};
     }
     thrift::SetClusterRequest request;
-    // The lock-out check is skipped, because these permissions denied the same users in the original cluster.
+    // Skip the check against locking users out, because the original cluster had these same permissions.
     request.anyway = step == SettingChange::Step::access;
     for (const auto& [table, settings] : edits) {
         if (table.empty()) {

@@ -21,7 +21,7 @@ Result<kit::Names> revocations_for(Store& store, const Manifest& manifest);
 /// Fills in the cluster's settings and the identity of the user who runs the restore.
 Result<Done> look_at_access(Session& session, const Manifest& manifest, Destination& destination);
 
-/// Makes the changes of one step. Tables are created elsewhere.
+/// Applies the planned changes that belong to `step`. It does not create tables; RestoredTable does.
 Result<Done> apply_step(Session& session, const SettingsPlan& plan, SettingChange::Step step);
 
 }  // namespace ashlar::cli::backup

@@ -26,8 +26,8 @@ struct BackupFile {
     std::string object;
     std::uint64_t bytes = 0;
     std::uint64_t checksum = 0;  ///< The XXH3 hash of the content.
-    /// A copy of CheckpointFile.mark. Two files of one node that have the same name, size and mark have the same
-    /// content. Backups from 0.2.0 have the mark in the object name instead.
+    /// A copy of CheckpointFile.mark, which identifies the content: two files of one node with the same name, size and
+    /// mark are identical. Backups from 0.2.0 have the mark in the object name instead.
     std::string mark = {};
     /// The size that the store reported, which differs from `bytes` if a storage command compresses or encrypts.
     std::optional<std::uint64_t> stored_bytes = {};
@@ -42,7 +42,7 @@ std::string identity_of(const std::string& node, const std::string& name, std::u
 
 struct BackupNode {
     std::string id, name, datacentre;
-    std::string form;  ///< "engine" or "entries"
+    std::string form;  ///< "engine" for the engine's own files, or "entries" for a dump.
     std::string engine;
     std::vector<BackupFile> files;
     /// How many entries, including tombstones, the node had of each table, by table id. Tables without entries are
@@ -76,7 +76,7 @@ struct Manifest {
     boost::json::object rights = {};   ///< The result of rights_json(). Empty if there were no grants or restrictions.
 
     std::uint64_t bytes() const;
-    /// The entries of these tables, or of all, summed over all nodes. Empty if a node did not count.
+    /// Returns the number of entries of these tables (or of all) over all nodes, or nothing if a node gave no count.
     std::optional<std::uint64_t> entries(const std::vector<std::string>& of_tables = {}) const;
     const BackupTable* table(std::string_view name) const;
     /// Returns the error for a table that is not in the backup. The message lists the tables that are.

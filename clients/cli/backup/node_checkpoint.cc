@@ -13,7 +13,7 @@ namespace {
 using Client = thrift::AshlarAdminClient;
 
 constexpr std::int32_t checkpoint_piece_bytes = 1024 * 1024;
-constexpr std::chrono::seconds keep_every{3};  // A node removes a checkpoint that nobody asks about.
+constexpr std::chrono::seconds keep_every{3};  // A node removes a checkpoint that is not kept alive.
 constexpr std::chrono::milliseconds longest_wait{500};
 
 }  // namespace

@@ -44,9 +44,9 @@ public:
     void remove(bool complete = false);
 
     const std::string& form() const { return form_; }
-    /// Empty for a node before 0.8.0.
+    /// The name of the node's storage engine. Empty for a node before 0.8.0.
     const std::string& engine() const { return engine_; }
-    /// Empty if the node does not count.
+    /// The number of entries in the checkpoint. Empty if the node does not count them.
     const std::optional<thrift::CheckpointCount>& count() const { return count_; }
     const std::vector<thrift::CheckpointFile>& files() const { return files_; }
 

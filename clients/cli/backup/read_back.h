@@ -1,7 +1,7 @@
 // Reads restored keys back after a short delay, to verify them and to detect concurrent writes.
 //
-// Applications may write while a restore fills gaps. A concurrent write to a restored key can leave both values as
-// siblings, and then only the backup's value is removed. The delay lets writes that were in flight arrive.
+// Applications may write during a restore without --overwrite. A concurrent write to a restored key can leave both
+// values as siblings, and then the backup's value is removed. The delay lets writes that were in flight arrive.
 #pragma once
 
 #include <chrono>
@@ -19,7 +19,7 @@ class ReadBack {
 public:
     using Through = std::function<void(const Position&)>;
 
-    /// Opens its own connections. Calls `through` for each mark once all records before it have been checked.
+    /// Opens its own connections. `through` receives each position from mark() once all earlier records are verified.
     ReadBack(const Session& session, Through through)
         : session_(session), comparison_(session_), through_(std::move(through)) {}
 

@@ -134,7 +134,7 @@ Result<Done> Restoration::set_up_tables() {
     return apply_step(session_, settings_, SettingChange::Step::alter);
 }
 
-/// A table stays writable as long as another run has to add keys to it.
+/// Sets the quotas and read-only flags, and removes the progress file, unless another run has to retry failed records.
 Result<Done> Restoration::finish() {
     if (wanted_.dry_run || !clean_) return Done{};
     if (auto done = apply_step(session_, settings_, SettingChange::Step::freeze); !done) return done;
@@ -142,8 +142,8 @@ Result<Done> Restoration::finish() {
     return Done{};
 }
 
-/// Refuses to restore into tables that already have entries, because a key that is absent there may have been removed
-/// on purpose. A cluster other than the backup's source is exempt, since its entries were written later.
+/// Refuses to restore into non-empty tables of the cluster that took the backup, because a key that is absent there may
+/// have been removed on purpose. In any other cluster, the existing entries were simply written later.
 Result<Done> Restoration::check_existing_entries() {
     if (wanted_.overwrite || wanted_.keep_existing || wanted_.dry_run || after_) return Done{};
     const std::vector<std::string>& ring = tables_.front()->target().place().nodes;
@@ -216,7 +216,7 @@ Result<Done> Restoration::run(const std::string& directory) {
     stream_ = std::move(*stream);
     Position at;
     import::Record record;
-    // Files that cannot be read at all are known before anything is written.
+    // Reading the first entry reveals the files that cannot be read at all, before anything is written.
     auto first = stream_->next(at, record);
     if (!first) return first.failure();
     damage_ = stream_->damage();
@@ -308,7 +308,7 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
     return on_batch_done(batch);
 }
 
-/// Compares the records with the table and updates the counts. When filling gaps, leaves in `records` only those that
+/// Compares the records with the table and updates the counts. Without --overwrite, leaves in `records` only those that
 /// must be written.
 Result<Done> Restoration::compare_with_table(RestoredTable& table, std::vector<import::Record>& records) {
     auto found = read_back_.comparison().of(table.habits, records, Comparison::Until::once);
@@ -319,7 +319,7 @@ Result<Done> Restoration::compare_with_table(RestoredTable& table, std::vector<i
         Seen& seen = (*found)[i];
         const Held held = seen.held;
         const bool other = held == Held::other || held == Held::beside;
-        // A write after the backup began is later, even if a fast clock gave the backup's value a later time.
+        // Keep a value that was written after the backup began, even if a fast clock made the backup's look newer.
         const bool older = fills && seen.is_older && seen.written_us < manifest_.began_us && !table.is_serial;
         if (older && !wanted_.keep_existing) {
             ++table.updated;

@@ -1,7 +1,7 @@
 // Performs one restore: writes the entries of a backup through the client API and reads them back.
 //
 // The cluster may therefore have any number of nodes, and each write gets a new version there. Without --overwrite, a
-// restore fills gaps and replaces values that are older than the backup's, but keeps later writes and removals.
+// restore adds missing keys and replaces values that are older than the backup's, but keeps later writes and removals.
 #pragma once
 
 #include <chrono>
@@ -103,7 +103,7 @@ private:
     struct Count {
         std::int64_t keys = 0, later = 0;
     };
-    std::deque<Count> counts_;  ///< One element for each mark that has not been saved yet.
+    std::deque<Count> counts_;  ///< The counts at each position that is still being read back.
     std::int64_t ran_since_us_ = 0;
     bool begun_ = false;
     bool clean_ = true;  ///< No record has failed so far.

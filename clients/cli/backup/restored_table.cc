@@ -32,8 +32,8 @@ Result<Done> RestoredTable::look() {
     if (!target_.facts().told) return failed("cannot look up the table: " + target_.facts().why_not);
     const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;
     is_serial = target_.facts().resolver_has(resolver, ordered_by_leader);
-    // Unless the causal context alone decides what a write replaces, a value with its old time might lose against the
-    // one that it is to overwrite.
+    // Keep the original write times only if the causal context alone decides what a write replaces. With other
+    // resolvers, a value with an old time might lose against the value that it should overwrite.
     const auto capabilities = target_.facts().capabilities_of(resolver);
     habits.keeps_times =
         capabilities && (*capabilities & (ordered_by_leader | merges_blind_writes | applies_operations)) == 0;
@@ -48,7 +48,7 @@ Result<Done> RestoredTable::look() {
 Result<Done> RestoredTable::create() {
     if (!exists) {
         boost::json::object settings = from.settings;
-        settings.erase("quota_bytes");  // The settings plan sets the quota after the keys.
+        settings.erase("quota_bytes");  // The quota is set after the keys have been restored.
         if (auto prepared = target_.prepare(boost::json::serialize(settings)); !prepared) return prepared;
     }
     restorer.know(target_.merges());

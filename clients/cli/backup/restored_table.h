@@ -37,7 +37,7 @@ public:
     Habits habits;
     Restorer restorer;
 
-    /// Records that wait until a batch is full. Those in `slow` need the Restorer.
+    /// Records that wait for a full batch. Those in `slow` have siblings or CRDTs, and need an import::Restorer.
     Records plain, slow;
     std::size_t bytes = 0;
 
@@ -46,7 +46,7 @@ public:
     // The following counts of keys apply without --overwrite.
     std::int64_t updated = 0;     ///< The backup's value replaced an older one.
     std::int64_t kept = 0;        ///< The key had a different value, which was kept.
-    std::int64_t kept_older = 0;  ///< Those of `kept` whose value is older than the backup's.
+    std::int64_t kept_older = 0;  ///< How many of the `kept` values are older than the backup's.
     std::int64_t withdrawn = 0;   ///< Another client wrote or removed the key concurrently with the restore.
     std::int64_t removed = 0;     ///< The key had been removed, and was not restored.
     std::int64_t rewritten = 0;   ///< Another client wrote or removed the key after it was restored.

@@ -23,7 +23,7 @@ int day_of(const std::string& id) {
     return std::chrono::sys_days(date_of(id)).time_since_epoch().count();
 }
 
-/// 1970 began on a Thursday.
+/// Returns the number of the backup's week. Weeks begin on Monday, and 1 January 1970 was a Thursday.
 int week_of(const std::string& id) {
     return (day_of(id) + 3) / 7;
 }

@@ -12,8 +12,8 @@ namespace ashlar::cli::backup {
 /// Returns the IDs to keep from one cluster's backups. Only days, weeks and months that have a backup are counted. They
 /// are in UTC, and weeks begin on Monday.
 std::set<std::string> kept(std::vector<std::string> ids, const BackupPrune& rule);
-/// `whole` is the subset of `ids` that lacks no writes. The policy is also applied to that subset alone, so that
-/// partial backups never displace complete ones while a node is down for weeks.
+/// Like the above, but also applies the policy separately to `whole`, the backups that lack no writes, so that partial
+/// backups never displace complete ones while a node is down for weeks.
 std::set<std::string> kept(const std::vector<std::string>& ids, const std::vector<std::string>& whole,
                            const BackupPrune& rule);
 

@@ -61,7 +61,7 @@ Result<Done> check_room(Session& session, const Manifest& manifest,
     std::uint64_t bytes = 0;
     bool known = true;
     for (const auto& table : tables) {
-        if (table->has_entries) return Done{};  // Part of the data is already there, so the need is unknown.
+        if (table->has_entries) return Done{};  // The space needed is unknown if some data is already there.
         known = known && table->from.bytes_once;
         bytes += table->from.bytes_once.value_or(0) * static_cast<std::uint64_t>(replicas_of(table->from, *ring));
     }

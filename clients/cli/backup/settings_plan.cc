@@ -21,7 +21,7 @@ const boost::json::object* object_in(const boost::json::object& from, std::strin
     return value == nullptr ? nullptr : value->if_object();
 }
 
-/// Sets those settings of `into` that the object has.
+/// Copies the settings that the JSON object contains into `into`.
 template <class Owner, std::size_t count>
 Result<Done> read_settings(const boost::json::object& from, const kit::Setting<Owner> (&rows)[count], Owner& into) {
     const auto texts = texts_in(from, rows);
@@ -153,7 +153,7 @@ private:
         if (auto read = read_settings(table.from->settings, kit::table_settings, recorded); !read) return read;
         // Earlier releases let a CRDT table have a default TTL, which can no longer be set.
         if (table.had_crdts) recorded.ttl = table.settings ? table.settings->ttl : Duration{0};
-        // The table may have been over its quota, so it gets the quota only after its keys.
+        // The table may have been over its quota when it was backed up, so the quota is set after the keys.
         const kit::ByteCount quota =
             std::exchange(recorded.quota_bytes, table.settings ? table.settings->quota_bytes : 0);
         const kit::TableSettings before = table.settings.value_or(recorded);

@@ -36,7 +36,7 @@ struct SettingChange {
     enum class Step {
         revoke,  ///< Comes first, so that no revoked certificate ever reads restored data.
         create,  ///< Creates a table, whose settings are listed in `to`.
-        access,  ///< Sets all permissions in one call before the keys, so that applications may write meanwhile.
+        access,  ///< Sets all permissions at once, before the keys, so that applications can write meanwhile.
         alter,
         freeze,  ///< Makes a table read-only or tightens its quota, after its keys are restored.
     };

@@ -8,7 +8,7 @@ namespace ashlar::cli::backup {
 std::optional<ThisCluster> this_cluster(Session& session, bool restores) {
     ThisCluster out;
     Result<thrift::HelloResponse> hello = failed("not asked");
-    // `backup create` needs only --admin, and the default client endpoint may belong to another cluster.
+    // Skip the client port if only --admin was given, because the default endpoint may belong to another cluster.
     if (restores || !session.data_route.is_usual || session.admin_route.is_usual)
         hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (hello) {

@@ -55,7 +55,7 @@ Result<Done> Transfer::copy_one(Job& job, NodeCheckpoint::Link& link, ByteProgre
             stored = static_cast<bool>(written);
             return written;
         });
-        again = again && (done || !stored);  // Reads from the node have already been retried.
+        again = again && (done || !stored);  // Retry only failures of the store; node reads were retried already.
         if (done) done = (*file)->finish();
         job.file.checksum = hash.value();
         job.copied = static_cast<bool>(done);

@@ -7,9 +7,9 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// Frequent writes let the next run reuse most files after a crash.
+/// How often newly copied files are recorded in the manifest, so that the next run can reuse them after a crash.
 constexpr std::chrono::seconds write_every{5};
-/// A manifest that has not been rewritten for an hour counts as abandoned.
+/// How often the manifest is rewritten in any case. After an hour without a write, the backup counts as abandoned.
 constexpr std::chrono::seconds manifest_refresh_every{600};
 
 }  // namespace
@@ -26,7 +26,7 @@ Result<Done> UnfinishedList::begin() {
 Result<Done> UnfinishedList::choose_id() {
     const auto there = contents_of(store_);
     if (!there) return there.failure();
-    // Names sort in the order in which backups were made, also within one second.
+    // If a backup already has this second in its ID, use the next free second, so that IDs sort chronologically.
     const auto is_taken = [&there](const std::string& time) {
         const auto next = there->names.lower_bound(time);
         return next != there->names.end() && next->first.starts_with(time);

@@ -25,7 +25,7 @@ constexpr auto pause_after_refusal = 20ms;
 constexpr auto grace = 1s;
 constexpr int reach_ms = 2000;
 
-/// Applications retry a request for this long.
+/// A simulated application (see Driver::apply) retries a request for this long.
 constexpr auto retry_for = 15s;
 
 Clock::duration length(double seconds) {
@@ -62,7 +62,7 @@ Driver::~Driver() {
     ::close(poll_);
 }
 
-/// Skips servers that cannot be reached, as an application would.
+/// Opens the connections. Servers that cannot be reached are skipped, as an application would skip them.
 Result<Done> Driver::connect() {
     std::vector<std::size_t> servers(target_.endpoints.size());
     std::iota(servers.begin(), servers.end(), 0);
@@ -153,7 +153,7 @@ void Driver::apply(const Steer& steer) {
         const auto now = Clock::now();
         if (now >= next_look) {
             check_connections(now);
-            idle_.clear();  // Applications use connections without a link too, so that requests can fail in an outage.
+            idle_.clear();  // Simulated applications also use broken connections, so that an outage shows.
             const std::optional<double> rate = steer(std::exchange(tally_, {}));
             if (!rate || (busy_ == 0 && turns_.empty())) return;
             if (*rate == 0) kind_ = Work::reads_back;
@@ -303,7 +303,7 @@ void Driver::handle_answer(std::size_t at, const Answer& answer) {
     finish(at, Outcome::written, {});
 }
 
-/// Returns the newest version among the values, or nothing if one of them was never written.
+/// Returns the newest version among the values, or nothing if a value is not one that the benchmark wrote to this key.
 std::optional<std::uint32_t> Driver::newest_of(std::int64_t key, const std::vector<std::string>& values) {
     std::uint32_t newest = 0;
     for (const std::string& value : values) {
@@ -346,7 +346,7 @@ void Driver::check(const Request& request, const std::vector<std::string>& value
 void Driver::finish(std::size_t at, History::Outcome outcome, const std::string& why) {
     Connection& connection = connections_[at];
     const Request& request = connection.request;
-    // A delayed write of an application replaces only what its context covers, so it cannot hide a later write.
+    // A simulated application sends a causal context, so a write that arrives late cannot replace a later write.
     const bool is_harmless = is_application() && outcome == History::Outcome::unknown;
     if (request.version != 0) history_.end(request.key, is_harmless ? History::Outcome::refused : outcome);
     if (is_application() && request.step == Step::modify) {
@@ -363,7 +363,7 @@ void Driver::finish(std::size_t at, History::Outcome outcome, const std::string&
     if (connection.link && outcome == History::Outcome::written) idle_.push_back(at);
 }
 
-/// Drops a connection, whose request may or may not have been applied. The next link goes to another server.
+/// Closes a connection, whose request may or may not have been applied. It will reconnect to another server.
 void Driver::drop_link(std::size_t at, const std::string& why) {
     Connection& connection = connections_[at];
     connection.link.reset();

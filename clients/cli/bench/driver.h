@@ -5,8 +5,8 @@
 // requests are scheduled at even intervals, and latency is measured from the scheduled time even if no connection was
 // free (an open loop). Otherwise a stalled server would slow down the benchmark and hide its own latency.
 //
-// A benchmark counts every refusal as a failure. The playground's applications retry as docs/client_author.md
-// describes.
+// A benchmark counts every rejected request as a failure. The applications that the playground simulates retry instead,
+// as docs/client_author.md describes.
 #pragma once
 
 #include <chrono>
@@ -112,8 +112,8 @@ private:
     Work kind_ = Work::runs;
     std::int64_t filled_ = 0;
     std::vector<std::int64_t> again_;  ///< Keys whose initial write failed and must be retried.
-    std::deque<std::int64_t> turns_;   ///< For applications, the queue of keys without a request in flight.
-    std::vector<bool> unread_;         ///< For applications, whether each key's last write has yet to be read back.
+    std::deque<std::int64_t> turns_;   ///< In apply(), the queue of keys without a request in flight.
+    std::vector<bool> unread_;         ///< In apply(), whether each key's last write has yet to be read back.
     /// With Workload::conditional, each key's latest context.
     std::unordered_map<std::int64_t, std::string> contexts_;
     std::size_t busy_ = 0;

@@ -28,7 +28,7 @@ public:
         grpc::walk_response(answer, [&](std::string_view piece) { data += piece; });
         Answer out;
         if (!data.empty()) out.acknowledgement = grpc::window_update(data.size());
-        // A call that failed ends without a message.
+        // etcd ends a failed call without sending a response message.
         out.is_done = !data.empty() && data.size() == grpc::message_head_bytes + grpc::number_at(data, 1, 4);
         if (!out.is_done) {
             out.refusal = "etcd returned an error: see its log";

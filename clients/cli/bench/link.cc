@@ -51,7 +51,7 @@ bool Link::receive() {
         const long got = socket_.read_some(piece);
         if (got <= 0) return got == 0;
         received.append(piece.data(), static_cast<std::size_t>(got));
-        // TLS may have buffered more data, which epoll will not report.
+        // A short read means that no data is left, except with TLS, which may buffer data that epoll will not report.
         if (socket_.tls() == nullptr && got < std::ssize(piece)) return true;
     }
 }

@@ -6,7 +6,7 @@
 namespace ashlar::cli::bench {
 namespace {
 
-/// Further reasons are counted together as "other reasons".
+/// The number of distinct failure reasons that are listed. Any further ones are counted as "other reasons".
 constexpr std::size_t reasons_max = 8;
 
 }  // namespace

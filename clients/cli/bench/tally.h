@@ -34,7 +34,7 @@ struct Checks {
     std::int64_t missing = 0;   ///< Reads that found nothing, although the key had been written.
     std::int64_t absent = 0;    ///< Reads that found nothing under a key that this run had not written.
     std::int64_t siblings = 0;  ///< Reads that found several values.
-    std::int64_t proven = 0;    ///< For applications, the writes that were read back.
+    std::int64_t proven = 0;    ///< Writes of simulated applications that were read back.
     std::string bad_key;        ///< The last key whose value was wrong, outdated or missing.
 };
 
@@ -42,7 +42,7 @@ class Tally {
 public:
     void add_answer(Step step, std::int64_t us);
     void add_failure(Step step, const std::string& why);
-    /// Call once a second.
+    /// Closes the statistics of the current second. Call this once a second.
     void end_second();
     /// Ends the run, and adds the final fraction of a second to the last full second.
     void end();

@@ -52,7 +52,7 @@ public:
     std::uint32_t oldest(std::int64_t key) const { return of(key).oldest; }
 
 private:
-    /// Overlapping writes form a group, of which any may win. `group` is the first version of the current group.
+    /// Writes that overlap in time form a group, and any of them may survive. `group` is the group's first version.
     struct Key {
         std::uint32_t last = 0, oldest = 0, group = 0;
         std::uint16_t under_way = 0;

@@ -34,7 +34,7 @@ std::string called(const thrift::StatusResponse& node) {
     return escape(node.cluster + (node.cluster_id.empty() ? "" : " (" + node.cluster_id + ")"));
 }
 
-/// Cluster names are not unique, so IDs are compared too. Nodes of 0.6.0 and earlier report no ID.
+/// Whether two nodes belong to different clusters. Names are not unique, so IDs are compared too if both have one.
 bool is_other_cluster(const thrift::StatusResponse& node, const thrift::StatusResponse& than) {
     return node.cluster != than.cluster ||
            (!node.cluster_id.empty() && !than.cluster_id.empty() && node.cluster_id != than.cluster_id);
@@ -86,8 +86,8 @@ Exit Creation::go() {
     if (done) done = copy_all();
     if (done) done = finish();
     progress_.reset();
-    // Nodes report the time of the last complete backup. A partial backup must not count, or it would silence the
-    // alert.
+    // Nodes report the time of the last complete backup as a metric. A partial backup must not update that time, or it
+    // would silence the alert about missing backups.
     const bool whole = done && uncovered(manifest_.tables, manifest_.missing.size()).empty();
     for (NodeCheckpoint& checkpoint : checkpoints_) checkpoint.remove(whole);
     checkpoints_.clear();
@@ -151,7 +151,7 @@ Result<Done> Creation::look_at_tables() {
         into.replicas = 0;
         for (const Copies& some : replicas) into.replicas += some.there;
     }
-    if (!tables->__isset.node) return Done{};  // The node's release has no permissions.
+    if (!tables->__isset.node) return Done{};  // The node is too old to support permissions.
     const auto cluster = nodes_.nodes().front().link->ask(Repeat::never, &Client::describe_cluster);
     if (!cluster) return cluster.failure();
     AllRights rights{settings_of(*cluster), {}};
@@ -256,7 +256,7 @@ Result<Done> Creation::look_at_nodes() {
         auto tables = nodes_.nodes()[i].link->ask(Repeat::never, &Client::describe_tables);
         if (!tables) return tables.failure();
         into.engine = checkpoints_[i].engine();
-        // Nodes before 0.8.0 name an engine only in their tables. The reader of the backup corrects a wrong guess.
+        // Nodes before 0.8.0 report their engine only per table. If the guess is wrong, ashlard corrects it on reading.
         if (into.engine.empty()) into.engine = tables->tables.empty() ? "unknown" : tables->tables.front().engine;
         for (const thrift::TableDescription& table : tables->tables) {
             known = known && table.__isset.bytes_here;
@@ -268,8 +268,8 @@ Result<Done> Creation::look_at_nodes() {
     return Done{};
 }
 
-/// Must be called while files are copied or checked, because a slow storage command may take longer for one file than a
-/// node keeps an idle checkpoint.
+/// Keeps all checkpoints alive. Call this while files are copied or checked, because a slow storage command may take
+/// longer for one file than a node keeps an idle checkpoint.
 Result<Done> Creation::keep_checkpoints() {
     for (NodeCheckpoint& one : checkpoints_)
         if (auto kept = one.keep_alive(); !kept) return kept;
@@ -308,7 +308,7 @@ Result<Done> Creation::copy_all() {
     }
     if (auto room = store_->check_room(new_bytes); !room) return room;
     progress_ = std::make_unique<ByteProgress>(session_.out, "copied", new_bytes);
-    // From here on `backup prune` and `delete` leave the files of these nodes alone.
+    // Once the unfinished manifest is stored, `backup prune` and `backup delete` spare the files of these nodes.
     list_ = std::make_unique<UnfinishedList>(*store_, manifest_);
     if (auto done = list_->begin(); !done) return done;
     auto copied = [this](Job& job) { return list_->add(job.node, job.file); };

@@ -141,7 +141,7 @@ Exit report(const BackupGet& wanted, const Found& found, const BackedUpKey& answ
     return is_ambiguous || (values.size() > 1 && wanted.strict) ? Exit::conflict : Exit::ok;
 }
 
-/// After a loss of data, the key may be in a backup that a restore would offer as a candidate.
+/// Names other backups that may have the key, if the newest one seems to have been taken after a loss of data.
 void name_other_backups(const BackupGet& wanted, Store& store, const std::optional<ThisCluster>& here,
                         Session& session) {
     if (!wanted.id.empty() || session.json) return;

@@ -80,7 +80,7 @@ std::string all_found(const Restoration& run, bool whole) {
     const std::string all = std::string(whole ? "Every key" : "The data that this partial backup contains") +
                             " was read back and matches the backup";
     if (run.left_alone() == 0) return all + ".";
-    // In a serial table, even a value from an older backup has a new fencing token as its time.
+    // A serial table gives every restored value a new write time, so a value that was kept may be older than it looks.
     if (std::ranges::any_of(run.tables(), [](const auto& table) {
             return table->kept_older > 0 || (table->is_serial && table->kept > 0);
         }))

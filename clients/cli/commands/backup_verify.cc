@@ -40,8 +40,8 @@ private:
     std::string program() const { return daemon_program(wanted_.daemon); }
     Result<Done> check_files();
     Result<Done> record_copies(const LocalFiles& copies);
-    /// A file's checksum covers only the bytes that the node sent. Damage that happened earlier, on the node's disk,
-    /// can be detected only by the storage engine.
+    /// Has the storage engine verify each block. A file's checksum covers only the bytes that the node sent, so it
+    /// cannot reveal damage that happened earlier, on the node's disk.
     Result<Done> check_blocks();
     Exit report() const;
     void report_json(const std::vector<std::string>& open) const;
@@ -113,7 +113,7 @@ Result<Done> Verification::check_blocks() {
     }
     session_.out.progress("");
     uncounted_ = (*stream)->uncounted();
-    // A node that has a damaged file is reported already.
+    // Skip the nodes that have a damaged file, because those have been reported already.
     for (const Damage& one : (*stream)->damage())
         if (std::ranges::none_of(files_,
                                  [&](const Looked& file) { return !file.state.whole() && file.node->id == one.node; }))

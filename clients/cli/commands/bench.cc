@@ -30,7 +30,7 @@ struct Bench {
 /// The initial writes are abandoned if none succeeds for this long.
 constexpr std::size_t patience_s = 10;
 
-/// Returns false if the table already exists.
+/// Creates the benchmark's table. Returns false if the table already exists.
 Result<bool> make_table(const Bench& wanted, Session& session) {
     thrift::CreateTableRequest request;
     request.__set_name(wanted.table);
@@ -159,7 +159,7 @@ Exit run(const Bench& wanted, Session& session) {
 constexpr int connections_max = 10'000;
 constexpr std::int64_t keys_max = 1'000'000'000;
 constexpr std::int64_t value_max = 64 * 1024 * 1024;
-constexpr int value_min = 16;  ///< The key, run and version numbers by which a value is checked.
+constexpr int value_min = 16;  ///< Room for the key, run and version numbers in each value.
 
 struct TypedBench {
     std::string workload = "a", mix, spread, time = "10s", redis, etcd, table;

@@ -214,7 +214,7 @@ void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
 void print_doubling(const thrift::ChangeRingResponse& ring, Session& session) {
     session.out.line("partitions: " + grouped(ring.partitions_now) + " now, " + grouped(ring.partitions_then) +
                      " afterwards");
-    // A third-party replicator may give the halves of a partition other replicas.
+    // Doubling the partitions moves no data, unless a third-party replicator assigns the halves to other nodes.
     if (std::ranges::any_of(ring.nodes, [](const auto& node) { return node.receives_ppm != 0; }))
         return print_plan(ring, session);
     session.out.line("moves no data");

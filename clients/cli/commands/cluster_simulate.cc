@@ -28,7 +28,7 @@ struct RingSimulation {
     bool today = false;                 ///< Starts from the running cluster.
 };
 
-/// The minimum that docs/install.md recommends.
+/// The minimum number of partitions per node that docs/install.md recommends.
 constexpr unsigned partitions_per_node = 32;
 constexpr unsigned usual_partitions = 1024;
 constexpr std::string_view partitions_setting = "partitioner.equal_partitions.partitions=";

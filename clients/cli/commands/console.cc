@@ -15,7 +15,7 @@ Exit run(const ConsoleOpen&, Session& session) {
     auto page = parse_endpoints(answer->address, 0);
     if (!page) return session.fail(misused(page.error().detail));
     Endpoint& at = page->front();
-    // Only the node that has issued the ticket accepts it.
+    // The link must lead to the node that issued the login ticket, because no other node accepts it.
     const Endpoint& issuer = session.admin.where();
     const std::string asked = issuer.shares_host ? issuer.own_address() : issuer.host;
     if (is_any(at.host)) at.host = asked;

@@ -39,7 +39,7 @@ private:
     std::unique_ptr<OutputFile> file_;
     std::optional<boost::json::object> settings_;  ///< The table's settings, until the first line has been written.
     std::int64_t entries_ = 0, siblings_ = 0, bytes_ = 0;
-    bool may_hide_crdts_ = false;  ///< A value without a kind may be a CRDT.
+    bool may_hide_crdts_ = false;  ///< The node may return CRDTs without marking them as such.
     std::int64_t without_kind_ = 0;
 };
 
@@ -70,7 +70,7 @@ void Exporting::look_at_table() {
         facts.table ? facts.holds_crdts(facts.table->resolver) : !hello || hello->api_version < reports_kinds;
     if (facts.table) {
         settings_ = json_settings(*facts.table);
-        // The table stays restricted wherever it is imported.
+        // If the cluster restricts all tables, record this table as restricted, so that an import restricts it too.
         if (hello && hello->tables_named_only) (*settings_)["named_only"] = true;
     } else if (!facts.told) {
         session_.out.remark(

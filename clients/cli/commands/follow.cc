@@ -43,7 +43,7 @@ public:
     }
 
 private:
-    /// A save syncs the disk, so a busy follower does not save after every page.
+    /// The minimum interval between saves of the position. Each save syncs the disk, so not every page gets one.
     static constexpr std::int32_t save_every_ms = 1000;
 
     Result<Done> print_pages(client::FeedReader& reader) try {
@@ -141,8 +141,8 @@ std::optional<Failure> finish_target(const TypedTarget& typed, const Common& com
     }
     Route& admin = out.into.admin = {{}, "--into-admin", std::max(route.timeout_ms, agreement_ms), false, route.keys};
     if (typed.admin.empty()) {
-        // The default admin port is assumed only with the default client port. Otherwise it may be that of another node
-        // on the same machine.
+        // Assume the default admin port only for nodes on the default client port. For any other node, that admin port
+        // may belong to a different node on the same machine.
         for (const Endpoint& node : *clients)
             if (node.port == 7311) admin.endpoints.push_back({node.host, 7312});
         return std::nullopt;

@@ -69,7 +69,7 @@ private:
     State state_;          ///< Its tally includes the earlier runs that this one resumed.
     SeenKeys seen_;
     Batch batch_;
-    bool slow_ = false;        ///< batch_ has records that need the Restorer.
+    bool slow_ = false;        ///< batch_ has records with siblings or CRDTs, which need the Restorer.
     std::int64_t before_ = 0;  ///< The records that earlier runs processed.
     std::size_t batch_max_ = batch_records;
     int acked_ = -1;
@@ -256,8 +256,8 @@ Result<Done> Run::on_batch_done(Batch& batch) {
         if (acked_ >= 0) keys += session_.shown(batch.records[i].key) + "\n";
         state_.last_key = batch.records[i].key;
     }
-    // The keys are written before the progress is saved, so after a crash a key may be listed twice but is never
-    // missed.
+    // The acknowledged keys are listed before the progress is saved, so after a crash a key may be listed twice but is
+    // never missed.
     if (!keys.empty() && ::write(acked_, keys.data(), keys.size()) != static_cast<ssize_t>(keys.size())) {
         return failed("cannot write " + wanted_.acked_file + ": " + std::strerror(errno));
     }

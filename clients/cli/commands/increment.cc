@@ -9,7 +9,7 @@ namespace ashlar::cli {
 namespace {
 
 std::string crossed_bound(const thrift::IncrementRequest& request, std::int64_t value) {
-    // The node reports an overflow separately, so the sum fits.
+    // This sum cannot overflow, because the node would have reported an overflow as an error.
     const bool is_low = request.__isset.min && value + request.amount < request.min;
     return kit::text("not incremented: the value is ", value, ", and adding ", request.amount, " would put it ",
                      is_low ? "below the minimum of " : "above the maximum of ", is_low ? request.min : request.max);

@@ -138,7 +138,7 @@ Exit run(const KeysNode& wanted, Session& session) {
     return print_issued(*folder, *issued, session, next);
 }
 
-/// Standard output gets nothing but the bundle, so that it can be assigned to a variable.
+/// Prints a client's TLS bundle and nothing else on standard output, so that it can be assigned to a variable.
 Exit print_bundle(const keys::KeyFolder& folder, const std::string& name, Session& session) {
     const auto bundle = keys::client_bundle(folder, name);
     if (!bundle) return session.fail(bundle.failure());

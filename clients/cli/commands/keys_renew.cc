@@ -27,7 +27,7 @@ using keys::IssuedLine;
 using keys::KeyFolder;
 using keys::Role;
 
-/// Certificates that expired more than 30 days ago are considered unused, and are renewed only by name.
+/// Omits certificates that expired more than 30 days ago. They count as unused, and are renewed only if named.
 std::vector<IssuedLine> still_needed(const std::vector<IssuedLine>& all) {
     return keys::current(all, keys::day_of(std::time(nullptr) - 30 * keys::day_s));
 }

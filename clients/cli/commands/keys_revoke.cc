@@ -162,7 +162,7 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     request.anyway = wanted.force;
     auto answer = set_cluster(session, request);
     const std::string by_hand = "set its security.revoked" + (entries.size() <= 4 ? " to " + for_a_node : "");
-    // Without a majority the operator must configure each node by hand, so the revocation is recorded in that case too.
+    // Also record the revocation if the cluster has no majority, because the operator then applies it by hand.
     if (answer || answer.failure().exit == Exit::few_replicas)
         if (auto noted = keys::record_revoked(wanted.directory, kit::Revocations(entries)); !noted)
             session.out.complain(

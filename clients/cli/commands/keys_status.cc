@@ -25,8 +25,8 @@ using keys::IssuedLine;
 using keys::KeyFolder;
 using keys::Role;
 
-/// Describes the use of this certificate and of others with the same name. Of the others that are no longer connected,
-/// only the most recently seen is listed.
+/// Describes which certificates the holder of this name uses: this one, an older one, or one from another CA. Of the
+/// other certificates that are no longer connected, only the most recently seen is listed.
 std::string use_text(const IssuedLine& line, const std::vector<IssuedLine>& issued, const FilesInUse& used) {
     std::string out;
     const FileUser* left = nullptr;

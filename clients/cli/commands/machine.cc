@@ -50,7 +50,7 @@ boost::json::object machine_node_json(unsigned number, const std::string& name,
             {"data_directory", text("node.data_directory")}};
 }
 
-/// The JSON output keeps its own state names, because scripts compare them.
+/// Returns the wording of a node's state for the text output. The JSON output keeps the old names for scripts.
 std::string shown_state(const std::string& state) {
     return state == "runs" ? "running" : state == "as before" ? "unchanged" : state;
 }

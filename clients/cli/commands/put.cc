@@ -220,7 +220,7 @@ void describe_update(Verb& update) {
     update.key(asked.key);
     update.table(asked.table);
     const auto at_field = [&operation](const std::string& field) -> std::string {
-        // An operation without a field would make the key itself a counter, a set or a register.
+        // An empty field name would apply the operation to the key's whole value instead of a field of its map.
         if (field.empty()) return "a field name cannot be empty; omit --field to update the key's own value";
         operation.at(field_path(field));
         return "";

@@ -16,8 +16,8 @@ namespace {
 /// The number of parallel removals, which lets the replicas share their disk syncs.
 constexpr std::size_t removal_workers = 8;
 
-/// Fails unless the prefix identifies a key group. The prefix `ann` would also remove `anna/...`, and without key
-/// groups any prefix scans the whole table.
+/// Fails unless the prefix identifies a key group. Otherwise the prefix `ann` would also remove `anna/...`, and in a
+/// table without key groups the removal would have to scan the whole table.
 Result<Done> check_names_group(const PrefixRemoval& removal, Session& session) {
     auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return ring.failure();

@@ -201,7 +201,7 @@ Exit run(const RightsShow& wanted, Session& session) {
     return Exit::ok;
 }
 
-/// `sign` is "+" to grant and "-" to revoke.
+/// Declares the arguments of a grant command (`sign` is "+") or a revoke command (`sign` is "-").
 void describe_grant(Verb& verb, bool of_table, const char* sign) {
     auto& change = verb.does<RightsChange>(run);
     verb.timeout_ms = agreement_ms;

@@ -16,7 +16,7 @@ bool has_disk_trouble(const thrift::NodeStanding& node) {
     return node.disk_hangs || (!node.disk.empty() && node.disk != "enough");
 }
 
-/// Without `has_ring`, no node is a member yet, so not being one is no sign of trouble.
+/// Whether the node needs attention. Before the first ring exists, not being a member is no sign of trouble.
 bool is_in_trouble(const thrift::NodeStanding& node, bool has_ring) {
     return node.state != "alive" || (has_ring && !node.member) || node.heard_ms_ago < 0 || !node.against.empty() ||
            !node.accused_by.empty() || node.refilling_milli > 0 || node.hints_owed > 0 || node.partitions_missed > 0 ||

@@ -20,13 +20,13 @@ struct TableDemotion {
 
 /// What the client port says about the mirrors into a table.
 struct MirrorsSeen {
-    std::vector<mirror::Record> records;  ///< Excludes the void records.
-    std::vector<std::string> keys;        ///< The keys of all records, including the void ones.
+    std::vector<mirror::Record> records;  ///< Excludes records from before an earlier promotion.
+    std::vector<std::string> keys;        ///< The keys of all records, including the outdated ones.
     mirror::TableState state;
 };
 
 Result<MirrorsSeen> look_at_mirrors(Session& session, mirror::RemoteRecords& store, const std::string& name) {
-    // The records of another cluster would mislead, and removing them would promote its table.
+    // Make sure that both ports lead to one cluster. Removing another cluster's mirror records would promote its table.
     if (const TableFacts facts = table_facts(session, name, ring_nodes(session)); !facts.told)
         return failed("the client port (--endpoints) does not respond, or belongs to another cluster than --admin");
     mirror::RemoteTable table(session, name, {});
@@ -55,7 +55,7 @@ Result<kit::TableSettings> current_settings(Session& session, const std::string&
     return missing;
 }
 
-/// A mirror of version 0.11.0 is refused only when it renews its lock, which it does after a fifth of its lease.
+/// Waits for mirrors of version 0.11.0 to stop. They notice a promotion only at their next lock renewal.
 void outwait_older_mirrors(Session& session, const std::vector<mirror::Record>& records) {
     std::int64_t wait_ms = 0;
     for (const mirror::Record& record : records)
@@ -135,7 +135,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
         session.out.remark("warning: the table was not a complete copy, so keys of any age may be missing");
     }
     if (seen) {
-        // A mirror of version 0.11.0 does not count the lag of the mirrors before it.
+        // In a chain of mirrors, a mirror of version 0.11.0 leaves the lag of the earlier mirrors out of its own.
         if (std::ranges::any_of(seen->records,
                                 [](const mirror::Record& one) { return one.generation == 0 && !one.upstream.empty(); }))
             session.out.remark(
@@ -143,7 +143,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
                 "missing too");
         leave_note(session, *seen);
         outwait_older_mirrors(session, seen->records);
-        // The promotion has made the records void, so it does not matter if one of them stays.
+        // The promotion has invalidated the mirror records, so a failure to remove one is harmless.
         for (const std::string& key : seen->keys)
             if (!store.remove(key)) break;
     }
@@ -151,7 +151,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
 }
 
 Exit run(const TableDemotion& wanted, Session& session) {
-    // A table that was made read-only for a failover would refuse its mirror too.
+    // Also clear read-only, which may have been set for the failover and would reject the mirror's writes.
     const auto answer =
         set_table(session, {wanted.name, {{"mirror-target", "true"}, {"promoted", "false"}, {"read-only", "false"}}});
     if (!answer) return session.fail(answer.failure());

@@ -59,7 +59,7 @@ bool Child::must_stop() const {
     return interrupted() != signal_ && out_of_time();
 }
 
-/// Returns false if the command is interrupted first, because the child may hang.
+/// Waits for `event` on a pipe to the child. Returns false if the command is interrupted first, as the child may hang.
 bool Child::wait_for(int descriptor, short event) const {
     constexpr int look_every_ms = 100;
     pollfd one = {descriptor, event, 0};
@@ -134,7 +134,7 @@ void Child::end_group() {
         ::kill(-process_, tries == 0 ? SIGTERM : tries < patient ? 0 : SIGKILL);
         int status = 0;
         const bool ended = ::waitpid(process_, &status, WNOHANG) != 0;
-        // The group's ID is not reused while the group has members.
+        // Signal 0 tests whether the group is empty. This is safe, because its ID is not reused while it has members.
         if (ended && ::kill(-process_, 0) != 0) break;
         std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }

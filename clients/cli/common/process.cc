@@ -96,7 +96,7 @@ Spawned spawn(std::vector<std::string> words, const SpawnOptions& options) {
 }
 
 Printed run_program(const std::vector<std::string>& words) {
-    // Unlike pipes, files in memory need no reader while the program runs.
+    // The output goes to in-memory files, because pipes would need a reader while the program runs.
     const int out = ::memfd_create("out", MFD_CLOEXEC), error = ::memfd_create("error", MFD_CLOEXEC);
     const Spawned child = spawn(words, {.in = SpawnOptions::null_device, .out = out, .error = error});
     int status = 0;

@@ -23,7 +23,7 @@ bool are_interrupts_watched();
 int interrupted();
 /// The number of deferred signals that have arrived.
 int interrupt_count();
-/// Whether to abandon the work in progress. This becomes true two seconds after a signal, when most work is done.
+/// Whether to abandon the work in progress. After a signal, that work gets two seconds to finish.
 bool out_of_time();
 /// Waits until a deferred signal arrives, a child process exits or the time is up. Returns true once interrupted.
 bool wait_for_interrupt(int ms);

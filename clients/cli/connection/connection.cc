@@ -9,8 +9,8 @@ namespace ashlar::cli {
 namespace {
 
 constexpr std::int64_t connect_ms = 5000;
-/// The connect timeout if there are other endpoints to try. It can be short, because a node answers a greeting from
-/// memory.
+/// The connect timeout if there are other endpoints to try. It can be short, because a node answers the first call on a
+/// connection from memory.
 constexpr std::int64_t greeting_ms = 2000;
 /// Extra time to wait after the deadline, so that the node's own timeout error can arrive.
 constexpr std::int64_t grace_ms = 2000;
@@ -23,7 +23,7 @@ bool has_joined(const std::shared_ptr<client::Wire>& wire, bool is_admin) {
     return status.epoch != 0 || hello.epoch != 0;
 }
 
-/// A refusal also shows that the node is alive, unless it rejects our certificate and closes the connection.
+/// Makes the first call on a connection. An error reply also shows that the node is alive, unless access is denied.
 bool greet(const std::shared_ptr<client::Wire>& wire, bool is_admin) {
     try {
         return has_joined(wire, is_admin);
@@ -69,7 +69,7 @@ ConnectionBase::ConnectionBase(Route route, bool is_admin) : route_(std::move(ro
     channel_.timeout = {
         .silence_ms = route_.timeout_ms + grace_ms,
         .connect_ms = std::min(route_.timeout_ms, route_.endpoints.size() > 1 ? greeting_ms : connect_ms)};
-    // Whether a single host name has several nodes is known only once the channel has resolved it.
+    // The short timeout also applies if a single host name turns out to resolve to several nodes.
     channel_.hasty_connect_ms = greeting_ms;
     channel_.greet = [is_admin](const auto& wire) { return greet(wire, is_admin); };
     channel_.greets_only_node = false;

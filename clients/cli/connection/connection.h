@@ -44,7 +44,7 @@ public:
     void stay_in_cluster(std::string cluster_id);
     /// Makes the next call go to another node, if there is one.
     void move_on() { channel_.move_on(); }
-    /// For a watch or a follower, which copies the channel's settings to a connection of its own.
+    /// Exposes the channel, so that a watch or a change feed can copy its settings to a connection of its own.
     const client::Channel& channel() const { return channel_; }
     const Endpoint& where() const { return channel_.where(); }
     const std::map<std::string, std::string>& passed_over() const { return channel_.passed_over(); }

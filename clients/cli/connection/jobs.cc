@@ -22,7 +22,7 @@ constexpr std::chrono::seconds silence_max{10};
 /// A progress line names at most this many nodes.
 constexpr std::size_t drawn_max = 6;
 
-/// A command keeps a connection to every node, and the usual soft limit is 1,024 descriptors.
+/// Raises the limit on open files, usually 1,024, because the command keeps a connection to every node.
 void allow_connections(std::size_t nodes) {
     rlimit limit{};
     const rlim_t wanted = 2 * nodes + 256;
@@ -136,7 +136,7 @@ void Errands::discover_members(const thrift::StatusResponse& newest) {
             continue;
         }
         asked->is_discovered = true;
-        // A command may go on with the nodes of one data centre, so the first of each keeps its whole status.
+        // Keep the full status of the first node in each data centre, in case the command uses only that data centre.
         const auto is_neighbour = [&](const Asked& other) {
             return std::ranges::any_of(other.status.nodes, [&](const thrift::NodeStanding& one) {
                 return one.node == other.status.node && one.datacentre == node->datacentre;
@@ -163,7 +163,7 @@ void Errands::leave_out_strangers(const thrift::StatusResponse& newest) {
     if (members.empty()) return;
     std::erase_if(asked_, [&](const Asked& one) {
         const bool another = one.status.cluster != cluster || (!id.empty() && !one.status.cluster_id.empty() &&
-                                                               one.status.cluster_id != id);  // Names may be equal.
+                                                               one.status.cluster_id != id);  // Names are not unique.
         if (another || members.contains(one.status.node)) return false;
         session_.out.remark("(node " + escape(one.status.name) +
                             " was skipped because it is not a member of the ring)");

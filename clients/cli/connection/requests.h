@@ -6,7 +6,7 @@
 
 namespace ashlar::cli {
 
-/// Selects the faults in which the node says when to try again, as it does at a table's rate limit.
+/// Whether the node's error says when to try again, as it does at a table's rate limit.
 inline bool asks_to_wait(const Fault& fault) {
     return fault.refusal.__isset.retry_after_ms;
 }
@@ -19,7 +19,7 @@ Result<Done> each_page(Session& session, client::Pages& pages,
 Result<bool> is_serial_table(Session& session, const std::string& table);
 
 /// Gives `options` a request ID unless it has one, and runs `ask`. After an attempt with an unknown outcome, the write
-/// is retried for one more timeout if `resend` allows it. Until then, `otherwise` decides about retries.
+/// is retried for one more timeout if `resend` allows it. `otherwise` decides whether to retry any earlier failure.
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
                        thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
                        const std::function<Result<Done>(const GoOn&)>& ask);

@@ -43,7 +43,7 @@ std::string user_name(uid_t user) {
     return found == nullptr ? std::to_string(user) : found->pw_name;
 }
 
-/// Checks the owner and the mode only, and ignores access control lists.
+/// Whether the service's user has the wanted access to a file, judging by its owner and mode but not by ACLs.
 bool may(const Service& service, const struct stat& facts, mode_t wanted) {
     if (service.user == 0) return true;
     const int shift = facts.st_uid == service.user ? 6 : facts.st_gid == service.group ? 3 : 0;
@@ -52,7 +52,7 @@ bool may(const Service& service, const struct stat& facts, mode_t wanted) {
 
 constexpr mode_t read = 4, write = 2, enter = 1;
 
-/// The node rewrites its metadata files in place. It only reads, creates and removes the other files.
+/// Whether the service can use a file. Only the metadata files must be writable, because no other file is rewritten.
 bool is_usable(const Service& service, const files::directory_entry& entry, const std::string& data) {
     struct stat facts {};
     if (::stat(entry.path().c_str(), &facts) != 0) return true;  // The file has been removed meanwhile.

@@ -16,7 +16,7 @@ bool is_virtual(const std::string& path) {
     return std::ranges::any_of(buses, [&](const char* bus) { return path.find(bus) != std::string::npos; });
 }
 
-/// VMware and others emulate a disk on an ordinary bus, but give their own name as its vendor.
+/// Whether the disk's vendor is a hypervisor. VMware and others emulate disks on an ordinary bus.
 bool is_of_hypervisor(const files::path& disk) {
     constexpr std::array makers{"QEMU", "VMware", "VBOX", "Msft", "Google", "Xen"};
     std::string maker;

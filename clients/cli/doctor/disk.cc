@@ -48,7 +48,7 @@ Mount mount_of(const std::string& path) {
     return out;
 }
 
-/// Intel and AMD CPUs report the flag "hypervisor" in a virtual machine.
+/// Whether the CPU has the flag "hypervisor", which Intel and AMD CPUs report in a virtual machine.
 bool is_virtual_machine() {
     std::ifstream processor("/proc/cpuinfo");
     for (std::string line; std::getline(processor, line);)
@@ -152,8 +152,8 @@ Check check_syncs(const std::string& directory, const Mount& mount) {
     Check out{"syncs", "median " + std::to_string(syncs.median_us) + " us, slowest " +
                            std::to_string(syncs.slowest_us) + " us, over " + std::to_string(syncs.count) +
                            " syncs in " + directory + (rotates ? " on a rotating disk" : "")};
-    // A platter turns 7,200 or 15,000 times a minute, and a block can be written once per turn. The fastest flash
-    // memory takes 10 us for a write.
+    // A faster sync than this cannot have reached the disk: a platter turns at most 15,000 times a minute, and the
+    // fastest flash memory takes 10 us for a write.
     const std::int64_t possible_us = rotates ? 1000 : 8;
     constexpr std::int64_t slow_us = 20'000;
     // check_kind() has already reported in-memory and network file systems.

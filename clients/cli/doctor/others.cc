@@ -101,8 +101,8 @@ bool check_seeds(const NodeSettings& settings, Checks& checks) {
     std::vector<std::future<Reached>> requests;
     for (const Endpoint& seed : *seeds) {
         gossip.push_back(std::async(std::launch::async, reach, seed, own_port));
-        // Most clusters use the same port on all nodes. If this one does not, the connection is refused, which says
-        // nothing against the network.
+        // Assume that the seed uses the same peer port as this node. If it does not, the connection is refused, which
+        // is not counted as a network problem.
         requests.push_back(std::async(std::launch::async, reach, Endpoint{seed.host, peers_port}, peers_port));
     }
     bool is_any_reached = false;

@@ -16,7 +16,7 @@
 namespace ashlar::cli::doctor {
 namespace {
 
-/// Returns 0 for "infinity".
+/// Parses a number from a systemd property. Returns 0 for "infinity".
 std::uint64_t whole_number(std::string_view text) {
     std::uint64_t out = 0;
     std::from_chars(text.data(), text.data() + text.size(), out);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t outage_reasons_most = 32;
 
-/// Messages that differ only in their numbers and addresses give the same reason.
+/// Removes the digits from a message, so that messages that differ only in numbers or addresses compare equal.
 std::string without_digits(std::string text) {
     std::erase_if(text, [](char sign) { return '0' <= sign && sign <= '9'; });
     return text;

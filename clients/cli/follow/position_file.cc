@@ -13,7 +13,7 @@
 namespace ashlar::cli::follow {
 namespace {
 
-/// Several times the size of a position in the largest cluster.
+/// The size limit of a position file, which is several times what the largest cluster needs.
 constexpr std::size_t position_bytes_max = 1024 * 1024;
 
 }  // namespace
@@ -35,7 +35,7 @@ PositionFile::~PositionFile() {
     if (lock_ >= 0) ::close(lock_);
 }
 
-/// The lock is a file of its own, because each save replaces the position file.
+/// Locks a separate file, because each save replaces the position file and would drop a lock on it.
 Result<Done> PositionFile::lock() {
     const std::string name = real_ + ".lock";
     lock_ = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);

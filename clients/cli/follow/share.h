@@ -1,4 +1,4 @@
-// A share of a change feed is one of several equal ranges of tokens.
+// Divides a change feed into equal ranges of tokens, called shares, so that several processes can follow it together.
 #pragma once
 
 #include <cstdint>

@@ -16,12 +16,12 @@ inline constexpr std::size_t example_bytes = 80;
 
 struct Habits;
 
-/// Records that are sent together, with the counts of the records that the reader refused on the way.
+/// Records that are sent together, and the counts of invalid records that the reader skipped between them.
 struct Batch {
     std::vector<Record> records;
     Tally tally;               ///< The reader's refusals, and later the outcome of the writes.
     std::vector<bool> stored;  ///< Whether each record was stored, once the batch is finished.
-    /// For each record, when filling gaps: one causal context per written value, which covers only that value.
+    /// With Habits::fills_gaps, for each record: one causal context per written value, which covers only that value.
     std::vector<std::vector<std::string>> contexts;
     std::uint64_t end_offset = 0;  ///< The file offset after the last record read.
     std::uint64_t end_line = 1;

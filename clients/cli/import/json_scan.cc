@@ -5,7 +5,7 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// This exceeds the parser's limit, so a deeper value would be refused anyway.
+/// The maximum nesting depth. It exceeds the JSON parser's limit, so a deeper value would be refused anyway.
 constexpr std::size_t depth_most = 64;
 
 bool is_blank(char c) {

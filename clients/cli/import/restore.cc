@@ -11,14 +11,14 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// The placeholder expires by itself if the import ends before removing it.
+/// The TTL of a placeholder value (see At::leave), which must disappear even if the import ends before removing it.
 constexpr std::int64_t left_ttl_s = 60;
 
 }  // namespace
 
 Result<bool> Restorer::table_merges() {
     if (merges_) return *merges_;
-    // Every table refuses the operation `tell`, but only a CRDT table describes the key in its refusal.
+    // Probe with the CRDT operation `tell`. Every table rejects it, but only a CRDT table says what the key holds.
     thrift::PutRequest request;
     request.__set_table(habits_.table);
     request.__set_key("-");
@@ -190,7 +190,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
 
 void Restorer::begin_again(Course& course) const {
     if (!habits_.fills_gaps) {
-        // Some writes may have been applied, and repeating them would increment a counter twice.
+        // Start again from a read. Some writes may have been applied, and a repeat would increment a counter twice.
         course.at = At::look;
         course.written = 0;
     } else if (course.at == At::write && course.writes.size() == 1 && course.writes.front().operation) {

@@ -3,8 +3,8 @@
 // The key's existing value is removed first, and then the values are written as siblings. Each round sends one request
 // for every record. If a node fails with requests unanswered, the affected records start again from a read.
 //
-// When filling gaps (Habits::fills_gaps), only older values are removed, using their causal context, and an unanswered
-// write is retried with the same request ID.
+// When existing keys must be preserved (Habits::fills_gaps), only older values are removed, using their causal context,
+// and an unanswered write is retried with the same request ID.
 #pragma once
 
 #include <string>
@@ -45,7 +45,7 @@ private:
         std::size_t written = 0;
         At at = At::look;
         bool apart = false;     ///< The record has several kinds of CRDT, which must be written as concurrent siblings.
-        bool replaces = false;  ///< Gaps are being filled, but this key has older values to replace.
+        bool replaces = false;  ///< With Habits::fills_gaps, the key has older values that must be replaced.
         std::string context;    ///< The causal context of the existing value, and later of its removal.
         std::string request_id = new_request_id();
         std::string why;

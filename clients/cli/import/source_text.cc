@@ -14,7 +14,7 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::size_t format_bytes = 4096, text_bytes = 64 * 1024;
-/// A line of an export holds an entry with all its siblings, and JSON may need six characters for one byte.
+/// These size the limit on a record. A line holds all siblings of a key, and JSON may need six characters for one byte.
 constexpr std::size_t record_bytes_least = 16 * 1024 * 1024;
 constexpr std::size_t bytes_spelled = 24;
 

@@ -49,7 +49,7 @@ Result<Done> Target::prepare(const std::string& settings) {
     return missing;
 }
 
-/// Only reports differing settings, because an import must not alter a table that may be in use.
+/// Reports the settings in which the existing table differs. An import never alters a table, which may be in use.
 void Target::compare(const json::object& settings) {
     const std::string differing = differences(*facts_.table, settings);
     if (!differing.empty()) {
@@ -88,7 +88,7 @@ Result<Done> Target::make(const json::object& settings) {
     return wait_until_served();
 }
 
-/// The node that receives the records may learn of the table slightly later than the node that created it.
+/// Waits until the node that will receive the records knows the table, which another node may have created.
 Result<Done> Target::wait_until_served() {
     thrift::ExistsRequest request;
     request.__set_table(wanted_.table);

@@ -125,7 +125,7 @@ public:
 
 private:
     Packed packed_;
-    /// zstd limits its window to 128 MiB by default.
+    /// The decompression context. zstd limits its window to 128 MiB by default, which bounds the memory use.
     std::unique_ptr<ZSTD_DCtx, std::size_t (*)(ZSTD_DCtx*)> context_;
     bool within_ = false, full_ = false;
 };

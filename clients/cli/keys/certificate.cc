@@ -22,8 +22,8 @@
 namespace ashlar::cli::keys {
 namespace {
 
-/// The limit that nodes have for node and cluster names. X.509 specifies 64 characters, but TLS libraries do not
-/// enforce that when they verify a certificate.
+/// The maximum length of a node or cluster name, as nodes enforce it. X.509 specifies 64 characters, but TLS libraries
+/// do not enforce that when they verify a certificate.
 constexpr std::size_t name_max = 255;
 constexpr std::string_view authority_word = "authority ";
 
@@ -104,7 +104,7 @@ std::int64_t left_s(const X509* certificate) {
     return static_cast<std::int64_t>(days) * day_s + seconds;
 }
 
-/// Java trusts a certificate in a PKCS #12 file only if it has this attribute.
+/// Marks a CA certificate in a PKCS #12 file with the attribute without which Java does not trust it.
 bool mark_trusted(PKCS12_SAFEBAG* bag) {
     const int any_length = -1;  // The value is an object, so it has no length.
     return PKCS12_add1_attr_by_txt(bag, "2.16.840.1.113894.746875.1.1", V_ASN1_OBJECT,
@@ -207,7 +207,7 @@ std::string Identity::java_store(const std::vector<Identity>& trusted) const {
     const int rounds = PKCS12_DEFAULT_ITER;
     unsigned int size = 0;
     std::array<unsigned char, EVP_MAX_MD_SIZE> id{};
-    // The certificate's fingerprint links it to its key.
+    // In a PKCS #12 file, a shared ID links a certificate to its key. The certificate's fingerprint serves as that ID.
     bool done = X509_digest(certificate_.get(), EVP_sha1(), id.data(), &size) == 1;
     PKCS12_SAFEBAG* own = done ? PKCS12_add_cert(&bags, certificate_.get()) : nullptr;
     done = own != nullptr && PKCS12_add_localkeyid(own, id.data(), static_cast<int>(size)) == 1;

@@ -33,7 +33,7 @@ struct FilesInUse {
     bool is_asked = false;             ///< At least one node has answered.
 };
 
-/// Returns the session's admin route, with the certificate from --tls-dir or else the first operator's in `directory`.
+/// Returns the route to the admin ports, with the certificate from --tls-dir or else the first operator's.
 Route operator_route(const Session& session, const std::string& directory);
 /// Asks the nodes that operator_route() reaches.
 FilesInUse files_in_use(const Session& session, const std::string& directory);

@@ -37,7 +37,7 @@ public:
     }
     const std::string& path() const { return beside_; }
     Result<Done> finish() {
-        // Not even an empty directory is replaced, because somebody else has created it.
+        // The rename must not replace an existing directory, even an empty one, because somebody else created it.
         int done = ::renameat2(AT_FDCWD, beside_.c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE);
         // Many network and USB file systems support only a plain rename().
         const bool is_unknown = done != 0 && (errno == EINVAL || errno == ENOSYS || errno == ENOTSUP);

@@ -16,8 +16,8 @@ namespace {
 
 using CrlHandle = std::unique_ptr<X509_CRL, host::OpensslFree<X509_CRL_free>>;
 
-/// The expiry of an entry that says which list it is from: one digit for the kind, eight for the source, and ten for
-/// the time of the list. Entries with the expiry 0 belong to the source whose stamp is of the kind `owns_plain`.
+/// Records an entry's origin in its expiry field: one digit for the kind, eight for the list's source, and ten for the
+/// list's issue time. Entries with the expiry 0 belong to the source that has a stamp of the kind `owns_plain`.
 struct ListStamp {
     static constexpr std::int64_t sources = 100'000'000, times = 10'000'000'000;
     static constexpr std::int64_t owns_plain = 1, owns_stamped = 2;
@@ -142,7 +142,7 @@ std::string apply_list(const RevocationList& list, std::set<std::string>& entrie
         std::erase_if(serials, [&](const std::string& one) { return !list.is_delta || list.released.contains(one); });
     }
     serials.insert(list.revoked.begin(), list.revoked.end());
-    // Only the first entry has the time, so that the others stay as they are from one list to the next.
+    // Only the first entry records the list's issue time, so that a newer list leaves the other entries unchanged.
     std::int64_t expiry =
         ListStamp{owns_plain ? ListStamp::owns_plain : ListStamp::owns_stamped, list.source, newest_s}.as_expiry();
     for (const std::string& serial : serials) {

@@ -1,8 +1,8 @@
 // Certificate revocation lists (RFC 5280, section 5), and how they change the revocations of a cluster.
 //
-// A list replaces the previous list of the same source: its issuer's name and key, and its distribution point. The
-// entries (kit/revocation.h) have no field for that, so it is written into their expiry, as a time that never comes.
-// See docs/internals/decisions/098-revocation-lists.md.
+// A list replaces the previous list of the same source, which is its issuer's name and key and its distribution point.
+// The cluster's entries (kit/revocation.h) have no field for the source, so it is encoded in their expiry, as a time in
+// the far future. See docs/internals/decisions/098-revocation-lists.md.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +31,8 @@ struct RevocationList {
 /// `trust` unless it is null.
 Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path, ssl_ctx_st* trust);
 
-/// Applies the list to a cluster's revocation entries. If the list may add entries but not remove any, returns the
-/// reason, and otherwise an empty string.
+/// Applies the list to a cluster's revocation entries. An outdated or wrongly signed list can add entries but not
+/// remove any. Returns the reason in that case, and otherwise an empty string.
 std::string apply_list(const RevocationList& list, std::set<std::string>& entries);
 
 }  // namespace ashlar::cli::keys

@@ -43,7 +43,7 @@ std::optional<std::string> text_if_there(const std::string& path) {
     return text ? std::optional(*text) : std::nullopt;
 }
 
-/// A node's file without the comment at its top, whose wording is no reason to restart the node.
+/// Returns a node's file without its leading comment, so that a reworded comment does not count as a change.
 std::string_view below_heading(std::string_view text) {
     while (text.starts_with('#') && text.find('\n') != std::string_view::npos) text.remove_prefix(text.find('\n') + 1);
     return text;
@@ -155,8 +155,8 @@ Result<Done> write_nodes(const MachinePlan& plan, const Installed& installed, co
         }
         for (const NodeFile& node : plan.nodes)
             if (auto good = check_node(files, node.number); !good) return good;
-        // A node creates its data directory but not the parent, which may belong to a first node that has not started
-        // yet.
+        // Create the parent of each data directory, because a node creates only the directory itself. The parent may be
+        // the data directory of the first node, which may not have started yet.
         constexpr mode_t passable = 0711;
         for (const NodeFile& node : plan.nodes) {
             const FilePath above = FilePath(node.text(installed, "node.data_directory")).parent_path();

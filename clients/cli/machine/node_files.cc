@@ -24,8 +24,8 @@ constexpr std::array address_settings{"listen.clients",
                                       "listen.advertise",
                                       "listen.advertise_peers",
                                       "listen.advertise_background"};
-/// Like the addresses, these are recomputed each time, so that they follow the shared configuration and the number of
-/// nodes.
+/// Like the addresses, these settings are recomputed by every run, so that they follow the shared configuration and the
+/// number of nodes.
 constexpr std::array derived_settings{"node.name",     "node.cores",         "node.memory_bytes",
                                       "cluster.seeds", "security.bundle",    "security.certificate",
                                       "security.key",  "security.audit_file"};
@@ -127,7 +127,7 @@ private:
         for (const auto& [name, setting] : shared_.settings)
             if (is_shared_out(setting)) node.settings.erase(name);
     }
-    /// An amount of memory in the shared configuration is meant for the whole machine.
+    /// Whether the setting is an amount of memory for the whole machine, which must be divided among its nodes.
     static bool is_shared_out(const SettingInForce& setting) { return setting.is_memory && !setting.is_default; }
 
     void identify(NodeFile& node) const {
@@ -205,8 +205,8 @@ private:
         const bool is_decided =
             node.text(installed_, "cluster.join") != "no" || settings.contains("cluster.initial_size");
         if (!is_decided && has_ring_) {
-            // This includes the first node, which after losing its disk must wait for its old place instead of forming
-            // a new ring.
+            // Once a ring exists, nodes wait to be added. So does the first node, which must not form a new ring after
+            // losing its disk.
             if (node.number != 1 || settings.contains("cluster.seeds")) settings["cluster.join"] = "manual";
         } else if (!is_decided) {
             const auto machines = static_cast<unsigned>(shared_.settings.at("cluster.initial_size").number);

@@ -7,9 +7,9 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// A snapshot may remove this many keys, or a tenth of the target, without asking.
+/// A snapshot may remove ten keys or a tenth of the target's keys, whichever is more, without the operator's consent.
 constexpr std::int64_t few_removals = 10, small_share_divisor = 10;
-/// A write gets its time a moment before it is stored, so one that is this close to the recovery point may be new.
+/// A write is timestamped shortly before it is stored, so one this close to the recovery point may not be mirrored yet.
 constexpr std::int64_t write_in_flight_us = 250'000;
 constexpr std::size_t example_key_bytes = 60;
 
@@ -24,8 +24,8 @@ Baseline baseline_of(Link& link, Lock& lock) {
 
 using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
-/// A tombstone has no timestamp, so it proves a removal only if nothing else can have damaged the target. In a
-/// failback, the removals by the target's other writers are exactly what the audit looks for.
+/// Whether a tombstone at the target proves that the key was removed. Tombstones have no timestamp, so this needs a
+/// target that cannot have been damaged, or a failback, which looks for the removals by the target's own clients.
 bool has_reliable_tombstones(Link& link, Lock& lock) {
     const Record& record = lock.record();
     if (record.progress.is_incomplete || record.progress.is_repairing) return false;
@@ -33,8 +33,8 @@ bool has_reliable_tombstones(Link& link, Lock& lock) {
     return link.state(Side::target).is_target && lock.synced();
 }
 
-/// Whether a revived key was certainly removed by an application. In a table that cannot be a mirror target, the mirror
-/// itself removes a CRDT before it rebuilds it.
+/// Whether a key that exists only at the source was certainly removed from the target by an application. A target with
+/// nodes before 0.12.0 cannot prove this for a CRDT, because there the mirror removes a CRDT before rebuilding it.
 bool is_certain_removal(const Link& link, const Entry& source, const Entry& target) {
     return has_history(target) && (link.state(Side::target).is_target || crdt_kind(source.values.front()).empty());
 }
@@ -45,7 +45,7 @@ Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Li
         link.set_phase(Status::Phase::auditing);
         auto copies = link.read(Side::target, keys);
         if (!copies) return copies.failure();
-        // A serial table of version 0.11.0 does not show its tombstones.
+        // Nodes of version 0.11.0 hide the tombstones of serial tables, so any absent key may have been removed.
         const bool hides = link.target.kind == client::TableKind::serial && !link.state(Side::target).is_reported;
         std::erase_if(*copies,
                       [hides](const Entry& copy) { return !copy.values.empty() || (!hides && !has_history(copy)); });
@@ -61,7 +61,7 @@ Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Li
     });
 }
 
-/// Calls `take` for each key that the target has or that the source has revived, and `end_page` after each page.
+/// Calls `take` for each key that the target has, or has removed while the source has an older value (is_revived).
 Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
     if (auto clocks = link.check_clocks(); !clocks) return clocks;
     if (auto done = each_revived(link, lock, take, end_page); !done) return done;
@@ -81,7 +81,7 @@ Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const
     });
 }
 
-/// Returns what the source lacks of a set or a map that it may have changed since the loss.
+/// Returns the elements of the target's set or map that the source lacks, if the source may have changed the key since.
 std::optional<Gap> gap_to_merge(const Entry& source, const Entry& target, Difference difference) {
     const bool may_have_changed =
         difference == Difference::shrunk || difference == Difference::rewritten || difference == Difference::contested;
@@ -186,7 +186,7 @@ Result<std::int64_t> copy_back(Link& link, Lock& lock) {
     const auto take = [&](Entry& source, Entry& target, Difference difference) {
         if (const auto gap = merges ? gap_to_merge(source, target, difference) : std::nullopt) {
             if (gap->missing.empty()) return;
-            // Without a context, the operations only add.
+            // Without a causal context, the write only adds the missing elements and removes nothing at the source.
             target.context.clear();
             target.values.front().value = gap->missing;
             chosen[target.key] = target;

@@ -12,7 +12,7 @@ namespace ashlar::cli::mirror {
 struct Findings {
     void add(Difference difference, const std::string& key);
     std::int64_t count(Difference difference) const;
-    /// Whether some key has a state at the source that writes and removals do not explain.
+    /// Whether some key differs in a way that ordinary writes and removals at the source cannot explain.
     bool show_loss() const;
     bool has_many_removals() const;
     /// Returns the count for each Difference.
@@ -27,20 +27,20 @@ struct Findings {
         std::string example;
     };
     std::int64_t keys = 0;       ///< The number of keys at the target.
-    std::int64_t mergeable = 0;  ///< The changed sets and maps in which the source lacks elements or fields.
+    std::int64_t mergeable = 0;  ///< The sets and maps in which the source lacks some of the target's elements.
     std::map<Difference, Keys> by_difference;
 };
 
-/// Compares the tables without changing them. After a merge, a set or map is harmless if the source has all that the
-/// target has.
+/// Compares the tables without changing them. `has_merged` says that --copy-back has added to the source's sets and
+/// maps, which then count as harmless if they contain all of the target's elements.
 Result<Findings> audit(Link& link, Lock& lock, bool has_merged = false);
 
-/// Whether one of the record's witnesses shows that the source has gone back in time.
+/// Whether the source has lost any of the recent writes that the mirror remembers (witness.h).
 Result<bool> ask_witnesses(Link& link, Lock& lock);
 
-/// Gives the source the target's state of the keys that are lost, older, revived or recreated. Depending on the stop,
-/// it also restores the removed keys, or adds to the sets and maps that may have changed. A concurrent write at the
-/// source is not replaced. Returns the number of keys.
+/// Implements --copy-back: copies the keys whose Difference is lost, older, revived or recreated to the source.
+/// Depending on why the mirror stopped, it also restores removed keys, or adds missing elements to sets and maps. A
+/// concurrent write at the source is not replaced. Returns the number of keys.
 Result<std::int64_t> copy_back(Link& link, Lock& lock);
 
 }  // namespace ashlar::cli::mirror

@@ -7,7 +7,7 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// The keys that wait for their second read may take this much memory.
+/// The memory limit for differing keys that wait to be read a second time, and the overhead of each such key.
 constexpr std::size_t suspect_bytes_most = 32 << 20, suspect_overhead = 64;
 constexpr std::int64_t record_poll_ms = 200;
 constexpr std::chrono::seconds catch_up_patience(30);
@@ -26,7 +26,7 @@ public:
     }
 
 private:
-    /// A touch changes an expiry time, but not the context.
+    /// Hashes an entry's state. It includes the expiry times, because extending a TTL does not change the context.
     static std::uint64_t fingerprint_of(const Entry& entry) {
         std::uint64_t out = kit::hash64(entry.context);
         for (const auto& version : entry.values) out += static_cast<std::uint64_t>(version.expires_us);
@@ -51,7 +51,7 @@ private:
     Result<Done> look(Side listed, std::vector<std::string> keys) {
         auto originals = link_.read(Side::source, keys);
         if (!originals) return originals.failure();
-        // The first pass has compared the keys that the source has.
+        // The pass over the source compares the keys that it has, and the pass over the target only the others.
         std::erase_if(*originals, [&](const Entry& entry) { return entry.values.empty() == (listed == Side::source); });
         keys.clear();
         for (const Entry& entry : *originals) keys.push_back(entry.key);
@@ -68,7 +68,7 @@ private:
         return suspect_bytes_ < suspect_bytes_most ? Done{} : look_again();
     }
 
-    /// Waits until the mirrors that are running have passed the present time, or have been silent for their lease.
+    /// Waits until the recovery point of each running mirror has passed the present, or its lease has run out.
     Result<Done> await_mirrors() {
         const Time began = link_.host.now();
         std::map<std::string, std::string> first_contexts;
@@ -123,7 +123,7 @@ private:
     const TakeMismatch& take_;
     Comparison result_;
     std::vector<std::string> suspects_;
-    std::vector<std::uint64_t> fingerprints_;  ///< A fingerprint of each suspect's state at the source.
+    std::vector<std::uint64_t> fingerprints_;  ///< A hash of the source's state of each key in suspects_.
     std::size_t suspect_bytes_ = 0;
 };
 

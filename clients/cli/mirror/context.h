@@ -8,7 +8,7 @@
 
 namespace ashlar::cli::mirror {
 
-/// The parts of a context. It borrows the bytes.
+/// The decoded fields of a causal context. The views point into the encoded bytes.
 struct OpenedContext {
     /// Whether anything was ever written to the key, as far as its replicas remember.
     bool has_history() const {
@@ -16,8 +16,8 @@ struct OpenedContext {
         return stamp_us != 0 || kit::ContextCursor(in).next();
     }
 
-    /// Returns the highest dot of each actor, in the order of the actors. Those that stand for past epochs are left
-    /// out.
+    /// Returns the highest dot of each writer (actor), sorted by writer. The placeholder that summarises the writers of
+    /// past epochs is left out.
     std::vector<Dot> last_dots() const {
         std::vector<Dot> out;
         kit::Reader in(causal);
@@ -34,7 +34,7 @@ struct OpenedContext {
     std::int64_t stamp_us = 0;  ///< Set only in last-write-wins tables.
 };
 
-/// Returns nothing if the format is unknown.
+/// Decodes a client's causal context. Returns nothing if the format is unknown.
 inline std::optional<OpenedContext> opened_context(View context) {
     constexpr std::uint8_t plain = 1, stamped = 2, of_key = 3, of_key_stamped = 4;
     constexpr std::size_t checksum_bytes = sizeof(std::uint64_t);

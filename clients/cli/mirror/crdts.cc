@@ -23,7 +23,7 @@ boost::json::array missing_elements(const boost::json::value& lacking, const boo
     return out;
 }
 
-/// The text of a map lists its fields by kind, and then by name. The parser limits the depth.
+/// Returns the fields and elements of the map `whole` that `lacking` lacks. The JSON parser limits the recursion.
 boost::json::object missing_fields(const boost::json::value& lacking, const boost::json::value& whole, Gap& gap) {
     boost::json::object out;
     for (const auto& [kind, fields] : whole.as_object()) {
@@ -61,7 +61,7 @@ bool has_several_writers(const Entry& entry) {
 bool shows_last_operation(const Entry& entry) {
     const std::vector<Dot> dots = last_dots_of(entry);
     if (entry.values.size() != 1 || dots.empty() || has_several_writers(entry)) return false;
-    // The actors of one node are sorted chronologically.
+    // All dots come from one node and are sorted chronologically, so the last dot is the latest operation.
     const Dot& last = dots.back();
     return entry.values.front().dot ==
            kit::text(kit::hex16(last.actor.node.value), ":", last.actor.incarnation, ":", last.counter);

@@ -8,11 +8,11 @@
 
 namespace ashlar::cli::mirror {
 
-/// Whether several operations make up one of the key's values.
+/// Whether the key holds a counter, a set or a map, which are built from several operations.
 bool is_composite(const Entry& entry);
-/// Whether the write time may be that of an earlier addition or increment than the last.
+/// Whether several nodes have written to a counter, set or map, so that its write time may not be the latest one.
 bool has_several_writers(const Entry& entry);
-/// Whether the context proves that no operation of any kind has followed the one whose write time the read shows.
+/// Whether the causal context proves that the value's write time is that of the very last operation on the key.
 bool shows_last_operation(const Entry& entry);
 
 /// What one set or map lacks compared with another.
@@ -23,7 +23,7 @@ struct Gap {
     bool has_other_values = false;  ///< Both maps have a counter or a register, with different values.
 };
 
-/// Returns nothing unless both keys hold one set, or both hold one map.
+/// Returns what `lacking` lacks of `whole`, or nothing unless both hold a single set or both hold a single map.
 std::optional<Gap> gap_between(const Entry& lacking, const Entry& whole);
 
 }  // namespace ashlar::cli::mirror

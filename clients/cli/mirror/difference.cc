@@ -36,7 +36,7 @@ std::optional<std::int64_t> counter_in(const Versions& values) {
     return sum;
 }
 
-/// Whether a demoted table may have a CRDT operation that was never mirrored, although the value's write time is early.
+/// Whether the target's CRDT may contain an operation that never reached the source, despite an early write time.
 bool may_hide_write(const Entry& source, const Entry& target, const Fork& fork) {
     if (fork.is_lossless || !has_several_writers(target) || latest_write_us(target.values) >= fork.ended_us)
         return false;
@@ -86,7 +86,7 @@ bool has_lasting_value(const Entry& entry, std::int64_t clock_us) {
 }
 
 bool is_revived(const Entry& source, const Baseline& baseline) {
-    // A value with a TTL may have expired at the target before a touch arrived.
+    // A value with a TTL proves nothing: it may have expired at the target before an extension of its TTL arrived.
     if (source.values.empty() || has_expiry(source)) return false;
     return latest_write_us(source.values) < (baseline.fork ? baseline.fork->source_us : baseline.mirrored_until_us);
 }
@@ -109,14 +109,14 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
     const bool may_be_unmirrored = is_unmirrored || (fork && may_hide_write(source, target, *fork));
     if (source.values.empty()) return may_be_unmirrored ? Difference::contested : Difference::removed;
 
-    // Outside of a failback, the target's write time is that of the copy. If it is the earlier one, the target is
-    // merely outdated.
+    // Decide whether the source's value predates what was mirrored. Except in a failback, the target's write time is
+    // the time of copying, so a target with the earlier time is merely outdated.
     const std::int64_t written_us = latest_write_us(source.values);
     const bool is_old =
         fork && fork->source_us != 0
             ? written_us < fork->source_us
             : written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values);
-    // A target without CRDTs has only their text, which must not replace them.
+    // If the target stores CRDTs as plain text, that text must not be copied back over the source's CRDT.
     if (is_old && (!is_composite(source) || (shows_last_operation(source) && target.values.front().__isset.kind)))
         return Difference::older;
     // In a failback, a set or a map that has merely become smaller has had elements removed since the promotion.
@@ -124,7 +124,7 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
         (!fork || may_be_unmirrored || counter_in(source.values) || bytes_in(source.values) >= bytes_in(target.values)))
         return Difference::shrunk;
     if (fork) return may_be_unmirrored ? Difference::contested : Difference::harmless;
-    // An increment gives a lost counter a new write time.
+    // A counter that was lost and then incremented has a recent write time, so only its smaller sum shows the loss.
     const auto is = counter_in(source.values), was = counter_in(target.values);
     return is && was && *was > 0 && *is < *was ? Difference::shrunk : Difference::rewritten;
 }

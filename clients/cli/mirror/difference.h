@@ -7,7 +7,7 @@ namespace ashlar::cli::mirror {
 
 /// Returns the kind of a CRDT, or an empty string for a plain value.
 std::string crdt_kind(const thrift::VersionValue& version);
-/// Whether a key needs no more than one ordinary put or remove.
+/// Whether a single ordinary put or remove can store these values, because there are no siblings and no CRDT.
 bool is_simple(const Versions& values);
 bool has_expiry(const Entry& entry);
 /// Whether anything was ever written to a key, as far as the causal context of a read remembers.
@@ -23,21 +23,21 @@ bool fit_to_table(Versions& values, client::TableKind kind, std::int64_t clock_u
 /// its text.
 bool is_mirrored(const Versions& wanted, const Versions& found);
 
-/// What making the target equal to the source would destroy.
+/// Classifies a key by what would be destroyed at the target if the target were made equal to the source.
 enum class Difference : std::uint8_t {
     harmless,   ///< nothing, or only values that are about to expire
-    rewritten,  ///< a value that a later write has replaced
+    rewritten,  ///< a value that a later write at the source has replaced
     removed,    ///< a value that the source has a tombstone for
     lost,       ///< a value of which the source has no trace
     older,      ///< a value that is newer than the one at the source
-    shrunk,     ///< a CRDT that has either gone back, or has had a change that its write time does not show
-    revived,    ///< the removal of a value that the source has again
-    recreated,  ///< a value that may never have reached the source, which has a tombstone of unknown age
-    contested,  ///< a value that may never have reached the source, where the key has been written too
+    shrunk,     ///< a CRDT that the source has either lost operations of, or changed without a new write time
+    revived,    ///< a tombstone, where the source has a value from before the removal
+    recreated,  ///< a value that may never have reached the source, where the source has a tombstone of unknown age
+    contested,  ///< a value that may never have reached the source, where the source has changed the key too
 };
 
-/// The times at which the two tables diverged in a failover. Each table has all writes that the other had before the
-/// other's time. A time is 0 if it is unknown.
+/// When the two tables diverged in a failover. The target has all of the source's writes before `source_us`, and the
+/// source has all of the target's writes before `target_us`. A time is 0 if it is unknown.
 struct Fork {
     std::int64_t source_us = 0, target_us = 0;  ///< Each time is by the clock of its own cluster.
     std::int64_t ended_us = 0;                  ///< From this time on, only mirrors have written to the target.
@@ -46,13 +46,13 @@ struct Fork {
 
 struct Baseline {
     std::int64_t source_clock_us = 0;
-    std::int64_t skew_us = 0;  ///< how far the target's clock is ahead
-    /// The recovery point by the source's clock. An earlier write that the target lacks cannot still be in transit.
+    std::int64_t skew_us = 0;  ///< How far the target's clock is ahead of the source's.
+    /// The recovery point by the source's clock. The mirror has already delivered every earlier write.
     std::int64_t mirrored_until_us = 0;
-    std::optional<Fork> fork = {};  ///< set until the first snapshot after a failover has ended
+    std::optional<Fork> fork = {};  ///< Set after a failover, until the first snapshot has ended.
 };
 
-/// Whether the target has a value that will not expire within the tolerance of the clocks.
+/// Whether the entry has a value that will outlive `clock_us` by more than the allowed clock skew.
 bool has_lasting_value(const Entry& entry, std::int64_t clock_us);
 /// Whether a key that the target has removed has a value at the source from before that removal.
 bool is_revived(const Entry& source, const Baseline& baseline);

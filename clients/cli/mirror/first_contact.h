@@ -11,7 +11,7 @@ namespace ashlar::cli::mirror {
 template <class Client, class Answer, class Request>
 using Greeting = void (Client::*)(Answer&, const Request&);
 
-/// With several endpoints, a refused greeting shows only as a lost connection, so each node is asked by itself.
+/// Whether any node is running. Each is asked separately, because failing over would hide a refusal by a busy node.
 template <class Client, class Answer, class Request>
 bool has_live_node(const client::Channel& usual, Greeting<Client, Answer, Request> greeting) {
     return std::ranges::any_of(usual.endpoints, [&](const Endpoint& node) {

@@ -36,14 +36,14 @@ public:
     Result<Done> persist(Side side, const Attempt& attempt);
     /// Returns one entry for each key, in the same order.
     Result<std::vector<Entry>> read(Side side, std::span<const std::string> keys);
-    /// Passes the keys of the share to `take`, a page at a time.
+    /// Passes one table's keys in this mirror's token range (its share) to `take`, a page at a time.
     Result<Done> each_page(Side side, const TakeKeys& take);
     Result<Done> refresh(Side side);
 
     /// The table's state as of the last read or refresh.
     const TableState& state(Side side) const { return states_[static_cast<std::size_t>(side)]; }
-    /// Returns the earliest time that a side's clock may show at this moment. It is not known when, during a call, the
-    /// node looked at its clock.
+    /// Returns the earliest reading that a cluster's clock may have at the local time `time`. Only a range is known,
+    /// because the node may have read its clock at any moment during the call that measured it.
     std::int64_t clock_at(Side side, Time time) const;
     std::int64_t latest_clock_at(Side side, Time time) const;
     /// How far the target's clock is ahead of the source's.
@@ -52,16 +52,16 @@ public:
     Result<Done> check_clocks() const;
     /// Forgets an earlier clock skew if the clocks now agree.
     void trust_clocks();
-    /// Rises whenever a request to the target has failed or has needed a new connection.
+    /// A counter that rises whenever a request to the target fails or needs a new connection.
     std::int64_t target_failures() const { return target_failures_ + target.connections(); }
 
     void publish() { host.report(status); }
     void set_phase(Status::Phase phase);
 
     Status status;
-    /// Called between the steps of long work, so that the lock is renewed.
+    /// Called regularly during long operations, to renew the mirror's lock.
     Attempt keep_alive = [] { return Done{}; };
-    /// Once this is set, reads of the target fail if it has been promoted since that term.
+    /// The target's term, which each promotion changes. If set, reads of the target fail once its term differs.
     std::optional<std::int32_t> term;
 
 private:
@@ -70,7 +70,7 @@ private:
     std::array<TableState, 2> states_;
     /// The offset of each side's clock from the steady clock.
     std::array<std::optional<std::int64_t>, 2> offsets_us_;
-    std::array<std::int64_t, 2> call_us_ = {};  ///< how long the call took that measured each offset
+    std::array<std::int64_t, 2> call_us_ = {};  ///< The duration of the call that measured each offset.
     std::int64_t doubted_skew_us_ = 0;
     std::int64_t target_failures_ = 0;
 };

@@ -17,7 +17,7 @@ bool is_superseded(const Record& record, const std::vector<Record>& records) {
     });
 }
 
-/// Whether each key of the share has had a snapshot since the failover, in one of the smaller shares that it replaces.
+/// Whether other mirrors have completed a snapshot of every key in this token range since the last failover.
 bool has_ended_fork(const Share& share, const std::vector<Record>& records) {
     double covered = 0;
     for (const Record& one : records) {
@@ -28,7 +28,7 @@ bool has_ended_fork(const Share& share, const std::vector<Record>& records) {
     return covered > 1 - 1e-9;
 }
 
-/// A time from a clock that is fast would understate the lag once that clock has been corrected.
+/// Chooses the clock for stored times. A target clock that is far ahead would understate the lag once it is corrected.
 Side clock_of_records(const Link& link) {
     return link.skew_us() > clock_tolerance_us ? Side::source : Side::target;
 }
@@ -42,12 +42,12 @@ std::optional<Time> point_of_chain(std::optional<Time> synced, const Progress& p
 
 Lock::Lock(Link& link, Record own) : link_(link), wanted_(own), own_(std::move(own)) {}
 
-/// Returns the records that are not void. Of a void record for this share, only the context that is needed to replace
-/// it is kept.
+/// Reads the mirror records of the target, leaving out those from before its last promotion. If this mirror's own
+/// record is among those, its causal context is still kept, so that the record can be replaced.
 Result<std::vector<Record>> Lock::read_link() {
     auto records = read_records(link_);
     if (!records) return records;
-    // A table is promoted before its records are removed, so its state is read after them.
+    // Read the table's state after the records, so that a promotion that has removed the records is always noticed.
     if (auto fresh = link_.refresh(Side::target); !fresh) return fresh.failure();
     const TableState& target = link_.state(Side::target);
     if (auto same = check_same_link(*records, wanted_, target); !same) return same.failure();
@@ -83,8 +83,8 @@ Result<Done> Lock::acquire(const Admit& admit) {
         if (rival == records->end()) {
             done = store_persistently(next);
         } else if (is_claimed) {
-            // Two overlapping shares were claimed at the same time. Both processes release their claims and wait for a
-            // random time.
+            // Two processes have locked overlapping token ranges at the same time. Both release their locks and wait
+            // for a random time.
             stored->holder.clear();
             done = store_persistently(*stored);
             link_.host.pause(static_cast<std::int64_t>(kit::hash64(link_.host.new_request_id()) % standby_poll_ms));
@@ -129,7 +129,7 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     }
     out.progress.has_expiries = has_expiries;
     if (latest == nullptr) out.progress.is_forked = out.fork && !has_ended_fork(share, records);
-    // Shares that are merged begin a snapshot, whose audit must know about every recovery that one of them has missed.
+    // When token ranges are merged, take their lowest count of source recoveries, so that the audit misses none.
     for (const Record& one : records)
         if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
             out.progress.recoveries = std::min(out.progress.recoveries.value_or(INT32_MAX), *one.progress.recoveries);
@@ -169,7 +169,7 @@ Result<Done> Lock::outwait(Record rival) {
 }
 
 bool Lock::is_due() {
-    // After an outage, only the record tells whether the target still has what was written to it.
+    // Store the record after any failure at the target too, because only that shows whether the target has lost writes.
     return !is_held_ || failures_seen_ != link_.target_failures() ||
            link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
 }
@@ -179,8 +179,8 @@ Result<Done> Lock::renew() {
 }
 
 Result<Done> Lock::keep_alive() {
-    // A failback treats every write after the stored recovery point as suspect, and a problem may be the start of a
-    // failover, so the record is then stored at once.
+    // Store a new recovery point at once if there is a problem, because a failover may follow, and a later failback
+    // must treat every write after the stored recovery point as possibly not mirrored.
     const bool is_urgent = has_news_ || (covers_new_writes_ && !link_.status.problem().empty());
     const std::chrono::milliseconds interval(own_.lease_ms / (covers_new_writes_ ? 20 : 5));
     if (!is_held_ || (!is_urgent && link_.host.now() < renewed_ + interval)) return Done{};
@@ -225,7 +225,7 @@ Result<Done> Lock::store_own(const std::string& holder) {
             acknowledged_ = {own_.generation, own_.sequence};
             return Done{};
         }
-        // The record may have been changed by an attempt of this process whose response was lost.
+        // The compare-and-set failed. The lock is still ours if an earlier attempt succeeded but its response was lost.
         const auto entries = link_.records.read();
         const auto records = entries ? parse_records(*entries) : entries.failure();
         if (!records) return records.failure();

@@ -9,10 +9,10 @@ namespace ashlar::cli::mirror {
 namespace {
 
 constexpr std::int64_t first_delay_ms = 50, longest_delay_ms = 1000;
-/// While the target is full, the mirror looks this often for keys that it can remove ahead of the feed.
+/// While the target's disk is full, the mirror searches this often for keys that the source has already removed.
 constexpr std::chrono::seconds room_search_pause(30);
 
-/// Says why --copy-back has not ended a stop.
+/// Returns the error that explains why the mirror stays stopped after --copy-back.
 Failure remaining_failure(const Stop& stop) {
     return needs_operator(
         "the mirror stays stopped, because some keys may have changed at the source since the loss, and were not "
@@ -75,7 +75,7 @@ private:
         return why;
     }
 
-    /// A refusal often has a cause that the tables' states show more clearly, such as a promotion.
+    /// Replaces a node's error by its cause if the tables' states show one, such as a promotion of the target.
     Failure explained(const Failure& why) {
         if (why.error_code == 0 || link_.host.is_interrupted()) return why;
         if (const auto target = link_.target.read({}); target && target->state.is_promoted)
@@ -85,7 +85,7 @@ private:
     }
 
     Result<Done> follow() {
-        // Two mirrors in opposite directions may have started together. Each has stored its record by now.
+        // Check again for a mirror in the opposite direction, which may have started at the same time as this one.
         if (auto checked = plan_.check_direction(); !checked) return checked;
         if (auto fresh = refresh(); !fresh) return fresh;
         if (auto started = upstream_.start(); !started) return started;
@@ -95,7 +95,7 @@ private:
         has_snapshot_begun_ = false;
         settled_from_ = link_.host.now();
         if (accepted_recoveries_) {
-            // A supervisor that repeats this command line must not accept whatever is lost by then.
+            // Change the ID, so that a supervisor that repeats this command line cannot accept a later loss.
             lock_.record().stop.id = new_stop_id();
             if (auto saved = lock_.save(); !saved) return saved;
         }
@@ -110,7 +110,7 @@ private:
             if (!copied) return copied.failure();
             link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
         }
-        // A check follows the feed first, which explains the removals whose tombstones have been purged.
+        // Task::check catches up before its snapshot, because only the feed shows removals without a tombstone.
         if (plan_.task == Task::check && progress().position) progress().needs_copy = true;
         lock_.restart_at(plan_.task > Task::check ? std::nullopt : progress().position);
         may_wait_ = false;
@@ -135,7 +135,7 @@ private:
         return Done{};
     }
 
-    /// A second page usually shows that nothing is left, so that the last report has a lag of zero.
+    /// Whether a one-off task is done. It reads a second page if the first had changes, to end with a lag of zero.
     bool is_finished() const {
         return plan_.task != Task::follow && caught_up_pages_ > (link_.status.is_level ? 0 : 1);
     }
@@ -149,7 +149,7 @@ private:
         return link_.refresh(Side::source);
     }
 
-    /// A node with a fast clock may have dropped values for good, or have hidden them from the feed.
+    /// Reacts to clock skew. A node with a fast clock may have expired values early, so a new snapshot may be needed.
     void note_clocks() {
         if (link_.check_clocks()) return;
         link_.source.try_another_node();
@@ -171,7 +171,7 @@ private:
             page && (page->snapshot_begins || page->snapshot_ends || page->__isset.snapshot_milli);
         if (page && waits && page->changes.empty() && !is_in_snapshot) return Done{};
         link_.publish();
-        // An idle mirror must also notice a promotion, and a target that is gone.
+        // Refresh the tables' states even without changes, to notice that the target was promoted or is gone.
         if (auto fresh = page ? refresh() : link_.refresh(Side::target); !fresh) return fresh;
         if (!page) return give_up_position(page.failure());
         if (std::ranges::any_of(page->changes, has_expiry)) progress().has_expiries = true;
@@ -194,7 +194,7 @@ private:
         return Done{};
     }
 
-    /// A source that was restored from copies of its disks rejects the position, although it is still the same table.
+    /// Starts a snapshot if the source rejects the feed position, as it does after a restore from copies of its disks.
     Result<Done> give_up_position(const Failure& why) {
         if (why.error_code != client::api.ERROR_CONFLICT || !lock_.cursor()) return at_side(Side::source, why);
         if (auto same = link_.refresh(Side::source); !same) return same;
@@ -205,7 +205,7 @@ private:
         return Done{};
     }
 
-    /// Only a call that did not wait proves that no write before it is missing. `source_clock_us` was read before it.
+    /// Advances the recovery point after a call that did not wait. `began` and `source_clock_us` predate that call.
     void note_progress(const thrift::ChangesResponse& page, Time began, std::int64_t source_clock_us, bool was_empty) {
         if (progress().needs_copy) {
             // The feed is followed to its end before the new snapshot, so that the audit finds few differences.
@@ -227,7 +227,7 @@ private:
     }
 
     void set_synced(Time time, std::int64_t source_clock_us) {
-        // A key that was removed before a snapshot and written again during it keeps its old value until that write.
+        // A snapshot can leave stale values, so the recovery point counts only once it has passed the snapshot's end.
         if (progress().is_settling && time < settled_from_) return;
         progress().is_settling = false;
         upstream_.set_synced(time);
@@ -238,11 +238,11 @@ private:
     /// Whether an operator has allowed the present snapshot to destroy whatever the source lacks.
     bool has_consent() { return accepted_recoveries_ || progress().may_replace; }
 
-    /// Audits the target before a snapshot, and after a recovery of the source.
+    /// Before a snapshot, and after the source has recovered from a lost majority, stops the mirror if data was lost.
     Result<Done> check_source(bool snapshot_begins) {
         const std::int32_t recoveries = link_.state(Side::source).recoveries;
         const bool has_recovered = recoveries > progress().recoveries.value_or(recoveries);
-        // Consent does not extend to a loss that happens after it was given.
+        // The consent given by --accept-loss does not cover a later loss, so a new recovery or snapshot ends it.
         if (accepted_recoveries_ && (recoveries > *accepted_recoveries_ || (snapshot_begins && has_snapshot_begun_)))
             accepted_recoveries_.reset();
         if (has_recovered || (snapshot_begins && lock_.cursor())) progress().may_replace = false;
@@ -258,7 +258,7 @@ private:
         const bool has_lost_data = has_recovered || has_gone_back_ || findings->show_loss() ||
                                    (!record.stop.reason.empty() && !record.stop.is_for_removals);
         const bool is_rewritten = has_lost_data && findings->count(Difference::rewritten) != 0;
-        // A source that has gone back in time can show an old tombstone in place of a later value.
+        // A source that was reset to an earlier state can show an old tombstone in place of a later value.
         const bool may_have_gone_back = has_recovered || has_gone_back_ || (has_lost_data && !progress().is_forked);
         const bool is_removal_suspect = may_have_gone_back && findings->count(Difference::removed) != 0;
         if (accepted_recoveries_
@@ -290,7 +290,7 @@ private:
         return has_copied ? remaining_failure(record.stop) : stop_failure(record);
     }
 
-    /// Stops the mirror instead of removing a key of which the source has no trace.
+    /// Writes changes to the target. With `shows_removals`, a removal without a tombstone stops the mirror instead.
     Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
         const bool is_in_snapshot = link_.status.phase != Phase::following;
         std::vector<Witness> witnesses = progress().witnesses;
@@ -309,13 +309,13 @@ private:
     }
 
     Result<Done> apply(std::vector<Entry> changes, bool is_in_snapshot) {
-        // Outside of snapshots the change logs have no gaps, so they explain a removal whose tombstone has been purged.
-        // The feed of a serial table does not show tombstones, but it delivers only keys that were written.
+        // Require tombstones for removals only in a snapshot, because the change logs themselves prove a removal.
+        // Serial tables are exempt: their feed shows no tombstones, but delivers only keys that were written.
         const auto applied =
             write(std::move(changes), is_in_snapshot && link_.source.kind != client::TableKind::serial);
         const bool is_full = !applied && applied.failure().error_code == client::api.ERROR_NO_SPACE;
         if (!is_full || link_.host.now() < next_room_search_) return applied;
-        // The removals that would make room may come later in the feed, so apply them now.
+        // The target is full, and the removals that would make room may come later in the feed, so apply them now.
         const auto removed = remove_strays();
         next_room_search_ = link_.host.now() + room_search_pause;
         return removed ? applied : removed;
@@ -331,8 +331,8 @@ private:
         settled_from_ = link_.host.now();
     }
 
-    /// Removes the keys of the share that the source does not have. Asking the source for each key takes no memory, and
-    /// works for a snapshot that an earlier process began.
+    /// Removes the target's keys that the source does not have. Looking each key up at the source needs no list of the
+    /// snapshot's keys, and so also works for a snapshot that an earlier process began.
     Result<Done> remove_strays() {
         link_.set_phase(Phase::removing);
         return link_.each_page(Side::target, [this](const std::vector<std::string>& keys) -> Result<Done> {
@@ -353,12 +353,12 @@ private:
     bool has_merged_ = false;  ///< This process has added to the source's sets and maps.
     bool has_begun_ = false;   ///< The lock has been taken at least once.
     bool has_snapshot_begun_ = false;
-    /// The feed or a witness has shown that the source went back in time, and no audit has passed since.
+    /// The source has been found to be in an earlier state than before, and no audit has passed since.
     bool has_gone_back_ = false;
     bool may_wait_ = false;
     int caught_up_pages_ = 0;
-    /// The source's recoveries at the stop that --accept-loss names, for as long as that consent lasts. It is never
-    /// stored, so an interrupted run leaves the mirror stopped.
+    /// Set while --accept-loss is in force, to the source's number of recoveries from a lost majority when the mirror
+    /// stopped. It is never stored, so an interrupted run leaves the mirror stopped.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
     Time settled_from_;  ///< The time by which the last snapshot had ended.

@@ -1,7 +1,7 @@
 // A one-way mirror: applies a table's change feed to a table in another cluster (docs/disaster_recovery.md).
 //
-// It follows two rules. It never destroys what may be the last copy, but stops until an operator has decided. And its
-// lag is the true recovery point: it advances only on evidence that the target has every write up to that time.
+// It follows two rules. It never destroys what may be the last copy of some data, but stops until an operator has
+// decided. And its recovery point advances only on evidence that the target has every write up to that time.
 #pragma once
 
 #include "mirror/record.h"
@@ -11,17 +11,17 @@ namespace ashlar::cli::mirror {
 enum class Task : std::uint8_t {
     follow,
     catch_up,     ///< Exit once the target has caught up. The following tasks do so too.
-    check,        ///< Also make a snapshot.
-    accept_loss,  ///< End a stop by making the target equal to the source.
-    copy_back,    ///< End a stop by giving the source what it has lost.
+    check,        ///< Also repair the target with a new snapshot.
+    accept_loss,  ///< Resume a stopped mirror by making the target equal to the source.
+    copy_back,    ///< Resume a stopped mirror by copying the lost data back to the source.
 };
 
 struct Plan {
     Task task = Task::follow;
-    Record own;                   ///< The link, the share and the lease. The holder is the name of this process.
-    std::string accepted_stop;    ///< For Task::accept_loss, the ID of the stop.
-    std::int32_t wait_ms = 1000;  ///< how long a call waits for changes at most
-    /// Called whenever the lock has been taken.
+    Record own;                   ///< Names the tables, the token range and the lease. The holder is this process.
+    std::string accepted_stop;    ///< For Task::accept_loss, the ID that the mirror printed when it stopped.
+    std::int32_t wait_ms = 1000;  ///< The longest time that one call to the feed waits for changes.
+    /// Fails if the source is itself a mirror of the target. It is called whenever the lock has been taken.
     Link::Attempt check_direction = [] { return Done{}; };
 };
 

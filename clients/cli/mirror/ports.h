@@ -1,4 +1,4 @@
-// Everything that a mirror's decisions use of the two clusters and of its own machine.
+// The interfaces through which a mirror's logic reaches the two clusters and its own machine.
 //
 // The command implements these interfaces with real connections, and tests/unit/cli/mirror_model.h with a seeded model.
 // Each call is one attempt. The callers decide about retries.
@@ -18,7 +18,7 @@ using Entry = thrift::ScanEntry;
 using Versions = std::vector<thrift::VersionValue>;
 
 struct TableState : thrift::MirrorState {
-    /// False for a node before version 0.12.0. Only the clock is set then, and it is that of the mirror's machine.
+    /// Whether the node reports this state (0.12.0 or later). If not, only the clock is set, from the local machine.
     bool is_reported = false;
 };
 
@@ -41,7 +41,7 @@ struct Fence {
 
 using Outcomes = std::vector<Result<Done>>;
 
-/// The source or the target. Its calls fail if the name has come to stand for another table.
+/// The source table or the target table. Calls fail if the table's name now refers to a different table.
 class Table {
 public:
     virtual ~Table() = default;
@@ -54,7 +54,7 @@ public:
     virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                                    const std::string& request_id) = 0;
     virtual void try_another_node() = 0;
-    /// Rises whenever a call has used a new connection to the table's cluster.
+    /// A counter that rises whenever a call uses a new connection to the table's cluster.
     virtual std::int64_t connections() const = 0;
 
     std::string name;
@@ -73,15 +73,15 @@ public:
     virtual Result<std::vector<Entry>> source_records() = 0;
 };
 
-/// The records of the mirrors into the target, as keys of a serial table.
+/// Stores the records (record.h) of the mirrors that write to the target, as keys of a serial table.
 class RecordStore {
 public:
     virtual ~RecordStore() = default;
 
     virtual Result<std::vector<Entry>> read() = 0;
-    /// Returns the new context, or nothing if the key no longer has the `expected` one. `protects` asks the cluster to
-    /// make the table a mirror target first. The request is not sent on a new connection, because the cluster may have
-    /// gone back in time since the value was made. The result is nothing then too.
+    /// Stores a record if its causal context is still `expected`, and returns the new context, or else nothing. It also
+    /// returns nothing rather than use a new connection, because the cluster may have been restored since the record
+    /// was read. `protects` asks the cluster to mark the table as a mirror target first.
     virtual Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
                                                      const std::string& expected, std::int32_t term, bool protects) = 0;
 };
@@ -98,10 +98,10 @@ struct Status {
     /// The recovery point: the target has all writes that the source had acknowledged at this time. In a chain of
     /// mirrors, this refers to the first source.
     std::optional<Time> synced;
-    /// The part of the lag that is due to the mirrors into the source. It is unset if they have no recovery point.
+    /// In a chain of mirrors, the part of the lag that the earlier mirrors cause. It is empty if that is unknown.
     std::optional<std::int64_t> upstream_lag_us = 0;
     bool is_source_closed = false;  ///< The source has been demoted, and no mirror writes to it.
-    bool is_level = false;  ///< At the recovery point, the source had nothing that was not already at the target.
+    bool is_level = false;          ///< The target was fully up to date at the recovery point.
     std::int32_t snapshot_milli = 0, unreachable = 0;
     std::int64_t written = 0, removed = 0, unchanged = 0;  ///< Counts of keys since the process started.
 };

@@ -11,11 +11,11 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     out.table = out.target = note_name(records.front().target);
     out.source = records.front().source;
     out.upstream = records.front().upstream;
-    // The recovery point by the source's clock is that of the slowest share, which is found in the same way as the lag.
+    // Find the earliest recovery point of all token ranges, by computing the table's lag as of the far future.
     TableState later = target;
     later.clock_us = end_of_time_us;
     for (Record& record : records) {
-        // A mirror of version 0.11.0 knew only the clock of its own machine.
+        // Use the recovery point by the source's clock, which a mirror of version 0.11.0 did not record.
         if (record.generation != 0) record.progress.synced_us = record.progress.source_synced_us;
         record.progress.lag_us = record.progress.upstream_lag_us = 0;
         record.progress.is_upstream_unknown = false;
@@ -29,7 +29,7 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
 
 bool is_failback(const std::vector<Record>& source_records, const Record& own) {
     return std::ranges::any_of(source_records, [&own](const Record& one) {
-        // A promotion that could not store its note has left the records in place.
+        // Accept an ordinary mirror record too, because a promotion that could not store its note leaves the records.
         if (one.target != note_name(own.source) && one.target != own.source) return false;
         return one.source == own.target || std::ranges::find(one.upstream, own.target) != one.upstream.end();
     });

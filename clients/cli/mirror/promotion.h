@@ -13,7 +13,7 @@ inline constexpr std::int64_t end_of_time_us = std::int64_t{1} << 52;
 
 /// Returns the name under which the note of a table is stored, in place of the name of a target.
 std::string note_name(const std::string& table_id);
-/// Returns the note for a table that has these records, which must not be empty, just before its promotion.
+/// Builds the note for a table that is being promoted, from the records of its mirrors. `records` must not be empty.
 Record promotion_note(std::vector<Record> records, const TableState& target);
 /// Whether the source of a new mirror was a copy of its target, directly or through other mirrors.
 bool is_failback(const std::vector<Record>& source_records, const Record& own);

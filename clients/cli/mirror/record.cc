@@ -21,7 +21,7 @@ Witness parse_witness(const boost::json::value& parts) {
     return {bytes(0), bytes(1), bounded_number(parts.at(2)), bounded_number(parts.at(3))};
 }
 
-/// The members after "synced_us" are missing in a record of version 0.11.0.
+/// Parses a stored record, or returns nothing if it is damaged. Version 0.11.0 wrote no members after "synced_us".
 std::optional<Record> parse_record(const Entry& entry) try {
     const boost::json::object object = boost::json::parse(entry.values.front().value).as_object();
     const auto number = [&object](const char* name, std::int64_t most = record_number_max) {
@@ -175,7 +175,7 @@ Result<Done> check_same_link(const std::vector<Record>& records, const Record& o
     for (const Record& record : records) {
         const bool is_same_target = record.target == own.target;
         if (is_same_target && (record.source == own.source || record.is_void(target))) continue;
-        // A demoted table may have taken the name of an earlier target.
+        // Ignore the outdated record of an earlier table with this name, if the present table has ever been promoted.
         if (!is_same_target && record.is_void(target) && target.term != 0) continue;
         const std::string name = escape(own.table);
         const std::string steps = target.is_target

@@ -8,41 +8,41 @@
 
 namespace ashlar::cli::mirror {
 
-/// How far the keys of a share have been mirrored. A share that is split passes this on to its parts.
+/// How far a share (a token range) has been mirrored. If a share is split, each new share inherits this progress.
 struct Progress {
     std::optional<std::string> position;
     std::int64_t started_us = 0;        ///< when the first snapshot began, by the target's clock
     std::int64_t synced_us = 0;         ///< the last recovery point by the target's clock, or 0
     std::int64_t source_synced_us = 0;  ///< The last recovery point by the source's clock.
     std::int64_t lag_us = 0;            ///< The age of the recovery point when the record was stored.
-    bool is_incomplete = false;         ///< The target may have lost data since then.
+    bool is_incomplete = false;         ///< The target may have lost data since the recovery point.
     bool needs_copy = false;            ///< A new snapshot is due once the feed has caught up.
     bool has_expiries = false;          ///< A value with a TTL has been seen.
     bool may_replace = false;           ///< The first snapshot needs no audit, because of --force.
-    /// The source's number of recoveries from a lost majority, at the last audit.
+    /// How often the source had recovered from a lost majority when the tables were last audited.
     std::optional<std::int32_t> recoveries;
-    std::int32_t lost_nodes = 0;  ///< The target's number of lost nodes, at the last check.
-    bool is_forked = false;       ///< No snapshot has ended since the record's fork.
+    std::int32_t lost_nodes = 0;  ///< TableState::lost_nodes of the target when it was last read.
+    bool is_forked = false;       ///< No snapshot has been completed since the failover (Record::fork).
     bool is_repairing = false;    ///< The present snapshot was begun because the target may be damaged.
-    bool is_settling = false;     ///< There has been no recovery point since the last snapshot ended.
+    bool is_settling = false;     ///< The recovery point has not advanced since the last snapshot ended.
     std::vector<Witness> witnesses;
 
-    // In a chain of mirrors, the members above describe only the last step (upstream.h).
-    std::optional<std::int32_t> upstream_term;  ///< the source's term, if it has had a mirror's record in that term
+    // In a chain of mirrors, the members above describe only this mirror. The following cover the chain (upstream.h).
+    std::optional<std::int32_t> upstream_term;  ///< The source's TableState::term, if a mirror writes to the source.
     std::int64_t upstream_lag_us = 0;           ///< how much earlier the recovery point of the whole chain is
     bool is_upstream_unknown = false;           ///< The chain has no recovery point.
-    /// The source's term, if it has no mirror and was demoted before the recovery point.
+    /// Set to the source's TableState::term if it was demoted before the recovery point and no mirror writes to it.
     std::optional<std::int32_t> closed_term;
 };
 
 /// A stop is a mirror's refusal to continue until an operator has decided about possible data loss.
 struct Stop {
     std::string reason;            ///< empty if the mirror has not stopped
-    std::string id;                ///< names the stop in --accept-loss, and is valid for one attempt
-    bool is_for_removals = false;  ///< The only reason is that keys have been removed.
-    bool offers_merge = false;     ///< --copy-back has left sets or maps, and adds to them if it is run again.
-    /// What the operator has been told, and so can accept: the number of keys for each Difference, and the source's
-    /// recoveries.
+    std::string id;                ///< The argument for --accept-loss, which is valid for one attempt.
+    bool is_for_removals = false;  ///< The mirror stopped only because the source has removed keys.
+    bool offers_merge = false;     ///< A second --copy-back would add the missing elements of sets and maps.
+    /// The loss that was reported to the operator, which is all that --accept-loss accepts: the number of keys for each
+    /// Difference, and how often the source had recovered from a lost majority.
     std::vector<std::int64_t> counts;
     std::int32_t recoveries = 0;
 };
@@ -56,16 +56,16 @@ struct Record {
 
     std::string table;  ///< the name of the target
     Share share;
-    std::string source, target;         ///< the IDs of the cluster and of the table
-    std::vector<std::string> upstream;  ///< the tables of which the source is itself a mirror
+    std::string source, target;         ///< Each combines the ID of a cluster with the ID of a table.
+    std::vector<std::string> upstream;  ///< In a chain of mirrors, the tables that precede the source.
     std::int32_t term = 0;
-    bool is_forced = false;    ///< The mirror began with --force, which also covers the shares that begin later.
+    bool is_forced = false;    ///< The mirror began with --force. Shares that start later inherit this.
     std::optional<Fork> fork;  ///< set if the mirror began after a failover between its tables
 
     std::string holder;           ///< the process that has the lock, or empty
     std::int64_t lease_ms = 0;    ///< The holder rewrites the record several times within this interval.
-    std::int64_t generation = 0;  ///< orders the takeovers of all shares; 0 in a record of version 0.11.0
-    std::int64_t sequence = 0;    ///< counts the writes within a generation
+    std::int64_t generation = 0;  ///< Rises whenever a process takes a lock on the table. Version 0.11.0 leaves it 0.
+    std::int64_t sequence = 0;    ///< Counts the writes of this record within one generation.
     Progress progress;
     Stop stop;
 
@@ -74,12 +74,12 @@ struct Record {
 
 /// Fails if any record is damaged.
 Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries);
-/// Returns the records of the link's target, including void ones.
+/// Returns the records of all mirrors into the target, including those from before its last promotion.
 Result<std::vector<Record>> read_records(Link& link);
 Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& store);
 /// Returns the age of the table's recovery point, or nothing if some keys have none.
 std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target);
-/// Fails if a record belongs to a mirror between other tables than those of `own`.
+/// Fails if one of the records shows that the target is already mirrored from another source, or is another table.
 Result<Done> check_same_link(const std::vector<Record>& records, const Record& own, const TableState& target);
 /// Returns the command that makes a cluster of any version forget that a table is a mirror.
 std::string forget_command(const std::string& table);

@@ -7,10 +7,10 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// A node that delivers changes but cannot read all logs is left after this time.
+/// How long to stay with a node that cannot read the change logs of all other nodes, before trying another one.
 constexpr std::chrono::seconds lacking_node_patience(10);
 constexpr std::int64_t stalled_pause_ms = 50;
-/// A rate limit is waited out this many times before it is reported.
+/// How often a call that hits a rate limit is retried before the failure is reported.
 constexpr int rate_limit_retries = 2;
 
 }  // namespace
@@ -42,7 +42,7 @@ bool RemoteFeed::is_in_share(const std::string& key) const {
 Result<std::vector<Entry>> RemoteFeed::source_records() {
     auto entries = records_.read();
     if (entries || may_pass(entries.failure()) || records_.table.id.empty()) return entries;
-    // The table of the records may have been dropped, or created again.
+    // The table that holds the mirror records may have been dropped or recreated, so look it up again.
     records_.table.id.clear();
     return records_.read();
 }

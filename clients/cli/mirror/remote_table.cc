@@ -14,10 +14,10 @@ namespace ashlar::cli::mirror {
 namespace {
 
 constexpr std::int32_t api_version_of_states = 10;
-/// A little less than a node accepts in one operation of a mirror.
+/// The largest CRDT that is replaced in a single operation. It is a little below the limit that nodes enforce.
 constexpr std::size_t whole_crdt_bytes_max = 4'000'000;
 
-/// Every causal context names its table, so each read proves which table it came from.
+/// Returns the table ID in a causal context, by which each read is checked to come from the expected table.
 std::string table_id_in(const std::string& context) {
     return std::string(opened_context(context).value_or(OpenedContext{}).table_id);
 }
@@ -100,7 +100,7 @@ Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string>
     return answer;
 }
 
-/// An older node identifies the table only in the context of a key.
+/// Reads the table's state without reading data. For a node before 0.12.0, a key is read to get the table's ID.
 Result<Reading> RemoteTable::read_state() {
     if (reports_state_) {
         const auto answer = multi_get({});
@@ -163,7 +163,7 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
                                     const std::string& request_id) {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
-    // Where the latest write wins, a context does not protect what was written after the read.
+    // In a last-write-wins table, only a conditional put keeps --copy-back from replacing a write made after its read.
     rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
     // --copy-back into a promoted table replaces a CRDT in one step. If it were interrupted after removing the key, a
     // failback would mistake the tombstone for an application's removal.
@@ -171,7 +171,7 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {
         rules.options.__set_mirror_until_us(*fence->until_us);
-        // Only a cluster whose nodes all know the operation `replace` has mirror targets or promoted tables.
+        // The nodes support the CRDT operation `replace`, because otherwise the table could not be a mirror target.
         rules.replacement_bytes_max = std::min(frame_bytes_max_ / 2, whole_crdt_bytes_max);
     }
     return write_entries(session, rules, entries);
@@ -190,7 +190,7 @@ Result<std::vector<Entry>> RemoteRecords::read() {
     }
     std::optional<std::string> next;
     do {
-        // A scan may show a write that never takes effect, so it provides only the keys.
+        // Take only the keys from the scan, because it may show values that were never committed.
         auto page = table.list(prefix_, next);
         if (!page) return page.failure();
         for (std::span rest(page->keys); !rest.empty(); rest = rest.subspan(std::min(rest.size(), table.batch_max))) {

@@ -27,7 +27,7 @@ public:
 
     Session& session;
     thrift::RequestOptions options;
-    std::string id;            ///< the IDs of the cluster and of the table, which no other table ever has
+    std::string id;            ///< Combines the IDs of the cluster and the table, and so is globally unique.
     std::string resolver_tag;  ///< equal for tables with the same conflict resolver
     bool holds_crdts = true;   ///< If false, a CRDT is stored as its text.
 
@@ -35,7 +35,7 @@ private:
     Result<thrift::MultiGetResponse> multi_get(std::vector<std::string> keys);
     Result<Reading> read_state();
     Failure replaced() const;
-    /// Returns a key whose value does not matter. It differs each time, in case its replicas are down.
+    /// Returns a key to read when only the table's identity matters. It varies, in case one key's replicas are down.
     std::string probe_key() { return "-" + std::to_string(probes_++); }
 
     std::string cluster_id_;

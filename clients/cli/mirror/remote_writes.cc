@@ -69,7 +69,7 @@ Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& en
     return out;
 }
 
-/// In a serial table the context is a condition, which makes a retry safe without an ID.
+/// Returns the options for one write. A serial table needs no request ID, because the write is conditional.
 thrift::RequestOptions options_of_write(const WriteRules& rules, const std::string& key, std::size_t number) {
     thrift::RequestOptions out = rules.options;
     if (rules.is_serial) return out;
@@ -182,7 +182,7 @@ Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::s
         const bool is_one_put = writes->size() == 1 && writes->front().kind == KeyWrite::Kind::put;
         (is_one_put ? puts : others).push_back({i, entries[i].key, entries[i].context, std::move(*writes)});
     }
-    // The removals are among the others, and may make room for the puts.
+    // Send the plain puts last, because the other writes include removals, which may make room for them.
     auto done = send_one_by_one(session, rules, std::move(others), out);
     if (done) done = send_as_batch(session, rules, std::move(puts), out);
     if (!done) return done.failure();

@@ -12,11 +12,11 @@ namespace ashlar::cli::mirror {
 struct WriteRules {
     std::string table;
     thrift::RequestOptions options;
-    std::string request_id;  ///< The ID of each write is derived from it, so that a second call repeats the first.
+    std::string request_id;  ///< Each write's ID is derived from this, so that nodes recognise a retry.
     bool is_serial = false;
     bool holds_crdts = false;
     std::size_t entry_bytes_max = 0;
-    /// A larger CRDT is removed and then built again, in steps that readers can see.
+    /// The largest CRDT to replace atomically. A larger one is removed and rebuilt, in steps that readers can see.
     std::size_t replacement_bytes_max = 0;
     bool is_conditional = false;  ///< A value is stored only if the key still has the entry's context.
 };
@@ -31,7 +31,7 @@ Failure failure_of_item(const Item& item) {
     return refused(error);
 }
 
-/// In a serial table, an entry with an empty context is stored only if its key does not exist.
+/// Writes the entries. In a serial table, an entry with an empty context is stored only if its key does not exist.
 Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
 
 }  // namespace ashlar::cli::mirror

@@ -14,8 +14,8 @@ namespace {
 
 using Phase = Status::Phase;
 
-/// A moment without lag is reported only if it is this recent. One that the mirror has only just learnt of may be
-/// older, because its requests may be slow.
+/// A report shows a lag of 0 only if the target was up to date this recently. The second limit applies if the mirror
+/// has only just found that out, and is longer because its requests may be slow.
 constexpr std::chrono::milliseconds level_age_most(300), new_level_age_most(2000);
 
 /// Returns the time that a report describes.

@@ -1,7 +1,7 @@
 // Reports a mirror's state and lag on standard output. It has its own thread, so that the reports continue while the
 // mirror waits for a node.
 //
-// The lag is 0 only in a report of the moment at which the source had nothing to deliver. A report that is due
+// A lag of 0 can be reported only for a moment at which the source had nothing to deliver. A report that is due
 // therefore waits briefly for such a moment, and otherwise shows the age of the recovery point.
 #pragma once
 
@@ -15,12 +15,12 @@ namespace ashlar::cli::mirror {
 
 class Report {
 public:
-    /// An idle mirror asks its source every `wait_ms`.
+    /// Reports every `every_ms`. `wait_ms` is the interval at which an idle mirror polls its source.
     Report(bool json, std::int64_t every_ms, std::int64_t wait_ms);
     /// Prints a last report, unless the mirror never started.
     ~Report();
 
-    /// A change of the phase, and the beginning and end of a problem, are reported at once.
+    /// Sets the status to report. A new phase, and the beginning or end of a problem, are reported at once.
     void update(const Status& status);
 
 private:

@@ -20,7 +20,7 @@ Result<Done> identify_table(Link& link, Side side, RemoteTable& table) {
     });
 }
 
-/// Asks the admin port about a table, once both ports have room for a connection.
+/// Fetches a table's settings from the admin port, and waits if the nodes are at their connection limit.
 TableFacts patient_facts(Link& link, Side side, RemoteTable& table) {
     std::vector<std::string> nodes;
     auto done = link.persist(side, [&]() -> Result<Done> {
@@ -36,7 +36,7 @@ TableFacts patient_facts(Link& link, Side side, RemoteTable& table) {
     return unknown;
 }
 
-/// Leaves the ID empty if the table does not exist.
+/// Looks up the ID of a table in the target cluster, and leaves the ID empty if the table does not exist.
 Result<Done> identify_if_present(Link& link, RemoteTable& table) {
     const auto identified = identify_table(link, Side::target, table);
     return identified || identified.failure().error_code != client::api.ERROR_NOT_FOUND ? identified : Done{};
@@ -128,7 +128,7 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     return has_keys(link);
 }
 
-/// Returns nothing unless one of the tables has been promoted. A note that cannot be read makes every value suspect.
+/// Returns when the tables diverged, or nothing if neither was ever promoted. Without a promotion note the times are 0.
 Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
     std::vector<Entry> notes;
     for (const Side side : {Side::source, Side::target}) {
@@ -151,7 +151,7 @@ Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record
 }
 
 /// Like find_fork(), for a target that has not been demoted. Returns nothing unless the source may once have been a
-/// mirror of it.
+/// mirror of the target, which makes this a failback.
 Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, const Record& own) {
     std::optional<Fork> out;
     if (remotes.may_read_source_records) {
@@ -162,7 +162,7 @@ Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, co
     } else if (!link.state(Side::source).is_promoted) {
         return out;
     }
-    // Applications may still be writing to the target.
+    // The fork has no end time, because applications may still be writing to the target.
     const Fork known = out.value_or(Fork{});
     return std::optional(Fork{known.source_us, known.target_us, end_of_time_us});
 }
@@ -217,11 +217,11 @@ Result<Done> set_up_comparison(Remotes& remotes, Link& link) {
 Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link) {
     RemoteTable &target = remotes.target, &records_table = remotes.records.table;
     if (target.name == records_table.name) return misused("table " + target.name + " cannot be a mirror");
-    // A forgotten mirror should say that its target was promoted, even if its source is gone.
+    // Check the target first, so that a mirror left running after a failover reports the promotion, not a dead source.
     auto done = reach_cluster(link, Side::target, target.session);
     if (done) done = identify_if_present(link, target);
     if (!done) return done.failure();
-    // A mirror stores its record before its first key, so the keys are looked for first.
+    // Look for keys before records. A mirror stores its record first, so the record of any mirrored key is then found.
     const auto is_filled = inspect_target(remotes, link);
     if (!is_filled) return is_filled.failure();
     // A source without a feed should be reported before anything is created at the target.
@@ -256,7 +256,7 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     own.upstream = *upstream;
     own.lease_ms = wanted.lease_ms;
     own.term = state.term;
-    // A supervisor repeats --force for ever, so it counts only for a table that is about to become a target.
+    // --force applies only when the table first becomes a target, because a supervisor repeats it at every restart.
     own.is_forced = wanted.force && is_new && !state.is_target;
     if (is_new && (state.is_target || (own.is_forced && !target.id.empty()))) {
         const auto fork = state.is_target ? find_fork(remotes, link, own) : find_undemoted_fork(remotes, link, own);
@@ -279,7 +279,7 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     if (!done) return done.failure();
     own.target = target.id;
     remotes.source.holds_crdts = target.holds_crdts = target.resolver_tag == remotes.source.resolver_tag;
-    // A mirror's reads do not count against the rate limit of its target.
+    // Mark the reads as a mirror's, which exempts them from the target table's rate limit.
     target.options.__set_mirror_term(own.term);
     return own;
 }

@@ -3,7 +3,7 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// A table that is not a mirror target is checked too, because version 0.11.0 does not mark its targets.
+/// How often to look for mirrors into the source. Even an ordinary table may have one, if it is of version 0.11.0.
 constexpr std::chrono::seconds chain_look_pause(1), origin_look_pause(30);
 
 }  // namespace
@@ -23,7 +23,7 @@ Result<Done> Upstream::look_if_due() {
 
 Result<Done> Upstream::apply_records(const Result<std::vector<Entry>>& entries) {
     const std::int64_t connections = link_.source.connections();
-    // A table is promoted before its records are removed, so its state is read after them.
+    // Read the table's state after the records, so that a promotion that has removed the records is always noticed.
     if (auto fresh = link_.refresh(Side::source); !fresh) return fresh;
     state_ = link_.state(Side::source);
     connections_ = connections;
@@ -38,7 +38,7 @@ Result<Done> Upstream::apply_records(const Result<std::vector<Entry>>& entries) 
     if (!records && (state_.is_target || was_chained)) {
         point_ = may_pass(records.failure()) ? lock_.recovery_point() : std::nullopt;
     } else if (records && !records->empty()) {
-        // The recovery point so far took no account of this mirror.
+        // If a mirror into the source has only just appeared, the recovery point so far has ignored that mirror's lag.
         if (!was_chained) lock_.doubt_upstream();
         own.progress.upstream_term = state_.term;
         point_ = point_in(std::move(*records));
@@ -51,7 +51,7 @@ Result<Done> Upstream::apply_records(const Result<std::vector<Entry>>& entries) 
 }
 
 std::optional<Time> Upstream::point_in(std::vector<Record> records) {
-    // The lag of a dead mirror grows even if the source's clock is set back.
+    // Add the time for which each record has been unchanged, so that a dead mirror's lag grows whatever the clock does.
     const auto earlier = std::exchange(first_seen_, {});
     for (Record& record : records) {
         const auto known = earlier.find(record.context);
@@ -76,7 +76,7 @@ void Upstream::set_synced(Time time) {
     const bool was_origin = !progress.upstream_term && !progress.is_upstream_unknown && progress.upstream_lag_us == 0;
     const bool applies = is_current() && (time >= seen_ || (is_origin() && was_origin));
     if (applies && is_origin()) progress.upstream_term.reset();
-    // After a demotion, applications write to a table of which the source learns nothing, so the lag must grow.
+    // A demoted source without a mirror misses the writes to the promoted table, so the recovery point must stop.
     const bool is_closed = is_current() && is_origin() && state_.is_target;
     const bool stays_closed = is_closed && progress.closed_term == state_.term && lock_.recovery_point();
     progress.closed_term = stays_closed || (is_closed && time >= seen_) ? std::optional(state_.term) : std::nullopt;

@@ -1,8 +1,8 @@
 // Limits the recovery point of a mirror whose source is itself the target of a mirror.
 //
 // In a chain from A through B to C, the table C has a write of A only if B had it before C read B's feed. The mirror
-// into C therefore reads B's records, and counts what they showed once it has caught up beyond the time of that
-// reading. It measures B's lag by B's own clock, so the clocks of the clusters need not agree.
+// into C therefore reads B's recovery point from B's mirror records, and adopts it once C has caught up with B as of
+// that reading. It measures B's lag by B's own clock, so the clocks of the clusters need not agree.
 #pragma once
 
 #include "mirror/lock.h"
@@ -17,13 +17,13 @@ public:
     Result<Done> start();
     /// Like start(), but makes a single attempt, and only if a new reading is due. Call this before a page is fetched.
     Result<Done> look_if_due();
-    /// Call this when the target has all that the source had at `time`, and the source's state has been read since.
+    /// Records that the target has all that the source had at `time`. The source's state must have been read since.
     void set_synced(Time time);
 
 private:
     Result<Done> apply_records(const Result<std::vector<Entry>>& entries);
     std::optional<Time> point_in(std::vector<Record> records);
-    /// Whether the source has kept its role, and cannot have lost what its records showed.
+    /// Whether the last reading is still valid: the source was not promoted or demoted, and cannot have lost data.
     bool is_current() const;
     bool is_origin() const { return point_ == Time::max(); }
 
@@ -32,7 +32,7 @@ private:
     /// The source's recovery point at the last reading, if it had one. It is Time::max() if no mirror writes to the
     /// source.
     std::optional<Time> point_;
-    Time seen_;  ///< When that reading ended.
+    Time seen_;  ///< When the source's mirror records were last read.
     TableState state_;
     std::int64_t connections_ = 0;
     Time next_look_;

@@ -7,10 +7,10 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// The witnesses are part of the mirror's record, which is rewritten often.
+/// Limits on the number and size of witnesses, which are stored in the mirror's frequently rewritten record.
 constexpr std::size_t witnesses_most = 8, witness_bytes_most = 600;
 
-/// The context of a serial table has one dot, whose counter is the time of the write.
+/// Returns the write time in a serial table's causal context, which has a single dot with that time as its counter.
 std::uint64_t serial_time_in(View causal) {
     kit::Reader in(causal);
     kit::ContextCursor at(in);
@@ -40,7 +40,7 @@ bool has_gone_back(const Witness& witness, const Entry& now, client::TableKind k
     const auto was = opened_context(witness.context), is = opened_context(now.context);
     const bool has_expired = witness.expires_us != 0 && witness.expires_us - clock_tolerance_us <= clock_us;
     if (!was || !is || !has_history(now) || has_expired) return false;
-    // A removal changes the context, and a touch does not.
+    // With an unchanged context, a missing value has expired early, so the source has lost an extension of its TTL.
     if (now.context == witness.context) return now.values.empty() && witness.expires_us != 0;
     if (kind == client::TableKind::serial) return serial_time_in(is->causal) < serial_time_in(was->causal);
     if (was->stamp_us != 0) return is->stamp_us != 0 && is->stamp_us < was->stamp_us;

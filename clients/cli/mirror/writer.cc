@@ -38,7 +38,7 @@ Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vect
         for (std::size_t i = 0; i < entries.size(); ++i) {
             if ((*outcomes)[i]) continue;
             const Failure why = about_key(entries[i], (*outcomes)[i].failure());
-            // A value can expire on its way. The next read shows by the target's clock whether it has.
+            // The value may have expired in transit. The next read of the target shows whether it has.
             const bool may_have_expired = why.error_code == client::api.ERROR_INVALID_REQUEST && has_expiry(entries[i]);
             if (why.error_code == client::api.ERROR_NO_SPACE) {
                 no_space = why;
@@ -96,7 +96,7 @@ Result<std::optional<std::string>> Writer::apply_batch(std::span<Entry> changes,
                                               failed("it still differs after several writes: check that both tables "
                                                      "have the same conflict resolver"))
                                   : refusal.failure();
-            // The lease may have run out each time, or a replica may have been slow.
+            // Report a conflict as transient, because it may come from an expired lease or a slow replica.
             if (why.error_code == client::api.ERROR_CONFLICT) why.error_code = client::api.ERROR_UNAVAILABLE;
             return at_side(Side::target, why);
         }

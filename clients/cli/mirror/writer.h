@@ -16,12 +16,12 @@ Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vect
 
 class Writer {
 public:
-    /// Whether a key may be removed although the source has no record of its removal.
+    /// Whether any key may be removed from the target, or only keys for which the source has a tombstone.
     enum class Removes : std::uint8_t { any, only_explained };
 
     Writer(Link& link, Lock& lock) : link_(link), lock_(lock) {}
 
-    /// The keys must be distinct. An entry without values is removed. If that is not allowed for some key, this stops
+    /// Applies changes to distinct keys. An entry without values is a removal. If `removes` forbids one, this stops
     /// before that key's batch and returns the key.
     Result<std::optional<std::string>> apply(std::vector<Entry> changes, Removes removes);
 
@@ -36,7 +36,7 @@ private:
 
     Result<std::optional<std::string>> apply_batch(std::span<Entry> changes, Removes removes);
     Result<Done> compare(const Tasks& tasks);
-    /// Sets `refusal` to the reason for the last key that was refused, or to Done if none was.
+    /// Writes one round. Sets `refusal` to the error of the last key that was rejected, or to Done if none was.
     Result<Done> write(const Tasks& tasks, Result<Done>& refusal);
 
     Link& link_;

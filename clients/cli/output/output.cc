@@ -55,8 +55,8 @@ int unread_bytes(int descriptor, bool is_socket) {
     return ::ioctl(descriptor, is_socket ? SIOCOUTQ : FIONREAD, &unread) == 0 ? unread : 0;
 }
 
-/// A reader that closes a socket discards the unread bytes, so they vanish from the count. Only POLLERR reveals the
-/// loss.
+/// Whether the reader closed the socket with bytes unread. Such bytes vanish from the count of unread_bytes(), so only
+/// POLLERR reveals the loss.
 bool has_discarded_bytes(int socket) {
     pollfd output{socket, 0, 0};
     return ::poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
@@ -80,8 +80,8 @@ int write_all(int descriptor, std::string_view bytes) {
 void hold_standard_descriptors() {
     for (int number = STDIN_FILENO; number <= STDERR_FILENO; ++number) {
         if (::fcntl(number, F_GETFD) >= 0) continue;
-        // open() returns the lowest free descriptor, which is this one. /dev/null would not do, because writes must
-        // fail.
+        // Fill the closed descriptor, as open() returns the lowest free one. Unlike /dev/null, an O_PATH descriptor
+        // makes writes fail, as they would on a closed one.
         (void)::open("/", O_PATH);
     }
 }
@@ -123,7 +123,7 @@ bool Output::deliver() {
         trouble_ = std::string("cannot write to standard output: ") + std::strerror(errno);
     const bool is_socket = S_ISSOCK(facts.st_mode);
     while (is_socket || S_ISFIFO(facts.st_mode)) {
-        // In this order, a reader that takes everything and then exits counts as a success.
+        // Check for the reader's exit first, so that one that reads everything and then exits counts as a success.
         const bool was_gone = check_gone();
         if (unread_bytes(STDOUT_FILENO, is_socket) == 0) break;
         if ((was_gone && !is_socket) || (is_socket && has_discarded_bytes(STDOUT_FILENO)) || out_of_time())
@@ -139,7 +139,7 @@ void Output::end_incomplete_line() {
     if (::fstat(STDOUT_FILENO, &facts) != 0 || !S_ISREG(facts.st_mode)) return;
     const bool appends = (::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0;
     const off_t end = appends ? facts.st_size : ::lseek(STDOUT_FILENO, 0, SEEK_CUR);
-    // Standard output is usually open for writing only.
+    // Reopen the file to read its last byte, because standard output is usually open for writing only.
     const int file = end > 0 ? ::open("/proc/self/fd/1", O_RDONLY | O_CLOEXEC) : -1;
     if (file < 0) return;
     char last = '\n';

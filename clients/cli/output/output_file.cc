@@ -53,7 +53,7 @@ bool close_after(int descriptor, bool is_written) {
     return is_written && is_closed;
 }
 
-/// Pipes, terminals and some file systems have nothing to sync, which is not a failure.
+/// Syncs the file. Pipes, terminals and some file systems do not support that, which counts as success.
 bool sync_if_supported(int descriptor) {
     return ::fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP || errno == ENOSYS;
 }

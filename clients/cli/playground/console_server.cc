@@ -27,7 +27,7 @@ namespace json = boost::json;
 using namespace std::chrono_literals;
 
 constexpr auto node_time = 2s;
-/// A browser makes up to six requests at a time.
+/// The number of threads that relay API requests to the nodes. A browser makes up to six requests at a time.
 constexpr std::size_t relay_threads = 8;
 
 server::HttpResponse hardened(unsigned status, std::string body, View type = "application/json") {
@@ -49,7 +49,7 @@ std::string with_playground(const std::string& overview) {
     return json::serialize(seen) + "\n";
 }
 
-/// Returns nothing if the node does not answer in time.
+/// Sends an HTTP request to a node. Returns nothing if the node does not answer in time.
 std::optional<http::response<http::string_body>> ask(const Endpoint& node,
                                                      const http::request<http::string_body>& request) {
     asio::io_context io;
@@ -102,7 +102,7 @@ private:
     std::string address_, facts_ = "{}";
     host::Reactor reactor_;
     host::Metrics metrics_;
-    /// A response can take as long as trying every node.
+    /// The reply timeout is long, because relaying one request may involve trying every node.
     server::HttpServer server_{reactor_, metrics_, {}, {.reply = seconds(180)}};
     std::mutex lock_;  ///< Protects the next four members.
     std::vector<std::function<void()>> posted_;
@@ -196,7 +196,7 @@ server::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool i
         first = asked_;
     }
     for (std::size_t i = 0; i <= layout_.nodes.size(); ++i) {
-        // After the last node that answered, try them in order, because the spare nodes at the end know less.
+        // Try the node that answered last, and then all nodes in order. Spare nodes come last, as they know less.
         const std::size_t node = i == 0 ? first : i - 1;
         const Endpoint& at = layout_.nodes[node].http;
         http::request<http::string_body> request(is_post ? http::verb::post : http::verb::get, target, 11);

@@ -10,7 +10,7 @@ namespace {
 constexpr auto look_every = std::chrono::milliseconds(500);
 constexpr std::int64_t answer_ms = 10'000;
 
-/// Whether an advice state is too short-lived to be worth printing.
+/// Whether a state of the capacity advice is too short-lived to be worth printing.
 bool is_brief(const std::string& state) {
     return state == "moving" || state == "rising" || state == "quiet";
 }
@@ -77,7 +77,7 @@ void Scaling::run() {
     }
 }
 
-/// The caller must hold lock_.
+/// Updates the news from the cluster's current state. The caller must hold lock_.
 void Scaling::note(const autoscale::Seen& seen) {
     std::size_t members = news_.nodes = 0;
     for (const thrift::NodeStanding& node : seen.nodes) {

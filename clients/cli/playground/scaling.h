@@ -42,7 +42,7 @@ public:
     void stop() { stops_ = true; }
 
 private:
-    /// There are never fewer nodes than replicas of the table `default`.
+    /// The minimum cluster size, which is never below the number of replicas of the table `default`.
     std::size_t least() const;
     void run();
     void note(const autoscale::Seen& seen);

@@ -5,7 +5,7 @@
 namespace ashlar::cli::play {
 namespace {
 
-/// Durations in seconds.
+/// How many seconds the load stays low at the start, takes to fall, and stays at a level.
 constexpr double begins_for = 6, falls_for = 8, stays_for = 8;
 /// The longest time to wait for the cluster to grow or shrink.
 constexpr double follows_within = 120;

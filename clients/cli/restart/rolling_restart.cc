@@ -13,19 +13,19 @@ namespace {
 
 using Members = std::vector<thrift::CheckedMember>;
 
-/// The nodes that one run of the command restarts.
+/// The nodes that are restarted together by one run of the operator's restart command.
 struct Step {
     std::string name;
     Members nodes;
 };
 
-/// A node reports the members in the order of their names.
+/// Finds a member by binary search, since nodes report the members sorted by name. Returns nullptr if there is none.
 const thrift::CheckedMember* member_named(const Members& members, const std::string& name) {
     const auto found = std::ranges::lower_bound(members, name, {}, &thrift::CheckedMember::name);
     return found == members.end() || found->name != name ? nullptr : &*found;
 }
 
-/// A node that starts with an empty disk has a new ID, and counts its starts from the beginning.
+/// Whether the member has restarted. A node that starts with an empty disk resets its start count, but gets a new ID.
 bool has_restarted(const thrift::CheckedMember& before, const thrift::CheckedMember& now) {
     return now.node != before.node || now.start != before.start;
 }
@@ -115,7 +115,7 @@ private:
         auto child = Child::start({"/bin/sh", "-c", "exec >&2\n" + options_.command}, environment, Child::Pipes::in);
         if (!child) return child.failure();
         child->close_in();
-        // An interrupt does not end the command, which could leave the node stopped.
+        // Keep waiting after Ctrl-C, because killing the restart command could leave the node stopped.
         for (const auto end = deadline(); !child->has_ended();
              std::this_thread::sleep_for(std::chrono::milliseconds(20)))
             if (Clock::now() >= end)
@@ -133,7 +133,7 @@ private:
                 const thrift::CheckedMember* now = member_named(checked.members, was.name);
                 const bool restarted = now != nullptr && has_restarted(was, *now);
                 if (member_named(step.nodes, was.name) == nullptr) {
-                    // A node that has just started may know nothing yet of a member that it has not heard from.
+                    // Only healthy members count, because a node that has just started may have no data on the others.
                     if (restarted && was.trouble.empty() && now->trouble.empty()) unexpected = was.name;
                 } else if (now == nullptr) {
                     missing = was.name + " is no longer a member";
@@ -155,8 +155,8 @@ private:
         return failed("the command for " + step.name + " succeeded, but after " + wait_text() + " " + missing);
     }
 
-    /// Watches the restarted nodes, so that a version that crashes soon after its start reaches only one step. A
-    /// transient problem starts the period again.
+    /// Watches the restarted nodes for a while, so that a version that crashes soon after its start is not rolled out
+    /// any further. A transient problem restarts the period.
     Result<Done> wait_until_stable(const Step& step, const Members& started) const {
         if (options_.stable_s == 0) return Done{};
         const auto period = std::chrono::seconds(options_.stable_s);

@@ -18,7 +18,7 @@ bool may_pass(const Failure& failure) {
     return client::is_transient(failure.error_code);
 }
 
-/// Returns a reason against the stop that may go away by itself, or an empty text if there is none.
+/// Returns the first transient reason why the nodes cannot be stopped, or an empty text if there is none.
 std::string first_passing_reason(const thrift::CheckStopResponse& checked) {
     if (checked.__isset.passing_reasons) return checked.passing_reasons.empty() ? "" : checked.passing_reasons.front();
     if (checked.reasons.empty()) return {};
@@ -32,7 +32,7 @@ std::string first_passing_reason(const thrift::CheckStopResponse& checked) {
 }  // namespace
 
 Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request) {
-    // During an upgrade only some of the nodes know the call, so each one is tried.
+    // During an upgrade only some nodes support this call, so each node is tried in turn.
     std::optional<Failure> worst;
     for (const Endpoint& endpoint : each_node(admin.endpoints)) {
         Route route = admin;

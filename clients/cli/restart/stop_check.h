@@ -13,7 +13,7 @@ using Clock = std::chrono::steady_clock;
 /// Receives one line of progress.
 using Say = std::function<void(const std::string&)>;
 
-/// Makes one check on a new connection, because the node that answered the last one may have restarted since.
+/// Asks once whether the nodes can be stopped. It reconnects, because the last node to answer may have restarted.
 Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request);
 
 /// Describes what a response still lacks, or returns an empty string to end the wait.

@@ -10,7 +10,7 @@ namespace ashlar::cli {
 /// The default time to wait for the members to agree on a change.
 inline constexpr std::int64_t agreement_ms = 10'000;
 
-/// Ignores the settings that only a later release knows.
+/// Returns a table's settings from its description, ignoring those that only a later release knows.
 kit::TableSettings settings_of(const thrift::TableDescription& table);
 kit::ClusterSettings settings_of(const thrift::ClusterResponse& cluster);
 

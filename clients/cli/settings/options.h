@@ -35,7 +35,7 @@ void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets 
     verb.check([&](const Common&) -> std::optional<Failure> {
         Owner trial;
         for (const auto& [name, text] : typed) {
-            // The explanation begins with the stored name, which the option may not share.
+            // The error begins with the setting's stored name, which is replaced here by the name of its option.
             if (const auto good = kit::apply_texts(rows, {{name, text}}, trial); !good)
                 return misused(option_of_setting(name) + good.error().detail.substr(name.size()));
         }

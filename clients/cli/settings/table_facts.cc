@@ -13,7 +13,7 @@ namespace {
 namespace json = boost::json;
 using Admin = thrift::AshlarAdminClient;
 
-/// Returns all members that an export can have.
+/// Returns every setting that an export can contain, as a JSON object.
 json::object exported(const kit::TableSettings& table) {
     json::object out;
     for (const auto& row : kit::table_settings)

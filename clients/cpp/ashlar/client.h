@@ -194,7 +194,7 @@ private:
     };
 
     std::shared_ptr<Position> at_;
-    bool delivers_ = false;  ///< This copy came from begin(); reading the stream itself only peeks.
+    bool delivers_ = false;  ///< This copy came from begin(), so its items count as delivered.
 };
 
 using Scan = Stream<Entry>;
@@ -235,7 +235,7 @@ public:
     /// Follows the table's change feed, which `ashlar table alter TABLE --changes 24h` switches on.
     Stream<Change> changes(const ChangesOptions& options = {}) const;
 
-    /// Changes a CRDT, and returns a counter's new sum if the node reports it. A lost operation is not retried.
+    /// Changes a CRDT, and returns a counter's new sum if the node reports it. An unknown outcome is not retried.
     std::optional<std::int64_t> apply(const std::string& key, const CrdtOperation& operation) const;
 
     /// Serial tables only. Stores the value unless the key exists, in which case it returns nothing.

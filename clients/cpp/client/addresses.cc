@@ -50,7 +50,7 @@ std::vector<Endpoint> each_node(const std::vector<Endpoint>& endpoints) {
         try {
             if (!named.shares_host) addresses = resolve(named.host);
         } catch (const Fault&) {
-            // The error is reported later, by the attempt to connect.
+            // A name that did not resolve is kept, so that the attempt to connect reports the error.
         }
         if (addresses.size() < 2 || has_both_families(addresses))
             out.push_back(named);

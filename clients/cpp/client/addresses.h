@@ -11,8 +11,8 @@ std::vector<std::string> resolve(const std::string& host);
 /// Makes each address a node of its own, except that one IPv4 address and one IPv6 address are taken for a single node.
 std::vector<Endpoint> nodes_at(const Endpoint& named, const std::vector<std::string>& addresses);
 
-/// For requests that go to every node: replaces each name that has several nodes with those nodes. A name with both
-/// kinds of addresses stays, because nothing tells which of them belong to one node, and so does an unknown name.
+/// For requests that go to every node: replaces each name that has several addresses with one endpoint per address. A
+/// name stays as it is if it does not resolve, or has both IPv4 and IPv6 addresses, which may belong to one node.
 std::vector<Endpoint> each_node(const std::vector<Endpoint>& endpoints);
 
 }  // namespace ashlar::client

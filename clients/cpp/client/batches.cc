@@ -125,8 +125,8 @@ private:
     bool is_in_doubt_ = false;      ///< An item that failed permanently may have been written.
 };
 
-/// Reads the contexts that the removes of these keys need. A key that is left out has to be removed by name: the table
-/// is serial, the user may not read, or the read was rejected.
+/// Reads the causal contexts for removing these keys. A key is left out, and must be removed without a context, if the
+/// table is serial, the user may not read it, or the read was rejected.
 std::map<std::string, Entry> read_to_remove(const Table& table, const std::vector<std::string>& keys) {
     std::map<std::string, Entry> out;
     Call call(table);
@@ -141,7 +141,7 @@ std::map<std::string, Entry> read_to_remove(const Table& table, const std::vecto
                            [&](const Indexes& part) { batch.read(part, take); });
         });
     } catch (const Rejected&) {
-        // The remove of the key in question reports the reason.
+        // Ignore the error here. Removing the offending key by itself will report it.
     }
     return out;
 }

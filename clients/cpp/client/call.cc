@@ -28,8 +28,8 @@ Pool::State& Pool::state() {
     auto fresh = std::make_unique<State>();
     fresh->process = ::getpid();
     if (!state_.compare_exchange_strong(old, fresh.get())) return *old;
-    // The parent's state is never destroyed, but the child's copies of its idle connections are closed if it is
-    // consistent.
+    // In a forked child, leak the parent's state, which may be inconsistent. Close the inherited idle connections only
+    // if no thread held the mutex at the fork.
     if (old != nullptr && old->mutex.try_lock()) old->idle.clear();
     return *fresh.release();
 }
@@ -105,9 +105,9 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
                      [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {
-        // A refusal is no reason for other calls to leave the first node, because every node may refuse this request.
+        // An error reply must not move other calls to another node, because every node may reject this request.
         if (!fault.is_unanswered()) moves_store_ = false;
-        // If writing is denied too, forget that reading was: the user may be granted both permissions at any moment.
+        // If the write is denied too, try reading again next time, as the user may be granted both permissions at once.
         if (!is_read && fault.refusal.error_code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, {}});
         raise(fault, retries.doubt.has_value(), options.request_id);
     }
@@ -116,7 +116,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
 }
 
 bool Call::go_on(const Fault& fault, Retries& retries) {
-    // A rate limit is the same on all nodes, so the call first waits on the same node, which uses no retry budget.
+    // Every node enforces the same rate limit, so the call first retries on this node, at no cost to the retry budget.
     const bool is_limited = fault.refusal.error_code == api.ERROR_OVERLOADED && fault.refusal.retry_after_ms > 0;
     if (!is_limited && pool.budget < 10) backoff.attempts = 0;
     if (!retries.go_on(fault, backoff)) return false;

@@ -19,7 +19,7 @@ class Pool {
 public:
     struct TableFacts {
         TableKind kind = TableKind::unknown;
-        Clock::time_point unreadable_until;  ///< until then, writes do not try to read first
+        Clock::time_point unreadable_until;  ///< After a denied read, writes skip their read until this time.
     };
     /// The part that a forked child replaces, because another thread of the parent may have been using it.
     struct State {
@@ -107,7 +107,7 @@ private:
     Pool::State* lender_ = nullptr;  ///< null while the call has no connection
     Channel channel_;
     Channel::Place first_node_;
-    bool moves_store_ = true;  ///< whether other calls should follow this one to the node where it ends
+    bool moves_store_ = true;  ///< Whether later calls should start at the node that this call used last.
     std::string key_;
 };
 

@@ -50,7 +50,7 @@ void Channel::ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on) {
 
 void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
     if (wire_ && wire_->socket.is_inherited()) close();
-    // A node closes idle connections. A write that was sent on one would have an unknown outcome.
+    // Reconnect if the node has closed the idle connection, because a write sent on it would have an unknown outcome.
     if (wire_ && wire_->sent == wire_->received && wire_->socket.is_closed_by_peer()) close();
     for (std::size_t tried = 1;; ++tried) {
         if (!wire_) connect(true);
@@ -114,7 +114,7 @@ void Channel::resolve_host() {
     std::vector<Endpoint>& nodes = nodes_[at_.endpoint];
     const std::vector<Endpoint> known = std::exchange(nodes, {});
     nodes = named.shares_host ? std::vector{named} : nodes_at(named, resolve(named.host));
-    // Name servers rotate their answers. In a changing order, some node might never get its turn.
+    // Keep the known order, because name servers rotate their answers and failover could then skip a node for ever.
     std::ranges::stable_sort(nodes, {}, [&](const Endpoint& one) { return std::ranges::find(known, one); });
     if (std::ranges::count(nodes, at_.address, &Endpoint::own_address) == 0) at_.address = nodes.front().own_address();
 }

@@ -49,17 +49,17 @@ public:
     /// If set, this is the first call on each connection, so that no write goes to a process that hangs. It returns
     /// false for a node that has not joined a cluster, which is then used only if no other node has.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
-    bool greets_only_node = true;  ///< whether `greet` is also used if there is no other node to turn to
+    bool greets_only_node = true;  ///< Whether `greet` is called even if there is only one node.
     Socket::Timeout timeout;       ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting
     /// A further limit on `timeout.connect_ms`, which applies if there is another node to turn to.
     std::int64_t hasty_connect_ms = std::numeric_limits<std::int64_t>::max();
 
 private:
     void connect(bool needs_cluster);
-    /// Returns false if the node has not joined a cluster.
+    /// Connects to the current node and calls `greet`. Returns false if the node has not joined a cluster.
     bool open_wire();
     void resolve_host();
-    /// An endpoint that has not been resolved counts as one node.
+    /// Returns the number of known nodes. An endpoint that has not been resolved counts as one node.
     std::size_t node_count() const;
     void try_nodes(Repeat repeat, const Attempt& attempt);
     void pass_over(const std::string& why);

@@ -14,7 +14,7 @@ struct Endpoint {
     std::string host;
     std::uint16_t port = 0;
     std::vector<std::string> addresses = {};  ///< empty until the host has been resolved (see addresses.h)
-    bool shares_host = false;                 ///< the host has several nodes, and this is the one at its only address
+    bool shares_host = false;                 ///< The host has several nodes, and `addresses` has only this node's.
 
     bool operator==(const Endpoint&) const = default;
     /// The address that distinguishes this node from the others of its host. Empty if there are no others.

@@ -48,7 +48,7 @@ struct Fault : std::runtime_error {
     Kind kind;
     thrift::StoreError refusal;
     Endpoint node;
-    bool fails_over = false;  ///< the connection broke, and there is another node that is worth trying
+    bool fails_over = false;  ///< The connection broke, and another node is worth trying.
 };
 
 }  // namespace ashlar::client

@@ -3,7 +3,7 @@
 namespace ashlar::client {
 namespace {
 
-/// A node that delivers changes but cannot read all logs is left after this time, because another may reach more.
+/// How long to stay with a node that cannot read the change logs of all other nodes, before trying another one.
 constexpr std::chrono::seconds lacking_patience{10};
 
 }  // namespace
@@ -22,7 +22,7 @@ FeedReader::FeedReader(PatientChannel channel, const std::string& table, const C
 
 std::optional<thrift::ChangesResponse> FeedReader::next(std::int32_t wait_ms) {
     if (is_stalled_) channel_.pause(50);
-    // The first call does not wait, because a retry without a position would start from a later "now".
+    // Do not wait until there is a position. If such a call were retried, the feed would start later and skip changes.
     request_.wait_ms = request_.__isset.position ? wait_ms : 0;
     std::optional<thrift::ChangesResponse> page;
     try {

@@ -8,7 +8,7 @@ namespace ashlar::client {
 
 class FeedReader {
 public:
-    /// Uses the position and the share of `from`, and its `from_now`.
+    /// Starts at the position and with the share (token range) that `from` specifies.
     FeedReader(PatientChannel channel, const std::string& table, const ChangesOptions& from,
                const thrift::RequestOptions& options);
 

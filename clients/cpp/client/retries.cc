@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::int64_t pause_max_ms = 2000;
 
-/// A seeded generator would repeat its numbers in a forked child, and with them its request IDs.
+/// Returns a number from the kernel. A seeded generator would repeat itself, and its request IDs, in a forked child.
 std::uint64_t random_number() {
     std::uint64_t out = 0;
     if (::getentropy(&out, sizeof out) != 0) throw std::system_error(errno, std::generic_category(), "getentropy");
@@ -60,7 +60,7 @@ bool Retries::go_on(const Fault& fault, Backoff& backoff) {
         if (doubt && !kind) kind = look_up();
     } while (doubt && !kind);
     if (doubt) options.__set_repeated(true);
-    // A busy key of a serial table rejects old IDs, so a write that cannot have arrived gets a new one.
+    // A serial table rejects old request IDs on a busy key, so a write that was certainly not applied gets a new ID.
     if (!doubt && kind == TableKind::serial && options.__isset.request_id) options.request_id = new_request_id();
     return !doubt || may_resend();
 }

@@ -28,7 +28,7 @@ Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, T
 }
 
 Socket::~Socket() {
-    // A daemon closes all descriptors after its fork, and the number may now belong to one of its own files.
+    // A forked child may have closed this descriptor and reused its number, so it must still be the same socket.
     if (descriptor_ >= 0 && (!is_inherited() || (identity_ && identity_ == identity_of(descriptor_))))
         ::close(descriptor_);
 }

@@ -25,7 +25,7 @@ thrift::RequestOptions read_options(const TableOptions& options) {
     return out;
 }
 
-/// Siblings must not end a watch or a feed, which could then never get past the key.
+/// Merges siblings if the table can, but never throws, because a watch or a feed could then not get past the key.
 void merge_if_possible(const TableOptions& options, Entry& entry) {
     const auto differ = [](const Version& a, const Version& b) { return a.value != b.value; };
     const bool has_siblings = std::ranges::adjacent_find(entry.versions, differ) != entry.versions.end();
@@ -92,7 +92,7 @@ Stream<Change> Table::changes(const ChangesOptions& options) const {
     if (options.share < 1 || options.share > options.shares || options.shares > 65'536)
         throw Rejected("the share must be between 1 and the number of shares, which is at most 65,536",
                        api.ERROR_INVALID_REQUEST);
-    // A feed supports only these two levels, and chooses one itself for a table that is read at another.
+    // A feed supports only the two quorum levels. For any other level, the node chooses one of them.
     thrift::RequestOptions request = read_options(options_);
     request.__isset.consistency = options_.consistency == Level::quorum || options_.consistency == Level::local_quorum;
     struct Follower {

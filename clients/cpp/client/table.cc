@@ -13,7 +13,7 @@ void check_origin(const Call& call, const Entry& entry) {
                        "' of this store: use put() to copy a value");
 }
 
-/// Checks the table's kind first, because an older node would ignore `only_serial` and let two clients win.
+/// Throws unless the table is serial. An older node would ignore `only_serial`, and could let two clients succeed.
 void require_serial(Call& call, const std::string& key) {
     if (call.facts.kind != TableKind::serial) call.read(key, true);
     if (call.facts.kind != TableKind::serial)
@@ -63,13 +63,13 @@ bool put_if_unchanged(Call& call, Entry& entry, Ttl ttl) {
     if (is_serial) request.__set_only_serial(true);
     const auto answer = send_entry(call, &Client::put_if, request, entry, ttl);
     if (answer.stored) mark_saved(entry, answer.context, ttl);
-    // Only a serial table answers a retry with the result of the first attempt.
+    // Outside serial tables, a retry may fail only because the first attempt succeeded, so the outcome is unknown.
     if (!answer.stored && call.was_resent && !is_serial)
         call.raise(Fault(Fault::Kind::lost, "the first response was lost, and the key has changed since"), true);
     return answer.stored;
 }
 
-/// Returns false if a serial table found the key changed.
+/// Saves an entry with its causal context. Returns false if the table is serial and the key has changed.
 bool put_entry(Call& call, Entry& entry, Ttl ttl) {
     if (call.kind(entry.key) == TableKind::serial) return put_if_unchanged(call, entry, ttl);
     thrift::PutRequest request;
@@ -78,8 +78,8 @@ bool put_entry(Call& call, Entry& entry, Ttl ttl) {
     return true;
 }
 
-/// Reads what a put or a remove has to replace, which makes the write safe to retry. Returns nothing if the node has to
-/// do that: the user may not read, or the table is serial and would treat a context as a condition.
+/// Reads the causal context that makes a put or a remove safe to retry. Returns nothing if the write must go without
+/// one, because the user may not read, or because the table is serial and would treat a context as a condition.
 std::optional<Entry> read_to_replace(Call& call, const std::string& key) {
     std::optional<Entry> out;
     if (call.facts.kind != TableKind::serial) call.read_if_allowed([&] { out = call.read(key, true); });
@@ -109,7 +109,7 @@ bool remove_entry(Call& call, Entry& entry) {
         answer = call.send(&Client::remove, request, Resend::unless_latest_wins);
     } catch (const Error& error) {
         if (!is_serial || error.code != api.ERROR_CONFLICT) throw;
-        // The conflict may be with an earlier attempt of this very remove.
+        // An earlier attempt of this remove may have caused the conflict, so ask whether that attempt was applied.
         const auto* unknown = dynamic_cast<const OutcomeUnknown*>(&error);
         answer.found = unknown != nullptr && settle_write(call, *unknown);
         if (!answer.found) return false;

@@ -87,7 +87,7 @@ Result<host::Credentials> read_bundle(std::string_view text) {
     if (parts->certificates.empty()) return bad_bundle("it contains no certificate");
     auto out = host::Credentials::read({parts->keys.front(), parts->certificates, parts->certificates});
     if (!out) {
-        // The original message may name a certificate.
+        // Use a fixed message, because the original one may quote part of the secret bundle.
         return bad_bundle(out.error().detail.starts_with("the private key does not match")
                               ? "none of its certificates belongs to its private key"
                               : "its private key or one of its certificates is damaged");

@@ -7,7 +7,7 @@
 namespace ashlar::client {
 namespace {
 
-/// The interval of the reads while no node can wait for a write.
+/// The polling interval that is used if the node cannot wait for a write on the client's behalf.
 constexpr std::int32_t watch_poll_ms = 500;
 
 bool is_same_version(const thrift::VersionValue& a, const thrift::VersionValue& b) {
@@ -69,7 +69,7 @@ bool Watcher::wait() {
             wait_.__set_mark(answer->mark);
             if (answer->changed || !had_mark || expiry_ms) return true;
         } catch (const Fault& fault) {
-            // The node is older than this call, or has no room for another wait.
+            // Fall back on polling if the node is too old to support waiting, or has too many waiting clients.
             if (fault.kind != Fault::Kind::unknown_call && !fault.is_transient()) throw;
             wait_.__isset.mark = false;
             if (known_) channel_.pause(watch_poll_ms);
@@ -78,7 +78,7 @@ bool Watcher::wait() {
     }
 }
 
-/// Expiry is not a write, so it ends no wait. Returns nothing unless a value expires within the usual wait.
+/// Returns the time until a watched value expires, if that is within the usual wait. An expiry does not end a wait.
 std::optional<std::int32_t> Watcher::ms_until_expiry() const {
     if (!known_) return std::nullopt;
     const auto now = std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
@@ -86,8 +86,8 @@ std::optional<std::int32_t> Watcher::ms_until_expiry() const {
     for (const auto& known : *known_) {
         for (const thrift::VersionValue& version : known.second.values) {
             if (!version.__isset.expires_us) continue;
-            // If this clock is behind the node's, the value still has no more than its TTL left. If it is ahead, the
-            // value outlives its expiry, and the reads slow down to one a second.
+            // If the local clock is behind the node's, counting from the write time limits the wait to the TTL. If it
+            // is ahead, the value seems overdue, and polling slows down to once a second.
             const std::int64_t from_ms = std::max(now.time_since_epoch().count(), version.written_us / 1000);
             const std::int64_t left_ms = version.expires_us / 1000 + 1 - from_ms;
             least_ms = std::min(least_ms, left_ms > 0 ? left_ms : std::clamp<std::int64_t>(-left_ms, 20, 1000));

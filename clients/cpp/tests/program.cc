@@ -22,7 +22,7 @@ using namespace ashlar::client;
 using std::chrono::milliseconds;
 
 static_assert(std::ranges::input_range<Scan>);
-// A TTL is never rounded.
+// A duration that would have to be rounded to whole seconds must not compile as a TTL.
 static_assert(!std::is_convertible_v<milliseconds, Ttl> && !std::is_convertible_v<std::chrono::duration<double>, Ttl>);
 
 /// An outcome that the library reports by its return value, or an error of the program's own.
@@ -112,7 +112,7 @@ void remember(const Entry& entry) {
     entries[entry.key] = entry;
 }
 
-/// Entries are plain values, so each command works on a copy.
+/// Returns a copy of the entry that an earlier command stored for this key.
 Entry recall(const json::object& command) {
     const std::lock_guard lock(mutex);
     Entry& entry = entries.at(string_in(command, "key"));

@@ -123,7 +123,7 @@ public:
         return std::make_shared<MapSnapshot>(entries_, alive_);
     }
 
-    /// Scans all entries once after each purge permit. Without a permit, expired values stay.
+    /// Scans all entries once after the node has permitted a purge of tombstones. Until then, expired values stay.
     std::unique_ptr<Work> maintain(std::uint64_t, WallTime now) noexcept override {
         if (allowed_.empty() || alive_.use_count() > 1) return nullptr;
         return std::make_unique<CleanUp>(*this, now);
@@ -153,7 +153,7 @@ public:
     }
 
 private:
-    /// run() is called on another thread, so the map is scanned in finish().
+    /// Purges tombstones. The map is scanned in finish(), on the event loop, because run() is on another thread.
     class CleanUp final : public Work {
     public:
         CleanUp(SortedMap& engine, WallTime now) : engine_(engine), now_(now) {}

@@ -9,14 +9,14 @@
 namespace ashlar::crdt {
 namespace {
 
-/// The dot includes the facet, because the counters in a map are separate from a counter that is the whole value. No
-/// real node has the ID 0.
+/// Returns the dot of a sum, with the node ID 0, which no real node has. It includes the facet, because the counters in
+/// a map are summed separately from a counter that is the whole value.
 Dot dot_of_sum(Facet facet, std::uint64_t epoch) {
     return Dot{Actor{NodeId{0}, static_cast<std::uint32_t>(facet), static_cast<std::uint32_t>(epoch - 1)}, 1};
 }
 
 struct Sum {
-    std::map<View, std::int64_t> amounts;  ///< By path.
+    std::map<View, std::int64_t> amounts;  ///< By the counter's path within a map.
     WallTime wall{0};
 };
 

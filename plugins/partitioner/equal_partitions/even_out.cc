@@ -13,8 +13,8 @@ namespace {
 constexpr std::uint64_t whole = 1u << 20;
 constexpr std::size_t exchange_reach = 8;
 
-/// Returns the weight of each claim. Requests and bytes count equally, and each is scaled to a total of at most about a
-/// million.
+/// Returns the load of each partition as one number. Requests and bytes count equally, and each is scaled to a total of
+/// at most about a million.
 std::vector<std::uint64_t> weights_of(std::span<const ClaimLoad> loads) {
     std::uint64_t requests = 0, bytes = 0;
     for (const ClaimLoad& load : loads) {
@@ -55,10 +55,10 @@ public:
 
 private:
     struct Step {
-        std::size_t claim = 0;  ///< The claim that the busiest member gives away.
-        std::size_t back = 0;   ///< The claim that the taker gives in return, or `claim` if there is none.
+        std::size_t claim = 0;  ///< The partition that the busiest member gives away.
+        std::size_t back = 0;   ///< The partition that it gets in return, or `claim` if there is none.
         std::uint32_t taker = nobody;
-        /// The load of the busier of the two members afterwards, in thousandths of its share.
+        /// The load of the busier of the two members after this step, in thousandths of its fair share.
         std::uint64_t busier = 0;
     };
 
@@ -81,7 +81,7 @@ private:
         return true;
     }
 
-    /// Looks for an exchange with a nearby claim. If a window includes most members, only neighbours can change places.
+    /// Looks for a nearby partition to swap owners with. In a small cluster, only such swaps keep replicas apart.
     void find_exchange(std::size_t claim, Step& best) {
         const std::size_t most = std::min<std::size_t>(exchange_reach, (owners_.size() - 1) / 2);
         for (std::size_t d = 1; d <= most; ++d) {
@@ -110,12 +110,12 @@ private:
         return is_good(before, after, weights_[claim]);
     }
 
-    /// How well the owner of a claim fits among the neighbouring claims.
+    /// Measures how badly a partition's owner clashes with the owners of the neighbouring partitions.
     struct Fit {
         std::uint64_t misfit = 0;
-        std::uint64_t crowded = 0;  ///< The neighbours that are other nodes in the same rack.
-        /// An upper bound on the load of the partitions in whose window the owner appears twice. That load goes to
-        /// another node.
+        std::uint64_t crowded = 0;  ///< The number of neighbours owned by other nodes of the same rack.
+        /// An upper bound on the load of the partitions whose preference lists would meet this owner twice. That load
+        /// goes to another node instead.
         std::uint64_t shared = 0;
         Fit operator+(const Fit& other) const {
             return {misfit + other.misfit, crowded + other.crowded, shared + other.shared};
@@ -161,12 +161,12 @@ private:
 
     Owners& owners_;
     Neighbours near_;
-    bool may_repeat_ = false;                     ///< Set once nothing else helps.
-    std::vector<std::uint64_t> weights_;          ///< By claim.
-    std::vector<std::vector<std::size_t>> held_;  ///< The claims of each member.
-    std::vector<std::uint64_t> load_;             ///< By member.
+    bool may_repeat_ = false;                     ///< Lets a node own nearby partitions, once nothing else helps.
+    std::vector<std::uint64_t> weights_;          ///< The load of each partition.
+    std::vector<std::vector<std::size_t>> held_;  ///< The partitions that each member owns.
+    std::vector<std::uint64_t> load_;             ///< The load of each member.
     std::vector<std::uint64_t> share_;            ///< The load that each member should carry.
-    std::vector<std::uint32_t> quota_;            ///< The number of claims that each member's capacity entitles it to.
+    std::vector<std::uint32_t> quota_;            ///< How many partitions each member's capacity entitles it to.
     std::size_t tries_ = std::size_t{1} << 26;    ///< Bounds the search to about a second in the worst case.
 };
 

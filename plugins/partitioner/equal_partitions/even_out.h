@@ -1,10 +1,10 @@
-// Moves claims away from members whose measured load exceeds their share of the capacity.
+// Moves partitions away from members whose measured load exceeds their share of the capacity.
 //
-// The busiest member repeatedly gives away a claim, or exchanges it for a nearby one. Each step minimises the load of
-// the busier of the two members, so a few hot claims move rather than many cold ones. The search ends when no member is
-// more than 5% above its share. Cold claims hold as much data as hot ones, so every member stays within 25% of the
-// number of claims that its capacity entitles it to. The spread over racks never gets worse. A node appears twice
-// within the window only if nothing else helps, and only where the load is low.
+// The busiest member repeatedly gives away a partition, or exchanges it for a nearby one. Each step minimises the load
+// of the busier of the two members, so a few hot partitions move rather than many cold ones. The search ends when no
+// member is more than 5% above its share. Cold partitions hold as much data as hot ones, so every member stays within
+// 25% of its fair number of partitions. The spread over racks never gets worse. A node owns two partitions within
+// `window` consecutive ones only if nothing else helps, and only where the load is low.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace ashlar::equal_partitions {
 
-/// `loads` has one element for each claim.
+/// Changes `owners` in place. `loads` has one element for each partition.
 void even_out(Owners& owners, std::span<const ClaimLoad> loads, std::span<const Member> members, std::uint32_t window);
 
 }  // namespace ashlar::equal_partitions

@@ -32,7 +32,7 @@ Holdings::Replicas Holdings::replicas_of(std::size_t partition, const Handover& 
     return out;
 }
 
-/// Turns the replicas of a partition into those of the partition before it, which `owner` claims.
+/// Turns the replicas of a partition into those of the preceding partition, which belongs to `owner`.
 void Holdings::step_back(Replicas& replicas, std::uint32_t owner) const {
     if (!replicas.empty() && replicas.front() == owner) return;
     std::erase(replicas, owner);
@@ -52,7 +52,7 @@ void Holdings::count_in(Effect& effect, const Replicas& replicas, std::int64_t p
     }
 }
 
-/// Walks backwards from the end of the handover until the replicas before and after it are the same.
+/// Only partitions up to the handover are affected, so this walks backwards from its end until no replica changes.
 Effect Holdings::effect_of(const Handover& handover) const {
     Effect out;
     Replicas before = replicas_of(handover.end, {}), after = replicas_of(handover.end, handover);

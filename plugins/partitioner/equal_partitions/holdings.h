@@ -1,5 +1,5 @@
-// Counts the replicas that each member holds if a partition is stored on the next distinct owners clockwise, and
-// predicts how the counts change when some claims get another owner.
+// Counts the replicas that each member holds if each partition is stored on the next distinct nodes clockwise, and
+// predicts how the counts change when some partitions are assigned to another node.
 #pragma once
 
 #include <cstdint>

@@ -25,15 +25,15 @@ public:
         std::vector<std::size_t> poor;
         for (std::size_t p = 0; p < owners_.size(); ++p)
             if (racks_from(p) < best) poor.push_back(p);
-        // So many poorly spread partitions are not caused by the wrap-around, but by racks of unequal size, which no
-        // exchange can fix.
+        // Give up if many partitions are poorly spread. The cause is then not the wrap-around at the end of the ring,
+        // but racks of unequal size, which no exchange can fix.
         if (poor.size() > 4 * replicas_) return;
         for (const std::size_t p : poor)
             if (racks_from(p) < best) improve(p);
     }
 
 private:
-    /// Returns the first partition of each of the next distinct owners, one for each replica.
+    /// Walks clockwise from a partition, and returns the position at which each of its replicas is first met.
     std::vector<std::size_t> walk(std::size_t partition) const {
         std::vector<std::size_t> out;
         for (std::size_t d = 0; d < owners_.size() && out.size() < replicas_; ++d) {
@@ -48,7 +48,7 @@ private:
         for (const std::size_t at : walk(partition)) met.insert(rack_[owners_[at]]);
         return met.size();
     }
-    /// Returns the total number of racks in all walks that may pass this partition.
+    /// Sums the number of distinct racks over all replica sets that a change to this partition may affect.
     std::size_t racks_around(std::size_t partition) const {
         const std::size_t reach = std::min<std::size_t>(std::size_t{3} * replicas_, owners_.size());
         std::size_t out = 0;

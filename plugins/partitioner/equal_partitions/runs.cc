@@ -14,7 +14,7 @@ namespace {
 
 /// Fair shares are counted in sixteenths of a replica.
 constexpr std::int64_t fraction = 16;
-/// A growing node considers the runs of the fullest owners among this many randomly drawn partitions.
+/// A growing node draws 256 random partitions, and considers taking the runs of the 32 with the fullest owners.
 constexpr std::size_t partitions_drawn = 256, runs_considered = 32;
 /// A run that must move is offered to this many of the emptiest nodes, and to as many in the rack of its owner.
 constexpr std::size_t takers_considered = 8;
@@ -27,7 +27,7 @@ std::vector<Member> with_departed(const PlanRequest& request) {
         out.push_back(member);
         out.back().capacity = 0;
     }
-    // Stands for owners that are not members at all.
+    // The last element is a placeholder for nodes that own partitions but are not members.
     out.push_back(Member{NodeId{}, out.front().datacentre, out.front().rack, 0});
     return out;
 }
@@ -77,7 +77,7 @@ public:
 
 private:
     const Owners& owners() const { return holdings_.owners(); }
-    /// Returns what a member holds, in thousandths of its fair share.
+    /// Returns the replicas that a member holds, plus `gain`, in thousandths of its fair share.
     std::int64_t fullness(std::uint32_t member, std::int64_t gain = 0) const {
         return (holdings_.held(member) + gain) * fraction * 1000 / fair_[member];
     }
@@ -113,7 +113,7 @@ private:
         return out;
     }
 
-    /// Hands a run to the node that fits best. An owner that stays gives it up only if that improves the balance.
+    /// Hands a run to the node that fits best. If its owner stays in the ring, the move must improve the balance.
     void give_away(Handover run) {
         const std::uint32_t giver = owners()[run.first];
         const bool must_go = members_[giver].capacity == 0;
@@ -140,8 +140,8 @@ private:
         holdings_.apply(run);
     }
 
-    /// Returns partitions whose runs are worth considering: those of the fullest owners, and some that follow the
-    /// taker's own, where it can grow by a single replica.
+    /// Returns partitions whose runs `taker` should consider taking: those of the fullest owners, and some that
+    /// directly follow its own partitions, where it can grow by as little as one replica.
     std::vector<std::size_t> draw_partitions(std::uint32_t taker) {
         std::vector<std::pair<std::int64_t, std::size_t>> drawn;
         for (std::size_t i = 0; i < partitions_drawn; ++i) {
@@ -197,7 +197,7 @@ private:
         const auto burdens_another = [taker](const auto& change) { return change.first != taker && change.second > 0; };
         if (gain <= 0 || std::ranges::any_of(effect.changes, burdens_another)) return std::nullopt;
         if (now != 0 && (then - 1000 >= 1000 - now || then > 1150 || imbalance(effect) >= 0)) return std::nullopt;
-        // If replicas are placed by data centre, these counts are right only for a whole run that stays in its rack.
+        // With several data centres, the predicted effect is reliable only for a whole run that stays in its rack.
         const std::uint32_t rack = holdings_.rack(taker);
         const bool is_uncertain = holdings_.has_several_datacentres() &&
                                   (splits || (old_racks_[rack] && rack != holdings_.rack(owners()[handover.first])));
@@ -229,7 +229,7 @@ bool has_runs(const Ring& ring, std::uint32_t window) {
         if (i > 0 && ring.claims[i].owner == ring.claims[i - 1].owner) ++repeats;
     }
     const auto owners = claims.size() - static_cast<std::size_t>(std::ranges::count(claims, 0u));
-    // A node with more than its part of a window cannot avoid runs, and then holds almost everything anyway.
+    // A node that owns more than half of the partitions cannot avoid runs, and holds almost all data anyway.
     const bool is_dominated = std::ranges::max(claims) * 2 > ring.claims.size();
     return window > 1 && owners >= window && !is_dominated && repeats > window &&
            repeats * 4 * owners >= ring.claims.size();

@@ -1,7 +1,7 @@
 // Changes the members of a ring whose number of partitions was doubled.
 //
-// Doubling leaves runs of neighbouring partitions with one owner. A preference list skips the rest of a run, so the
-// data of a node is no longer proportional to its claims: the first claim of a run attracts far more than the others.
+// Doubling leaves runs of neighbouring partitions with one owner. A preference list skips the rest of a run, so a
+// node's data is no longer proportional to the number of its partitions: the first of a run attracts far more replicas.
 // This planner therefore counts the replicas that each node holds, and hands over whole runs or parts of them until the
 // counts follow the capacities.
 #pragma once
@@ -13,7 +13,7 @@
 
 namespace ashlar::equal_partitions {
 
-/// Returns whether a ring has so many runs that dealing its claims by their number would misjudge a node's share.
+/// Whether a ring has so many runs that counting a node's partitions would misjudge its share of the data.
 bool has_runs(const Ring& ring, std::uint32_t window);
 
 /// Returns the next owners of the partitions of `request.current`, as indices into `request.members`. More than

@@ -37,7 +37,7 @@ Result<void> copy_live_files(Database& database, const std::string& directory) {
     if (auto status = database.db().GetLiveFiles(paths, &manifest_bytes, false); !status.ok()) return error_of(status);
     const auto logs = database.files().log().write(SyncDepth::written);
     if (!logs) return logs.error();
-    // The copies have no seals, so a restore would mistake damage in them for the end of the file.
+    // Verify the logs and the manifest now. Their copies have no seals (seals.h), so damage would go unnoticed later.
     std::uint64_t verified_bytes = 0;
     const auto damage = verify_sealed_files(disk, verified_bytes);
     if (!damage) return damage.error();
@@ -64,7 +64,7 @@ Result<void> write_checkpoint(Database& database, const std::string& directory) 
     (void)enable_file_deletions(database.db());
     if (!copied) return copied;
     if (auto synced = database.disk().sync_directory(directory); !synced) return synced;
-    // If this sync fails, the names of the engine's own files are in doubt as well.
+    // Sync through the engine's own disk, so that a failure stops the engine: its own file names are then in doubt too.
     return database.files().metadata().sync_directory("");
 }
 

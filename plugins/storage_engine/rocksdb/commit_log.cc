@@ -56,8 +56,8 @@ std::uint64_t CommitLog::bytes() const {
 Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
     const std::lock_guard file_lock(file_mutex_);
     if (!failure_) return failure_.error();
-    // A log file that is gone from segments_ may be covered only by a postponed change of the manifest, so write those
-    // first.
+    // Write the postponed manifest changes first, because they may be the only record of the flush that has replaced a
+    // dropped log file.
     if (auto caught_up = metadata_.catch_up(); !caught_up) return caught_up.error();
     std::vector<std::shared_ptr<Segment>> segments;
     {
@@ -81,7 +81,7 @@ Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
         if (auto synced = segment->file->sync(); !synced)
             return (failure_ = fail(Code::io, synced.error().detail)).error();
         segment->is_synced = true;
-        (void)segment->file->seal();  // If this fails, the previous seal is still valid.
+        (void)segment->file->seal();  // On failure the previous seal (seals.h) remains valid.
     }
     return extents;
 }
@@ -96,7 +96,7 @@ Result<void> CommitLog::append_unwritten(Segment& segment) {
     const std::uint64_t before = segment.file->size();
     const Result<void> appended = segment.file->append(segment.unwritten);
     segment.unwritten.erase(0, segment.file->size() - before);
-    // Small buffers are reused, but one burst must not keep its memory.
+    // Keep a small buffer for reuse, but free one that a burst of writes has made large.
     if (segment.unwritten.empty() && segment.unwritten.capacity() > 1 << 20) segment.unwritten.shrink_to_fit();
     segment.is_synced = false;
     return appended;
@@ -110,7 +110,7 @@ Result<void> CommitLog::remove(const std::string& name) {
             const std::lock_guard lock(buffer_mutex_);
             if (auto known = segments_.extract(log_number(name))) segment = std::move(known.mapped());
         }
-        // A memtable can be flushed before any of its log has been written.
+        // The file may never have been created, because a memtable can be flushed before any of its log is written.
         if (segment && !std::exchange(segment->file, nullptr)) return {};
     }
     return remove_sealed_file(metadata_, name);

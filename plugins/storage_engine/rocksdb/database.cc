@@ -55,7 +55,7 @@ private:
     Database& database_;
 };
 
-/// The node shows the counter replayed_bytes as the progress of its start.
+/// Counts the log bytes replayed at startup in the metric replayed_bytes, which the node shows as its progress.
 class Database::ReplayCounter final : public rocksdb::WalFilter {
 public:
     ReplayCounter(EngineFigures& figures, Meter& meter)
@@ -83,7 +83,7 @@ Database::Database(Host& host)
 Database::~Database() {
     if (!db_) return;
     rocksdb::CancelAllBackgroundWork(db_.get(), false);
-    // Closing waits for the scheduled jobs, which now return immediately.
+    // RocksDB waits for its scheduled jobs when it closes, so run them here. After the cancellation they do nothing.
     while (jobs_.run(JobQueue::flush) || jobs_.run(JobQueue::compaction)) continue;
     db_.reset();
 }
@@ -109,7 +109,7 @@ void Database::configure(Host& host, const Tuning& tuning) {
                            : tuning.compression == "zstd" ? rocksdb::kZSTD
                                                           : rocksdb::kNoCompression;
 
-    // The engine switches memtables and rejects writes by itself (see Memtables), so these limits are out of reach.
+    // The engine switches memtables and rejects writes itself (see Memtables), so disable RocksDB's own limits.
     options_.write_buffer_size = std::size_t{16} << 30;
     options_.max_write_buffer_number = 1 << 20;
     options_.level0_slowdown_writes_trigger = options_.level0_stop_writes_trigger = 1 << 20;
@@ -126,12 +126,12 @@ void Database::configure(Host& host, const Tuning& tuning) {
     options_.max_manifest_file_size = tuning.memtable_bytes / 8;
     options_.ttl = 0;
 
-    // The seals have shown that only bytes that were never synced can be missing from the log.
+    // Replay may stop at a damaged record, because the seals (seals.h) have verified all synced bytes of the log.
     options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     options_.avoid_flush_during_shutdown = true;
     // Closing a cursor on the event loop must not delete files.
     options_.avoid_unnecessary_blocking_io = true;
-    // Each of these would otherwise run on a thread of its own.
+    // Turn off the features for which RocksDB would start threads of its own.
     options_.max_file_opening_threads = 1;
     options_.max_bgerror_resume_count = 0;
     options_.stats_dump_period_sec = options_.stats_persist_period_sec = 0;
@@ -203,7 +203,7 @@ Result<Found> Database::get(View stored_key, const rocksdb::Snapshot* snapshot, 
     return found;
 }
 
-/// RocksDB identifies a corrupt file only in the text of its message.
+/// Finds the name of a corrupt SSTable in the error's text, which is the only place where RocksDB reports it.
 Error Database::note_failure(const rocksdb::Status& status) {
     Error error = error_of(status);
     if (const std::size_t suffix = error.detail.find(".sst"); status.IsCorruption() && suffix != std::string::npos)
@@ -261,8 +261,8 @@ Result<void> Database::finish_job(const rocksdb::Status& status) {
     return status.ok() ? summarised : note_failure(status);
 }
 
-/// A compaction cannot be divided into slices and may take many seconds, during which the memtables would fill up. To
-/// RocksDB, this nested call looks like a flush on another thread.
+/// Runs pending flushes from within a compaction, which cannot be paused and may take so long that the memtables would
+/// fill up. To RocksDB, this nested call looks like a flush on another thread.
 void Database::flush_during_compaction() {
     if (!is_compacting_ || !job_outcome_) return;
     is_compacting_ = false;

@@ -9,7 +9,7 @@
 namespace ashlar::rocks {
 namespace {
 
-/// A failed sync may have dropped data, so it is never retried, whatever its error code.
+/// Turns any failure of a sync into a permanent I/O error, because a failed sync may have dropped data.
 Result<void> never_transient(const Result<void>& synced) {
     return synced ? synced : fail(Code::io, synced.error().detail);
 }
@@ -22,7 +22,7 @@ struct DeferredDisk::File {
     bool is_read = false, has_reached_disk = false;
 
     std::mutex mutex;  ///< Guards the members below, and is never held across a file call.
-    /// The bytes from `offset` to `size`. All bytes are kept until the disk has first caught up with the file.
+    /// The bytes from `offset` to `size`. The whole file stays in memory until catch_up() has first written it.
     Bytes bytes;
     std::uint64_t offset = 0;
     std::shared_ptr<ReadFile> input;  ///< Once this is set, readers use it instead of `bytes`.
@@ -60,7 +60,7 @@ private:
     std::shared_ptr<File> file_;
 };
 
-/// RocksDB reads only files that it has finished writing.
+/// Reads a file whose size is fixed when it is opened, since RocksDB reads only files that it has finished writing.
 class DeferredDisk::Reader final : public ReadFile {
 public:
     explicit Reader(std::shared_ptr<File> file) : file_(std::move(file)), size_(file_->size) {}
@@ -76,7 +76,7 @@ public:
     std::uint64_t size() const noexcept override { return size_; }
 
 private:
-    /// Returns the file on the disk instead if the bytes are no longer in memory.
+    /// Copies the bytes into `out` and returns null, or returns the file on disk if they are no longer in memory.
     std::shared_ptr<ReadFile> read_from_memory(std::uint64_t offset, std::size_t length, Bytes& out) const {
         const std::lock_guard lock(file_->mutex);
         if (!file_->input) out.assign(file_->bytes, std::min<std::uint64_t>(offset, file_->bytes.size()), length);
@@ -111,7 +111,7 @@ Result<void> DeferredDisk::apply_changes() {
         if (!file) continue;
         std::shared_ptr<ReadFile> input;
         if (file->is_read) {
-            // The disk of a restore discards new files, and then the copy in memory has to stay.
+            // When a backup is read, the disk discards new files, so the copy in memory must then be kept.
             auto opened = disk_.open(name);
             if (!opened || (*opened)->size() != file->size) continue;
             input = std::move(*opened);

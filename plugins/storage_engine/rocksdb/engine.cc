@@ -24,7 +24,7 @@ public:
           maintenance_(host, tuning, database_, writer_),
           writes_(host.meter().metric("ashlar_rocksdb_writes_total", "Entries written by the engine.")),
           refusals_(host.meter().metric("ashlar_rocksdb_refused_batches_total", "Write batches that were rejected.")) {
-        // What was replayed from the log may never have been synced, and is durable only once it has been flushed.
+        // Writes replayed from the log may never have been synced, so they count as durable only after this succeeds.
         const bool is_flushed = writer_.gate().update(write_log(*database_, SyncDepth::synced)).has_value();
         synced_ = is_flushed ? applied : 0;
         if (!is_flushed) written_changes_ = synced_changes_ = std::nullopt;
@@ -114,7 +114,7 @@ public:
             writer_.memtables().frozen_bytes() * 100 / (max_frozen_memtables * tuning_.memtable_bytes);
         const std::uint64_t compactions = database_->summary()->levels[0].files * 100 / max_level0_files;
         out.maintenance_backlog_percent = std::min<std::uint64_t>(std::max(flushes, compactions), 100);
-        // One memtable that is being flushed is normal, so only level 0 shows early that writes will be rejected.
+        // Slow writes down by the backlog of level 0 only, because one memtable that is being flushed is normal.
         out.write_slowdown_percent =
             static_cast<std::uint32_t>(std::clamp<std::uint64_t>(compactions, 50, 100) - 50) * 2;
         out.damaged_files = database_->damaged_files();
@@ -169,7 +169,7 @@ private:
     Writer writer_;
     Maintenance maintenance_;
     Sequence synced_ = 0;
-    /// Writer::changes() as of the latest sync of each depth. Empty while the start itself is not durable.
+    /// Writer::changes() at the latest sync of each depth. Empty until the recovery at startup has become durable.
     std::optional<std::uint64_t> written_changes_ = 0, synced_changes_ = 0;
     std::uint64_t syncs_ = 0;
     bool is_overloaded_ = false;

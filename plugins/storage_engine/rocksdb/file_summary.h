@@ -24,7 +24,7 @@ struct FileSummary {
         rocksdb::SequenceNumber newest = 0;
     };
 
-    /// No flush or compaction may run at the same time. It reads nothing from the disk.
+    /// Builds the summary without reading from the disk. No flush or compaction may run at the same time.
     static Result<FileSummary> of(rocksdb::DB& db);
 
     std::map<std::string, File> files;

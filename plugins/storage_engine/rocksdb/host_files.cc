@@ -23,7 +23,7 @@ std::string file_name(const std::string& path) {
     return begin == std::string::npos ? std::string() : path.substr(begin);
 }
 
-/// RocksDB saves a copy of its options under a temporary name, verifies it, renames it, and never reads it again.
+/// Whether this is the temporary copy of its options that RocksDB writes, verifies, renames and never reads again.
 bool is_options_file(const std::string& name) {
     return name.starts_with("OPTIONS") && name.ends_with(".dbtmp");
 }
@@ -129,7 +129,7 @@ private:
     std::function<void()> on_write_;
 };
 
-/// The seal is durable before RocksDB relies on an edit, so a start can ignore whatever follows the sealed bytes.
+/// Writes the manifest, and seals it (seals.h) at every sync, so that a restart can ignore any bytes after the seal.
 class ManifestOutput final : public UnbufferedOutput {
 public:
     ManifestOutput(Disk& disk, std::string name, std::unique_ptr<AppendFile> file)
@@ -223,8 +223,8 @@ IOStatus HostFiles::FileExists(Path path, Io, Debug) {
     return !file && file.error().code == Code::not_found ? IOStatus::NotFound() : status_of(file);
 }
 
-/// A file that has a seal is listed even if it is missing. RocksDB then fails to open it if it needs the file, and
-/// otherwise deletes it, which removes the seal.
+/// Lists the files, including missing ones that still have a seal (seals.h). RocksDB then fails to open such a file if
+/// it needs it, and otherwise deletes it, which removes the seal.
 IOStatus HostFiles::GetChildren(Path path, Io, std::vector<std::string>* out, Debug) {
     auto names = metadata_.list(file_name(path));
     if (!names) return status_of(names);
@@ -258,7 +258,7 @@ IOStatus HostFiles::RenameFile(Path from, Path to, Io, Debug) {
         Bytes().swap(options_file_);
         return IOStatus::OK();
     }
-    // This file has no checksum and is not needed, so it is not kept.
+    // RocksDB's IDENTITY file has no checksum and is not needed, so it is discarded.
     if (file_name(to) == "IDENTITY") return status_of(metadata_.remove(file_name(from)));
     return status_of(metadata_.rename(file_name(from), file_name(to)));
 }

@@ -14,7 +14,7 @@
 
 namespace ashlar::rocks {
 
-/// A Disk has no path, so this is what RocksDB is told that its directory is called.
+/// The directory name that RocksDB is given. It is a placeholder, because a Disk has no path.
 inline constexpr View database_path = "engine";
 
 class HostFiles final : public rocksdb::FileSystem {
@@ -25,7 +25,7 @@ public:
 
     DeferredDisk& metadata() { return metadata_; }
     CommitLog& log() { return log_; }
-    /// From now on, SSTables are written directly, because they are too many to keep in memory.
+    /// Sends new SSTables straight to the disk from now on. Only during recovery may they wait in memory for space.
     void end_recovery() { is_recovering_ = false; }
     /// Counts the blocks that lookups and scans have read from the disk.
     std::uint64_t block_reads() const { return block_reads_; }

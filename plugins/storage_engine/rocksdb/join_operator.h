@@ -1,4 +1,4 @@
-// RocksDB's merge operator, which joins the entries of a key with the conflict resolver of its table.
+// RocksDB's merge operator, which merges the stored entries of a key with the conflict resolver of its table.
 #pragma once
 
 #include <rocksdb/merge_operator.h>
@@ -15,7 +15,7 @@ public:
     explicit JoinOperator(const Joiner& joiner) : joiner_(joiner) {}
     const char* Name() const override { return "AshlarJoin"; }
 
-    /// How many entries the latest read on this thread had to join. The reader resets it.
+    /// How many merge operands the latest read on this thread had to combine. The reader resets it.
     static inline thread_local std::size_t joined_parts = 0;
 
     bool FullMergeV2(const MergeOperationInput& in, MergeOperationOutput* out) const override {

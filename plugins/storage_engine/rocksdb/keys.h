@@ -15,7 +15,7 @@ namespace ashlar::rocks {
 inline constexpr char entry_tag = 'e';
 inline constexpr std::size_t key_prefix_bytes = 13;
 
-/// The only record that is not an entry. RocksDB also numbers the engine's own writes, and this record counts them.
+/// The key of the only record that is not an entry. It counts the engine's internal writes, which use sequence numbers.
 inline constexpr View own_writes_key = "#own writes";
 
 inline bool is_entry_key(View stored) {
@@ -36,7 +36,7 @@ inline Bytes encode_key(const EntryKey& key) {
     return out;
 }
 
-/// Requires is_entry_key(stored). The result borrows from `stored`.
+/// Decodes a stored key, which must satisfy is_entry_key(). The result points into `stored`.
 inline EntryKey decode_key(View stored) {
     EntryKey out;
     for (const char byte : stored.substr(1, 4))

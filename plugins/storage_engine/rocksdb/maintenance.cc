@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration check_interval = seconds(1), max_compaction_pause = seconds(64);
 
-/// A time in the future is not recent, so a clock that is set back delays nothing.
+/// Whether `time` lies within `span` before now. A future time does not, so a clock that is set back delays nothing.
 bool is_recent(const std::optional<WallTime>& time, Duration span, WallTime now) {
     return time && *time <= now && now < *time + span;
 }
@@ -59,7 +59,7 @@ std::unique_ptr<Work> Maintenance::start(WallTime now, Job job, Then then) {
     const auto finish = [this, now, then = std::move(then),
                          was_blocked = writer_.gate().is_blocked()](Report& report) -> Result<void> {
         disk_checked_at_ = now;
-        // A sync may have failed while this Work ran, and only writing the log shows that the problem is over.
+        // If a sync failed while this Work ran, the Work's success must not unblock writes. Only a later sync can.
         const bool is_outdated = !was_blocked && writer_.gate().is_blocked() && report.disk.outcome;
         if (!is_outdated) (void)writer_.gate().update(report.disk);
         writer_.memtables().forget_flushed();
@@ -72,8 +72,8 @@ std::unique_ptr<Work> Maintenance::start(WallTime now, Job job, Then then) {
     return make_work(run, finish);
 }
 
-/// Removing whole files frees space even when there is too little for a compaction. The flush that follows lets
-/// compactions remove the rest.
+/// Deletes the SSTables that lie within deleted ranges, which frees space even if there is too little for a compaction.
+/// The flush that follows lets compactions remove the rest.
 std::unique_ptr<Work> Maintenance::reclaim_deleted_ranges(WallTime now) {
     const std::vector<Retirements::Deletion> deletions = writer_.retirements().ready_deletions();
     if (deletions.empty()) return nullptr;
@@ -118,7 +118,7 @@ std::unique_ptr<Work> Maintenance::compact(WallTime now) {
 
     const auto summary = database_->summary();
     for (const std::string& name : summary->worth_compacting) {
-        // A compaction keeps whatever an older snapshot can still see.
+        // Skip the file while an older snapshot exists, because a compaction must keep whatever that snapshot can see.
         const bool is_needed =
             database_->property(rocksdb::DB::Properties::kNumSnapshots) != 0 &&
             database_->property(rocksdb::DB::Properties::kOldestSnapshotSequence) < summary->files.at(name).newest;
@@ -146,7 +146,7 @@ std::unique_ptr<Work> Maintenance::sweep(std::uint64_t budget_bytes, WallTime no
     const auto finish = [this, seen = writer_.applied(), deleted_ranges = writer_.deleted_ranges(),
                          read_before = sweep_->read_bytes](const Result<void>& outcome) {
         swept_bytes_.add(static_cast<std::int64_t>(sweep_->read_bytes - read_before));
-        // Storing an entry of a range that has been deleted in the meantime would bring the entry back.
+        // Discard the slice if a range was deleted meanwhile, because storing its entries could bring them back.
         if (outcome && deleted_ranges == writer_.deleted_ranges())
             purged_entries_.add(static_cast<std::int64_t>(writer_.store(*sweep_, seen)));
         if (!outcome || sweep_->is_complete) end_sweep();
@@ -157,7 +157,7 @@ std::unique_ptr<Work> Maintenance::sweep(std::uint64_t budget_bytes, WallTime no
 
 void Maintenance::end_sweep() {
     schedule_.record(*sweep_);
-    // The space comes back only when the changes are compacted, which an idle node would otherwise never do.
+    // If the sweep saved over 10%, flush now. Only compaction frees the space, and an idle node would never compact.
     if (sweep_->saved_bytes * 10 > sweep_->read_bytes) writer_.memtables().freeze();
     sweep_.reset();
 }

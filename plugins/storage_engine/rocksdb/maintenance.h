@@ -18,9 +18,9 @@ class Maintenance {
 public:
     Maintenance(Host& host, const Tuning& tuning, std::shared_ptr<Database> database, Writer& writer);
 
-    /// Flushes and compactions cannot be divided, so only sweeps keep to the budget.
+    /// Returns the next Work, or null. Only tombstone sweeps keep to the budget; flushes and compactions cannot.
     std::unique_ptr<Work> next(std::uint64_t budget_bytes, WallTime now);
-    /// Has the next Work measure the free space, however recently that was done.
+    /// Makes the next Work measure the free space, however recently that was done.
     void check_disk_soon() { disk_checked_at_.reset(); }
     /// Whether the latest flush or compaction failed for lack of space.
     bool lacks_space() const { return lacks_space_; }

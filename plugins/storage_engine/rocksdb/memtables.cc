@@ -57,7 +57,7 @@ bool Memtables::note_write(const Write& write, Sequence sequence) {
     const auto fingerprint = static_cast<std::uint16_t>(hash >> 48);
     RecentWrite& recent = recent_[hash % recent_.size()];
     TableUsage& usage = active_.usage[write.key.table];
-    // A flush keeps only the join of a key's entries, which is usually about as large as the latest one.
+    // Count only a key's latest write, because a flush merges its writes into one entry of about that size.
     if (recent.sequence > active_.after && recent.fingerprint == fingerprint) {
         usage.size.keys -= std::min<std::uint64_t>(usage.size.keys, recent.has_value);
         usage.size.bytes -= std::min<std::uint64_t>(usage.size.bytes, recent.entry_bytes + write.key.key.size());

@@ -21,10 +21,10 @@ public:
     void freeze();
     void forget_flushed();
 
-    /// Returns true from time to time if a key is written often, so that the caller can join its parts.
+    /// Accounts for a write. Returns true now and then for a hot key, whose merge operands the caller should combine.
     bool note_write(const Write& write, Sequence sequence);
     void note_own_write(std::uint64_t bytes, std::uint64_t records);
-    /// May return true for a key that has not been written, but never returns false for one that has.
+    /// Whether the key may have been written after `sequence`. False positives are possible, but no false negatives.
     bool is_written_since(const EntryKey& key, Sequence sequence) const;
 
     std::size_t frozen_count() const { return frozen_.size(); }

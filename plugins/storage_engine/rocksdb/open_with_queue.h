@@ -11,9 +11,9 @@
 
 namespace ashlar::rocks {
 
-/// An open schedules the deletion of obsolete files before its last steps. If one of those fails, RocksDB closes the
-/// database within the same call and waits for that job, which it cannot cancel. Just before, it releases its handles
-/// without holding its mutex, and that is the last opportunity to run the job on this thread.
+/// Runs the queued jobs when an open fails. RocksDB schedules the deletion of obsolete files early in an open, and
+/// after a later failure waits for that job within the same call. Just before, it releases its handles without holding
+/// its mutex, and that callback is the last opportunity to run the job on this thread.
 class DrainBeforeClose final : public rocksdb::EventListener {
 public:
     explicit DrainBeforeClose(JobQueue& jobs) : jobs_(jobs) {}

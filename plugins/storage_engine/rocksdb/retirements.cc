@@ -5,7 +5,7 @@
 namespace ashlar::rocks {
 namespace {
 
-/// Ignoring a permit is safe: its tombstones stay until the next one.
+/// The limit on queued permits to purge tombstones. Dropping a permit is safe: the tombstones stay until the next one.
 constexpr std::size_t max_waiting_permits = 1 << 16;
 
 }  // namespace
@@ -31,7 +31,7 @@ void Retirements::add(const Retirement& retirement) {
         return;
     }
     deletions_.push_back({retirement.table, retirement.tokens, end_era()});
-    // The range may come back with older tombstones, for which the permits were not meant.
+    // Drop the purge permits of a deleted range. It may return to this node with old tombstones that are still needed.
     std::erase_if(waiting_permits_, [&](const auto& waiting) {
         const Retirement& permit = waiting.second;
         return permit.table == retirement.table && permit.tokens.first <= retirement.tokens.last &&

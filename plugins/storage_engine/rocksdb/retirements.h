@@ -1,4 +1,4 @@
-// The retirements that maintenance has yet to act on. Each takes effect once all earlier snapshots have been released.
+// Queues range deletions and permits to purge tombstones. Each takes effect once all earlier snapshots are released.
 //
 // They are kept only in memory. After a restart the node issues its purge permits again, and ordinary compactions free
 // the space of deleted ranges. Event loop only.
@@ -36,22 +36,22 @@ public:
         bool is_rewritten = false;
     };
 
-    /// Each snapshot holds the era in which it was taken.
+    /// Returns a token for the current era, the time since the last add(). Each snapshot holds such a token.
     std::shared_ptr<const void> era() const { return era_; }
 
-    /// The retirement must name a single table.
+    /// Queues a range deletion or a purge permit, which must name a single table.
     void add(const Retirement& retirement);
     void note_write(const EntryKey& key);
-    /// Lets those retirements take effect that no snapshot precedes any more.
+    /// Activates the deletions and permits for which all earlier snapshots have been released.
     void advance();
 
     PurgePermits permits(TableId table) const;
-    /// The oldest deletions, as far as their space can be reclaimed now. They stay until they are forgotten.
+    /// Returns the oldest deletions whose space can be reclaimed now. They stay queued until forget_deletions().
     std::vector<Deletion> ready_deletions() const;
     void forget_deletions(std::size_t count);
 
 private:
-    /// Returns the number of the era that has ended.
+    /// Begins a new era, and returns the number of the one that has ended.
     std::uint64_t end_era();
 
     std::shared_ptr<const void> era_ = std::make_shared<char>();

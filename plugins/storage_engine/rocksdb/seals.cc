@@ -62,7 +62,7 @@ Result<void> remove_sealed_file(Disk& disk, const std::string& file) {
     const auto seals = list_seals(disk, file);
     if (!seals) return seals.error();
     if (!seals->empty()) {
-        // The first sync keeps an earlier name of a seal from coming back.
+        // Sync the directory first, so that a crash cannot undo a rename and bring back an earlier seal.
         if (auto synced = disk.sync_directory(""); !synced) return synced;
         for (const Seal& seal : *seals)
             if (auto removed = disk.remove(seal.name()); !removed) return removed;

@@ -45,7 +45,7 @@ public:
     std::uint64_t size() const { return file_->size(); }
     /// Makes the bytes and the name of the file durable.
     Result<void> sync();
-    /// Call this after sync(). Until the directory is synced, a crash may leave an earlier seal or none.
+    /// Records the synced size and hash. Call it after sync(). It is durable only once the directory is synced.
     Result<void> seal();
 
 private:

@@ -12,7 +12,7 @@ namespace {
 constexpr int max_loop_entries = 256;
 constexpr std::size_t max_loop_tables = 8;
 
-/// A cursor without a snapshot is meant for use on the event loop.
+/// Scans one table. Without a snapshot, the cursor is meant for use on the event loop.
 class TableCursor final : public Cursor {
 public:
     TableCursor(Database& database, const rocksdb::Snapshot* snapshot, std::shared_ptr<const void> owner, KeyRange keys,
@@ -59,7 +59,7 @@ private:
         status_ = scope.outcome(iterator_->status());
     }
 
-    /// RocksDB does not say where a damaged block ends, so this doubles its step until a seek succeeds.
+    /// Seeks past a damaged block. RocksDB does not say where the block ends, so the step doubles until a seek works.
     bool skip_damage() {
         const TableId table = decode_key(keys_.first).table;
         for (Token step = 1; step != 0 && step <= (is_reverse_ ? token_ : ~token_); step <<= 1) {
@@ -81,7 +81,7 @@ private:
     bool is_on_loop_, is_reverse_, has_begun_ = false;
 };
 
-/// Merges the cursors of several tables into the order of the contract.
+/// Merges the cursors of several tables into the order that StorageEngine requires, which is by token first.
 class MergingCursor final : public Cursor {
 public:
     MergingCursor(std::vector<std::unique_ptr<Cursor>> parts, bool is_reverse)

@@ -6,7 +6,7 @@
 namespace ashlar::rocks {
 namespace {
 
-/// The event loop stores the changes of a slice in one step.
+/// The limit on changes per slice of a sweep, because the event loop stores them all without yielding.
 constexpr std::size_t max_slice_changes = 512;
 constexpr std::int64_t max_sweep_intervals = 16;
 

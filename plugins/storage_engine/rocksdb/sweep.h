@@ -1,8 +1,8 @@
 // Sweeps purge tombstones and turn expired values into tombstones.
 //
-// A compaction filter cannot do this, because it sees only one part of an entry, and any other part may contain a value
-// that the tombstone covers. So a sweep reads whole entries from a snapshot, and the engine then stores the changes of
-// those keys that have not been written in the meantime.
+// A compaction filter cannot do this, because it sees only one merge operand of a key, and another operand may contain
+// a value that the tombstone covers. So a sweep reads whole entries from a snapshot, and the engine then stores the
+// changes of those keys that have not been written in the meantime.
 #pragma once
 
 #include <map>
@@ -40,7 +40,7 @@ public:
 
     /// Returns a table that is due for a sweep, if any. That table is not due again until its next interval has passed.
     std::optional<TableId> take_due(const Usage& usage, WallTime now);
-    /// A sweep that has saved less than 1% of the bytes that it read doubles the interval of its table.
+    /// Records a finished sweep. If it saved less than 1% of the bytes that it read, the table's interval doubles.
     void record(const Sweep& sweep);
 
 private:

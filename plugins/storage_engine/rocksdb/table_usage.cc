@@ -8,7 +8,7 @@
 namespace ashlar::rocks {
 namespace {
 
-/// For each table: varints of its ID, keys, uncompressed bytes and sweepable entries.
+/// The SSTable property that lists, as varints, each table's ID, keys, uncompressed bytes and sweepable entries.
 constexpr const char* usage_property = "ashlar.usage.1";
 
 class UsageCollector final : public rocksdb::TablePropertiesCollector {

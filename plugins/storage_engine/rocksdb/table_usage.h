@@ -28,7 +28,7 @@ void add_usage(Usage& sum, const Usage& part);
 
 std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> make_usage_collectors(const Joiner& joiner,
                                                                                 const HostClock& clock);
-/// The size of the file is divided among its tables in proportion to their uncompressed bytes.
+/// Reads the usage from an SSTable's properties, and divides the file's size among its tables by uncompressed bytes.
 Result<Usage> read_usage(const rocksdb::TableProperties& properties, std::uint64_t file_bytes);
 
 }  // namespace ashlar::rocks

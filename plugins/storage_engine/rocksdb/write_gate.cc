@@ -24,11 +24,11 @@ Result<void> WriteGate::update(const DiskReport& report) {
     blocked_.reset();
     if (!report.outcome)
         blocked_ = fail(Code::no_space, "earlier writes are waiting for disk space: " + report.outcome.error().detail);
-    // What is synced in a directory that the next start would not find is not durable.
+    // Reject writes if the data directory has been moved or removed, because a restart would not find them.
     if (!report.free_bytes && report.free_bytes.error().code == Code::unavailable)
         blocked_ = fail(Code::no_space, "writes are rejected: " + report.free_bytes.error().detail);
 
-    // The margin keeps a disk that hovers around the reserve from filling the log.
+    // Require a margin of 1 MiB, so that free space that hovers around the reserve does not flood the node's log.
     const bool has_recovered = !is_full() && free_bytes() > reserve_bytes_ + (1 << 20);
     if (!stopped_ && (has_logged_full_ ? has_recovered : is_full())) {
         has_logged_full_ = is_full();

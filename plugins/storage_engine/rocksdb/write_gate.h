@@ -21,7 +21,7 @@ public:
     /// Fails with closed or no_space if writes are rejected.
     Result<void> check() const;
     void note_written(std::uint64_t bytes);
-    /// Returns the outcome as a sync has to report it.
+    /// Updates the state from a report, and returns the result that a sync should give its caller.
     Result<void> update(const DiskReport& report);
     /// Rejects all writes until the next start.
     Error stop(const Error& cause);

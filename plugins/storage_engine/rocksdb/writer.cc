@@ -19,7 +19,7 @@ Writer::Writer(Host& host, const Tuning& tuning, std::shared_ptr<Database> datab
       gate_(host, tuning.disk_reserve_bytes),
       memtables_(*database_, host.joiner(), tuning.memtable_bytes, applied),
       applied_(applied) {
-    // A start flushes everything that it replays, so the SSTables know all tables.
+    // Startup flushes everything that it replays, so the SSTables list every table that has entries.
     auto tables = std::make_shared<Tables>();
     const auto summary = database_->summary();
     for (const auto& [table, usage] : summary->usage) tables->insert(table);
@@ -53,7 +53,7 @@ Result<Sequence> Writer::apply(std::span<const Write> writes, bool complete) {
         tables->insert(one.key.table);
         tables_ = std::move(tables);
     }
-    // Otherwise the first read of a key that is only ever written would have to join a whole memtable.
+    // Reading a hot key combines its merge operands. Otherwise its first read might have to merge a whole memtable.
     for (const EntryKey& key : hot_keys) read(key);
     return applied_;
 }
@@ -62,7 +62,7 @@ Found Writer::read(const EntryKey& key) {
     encode_key(key, key_);
     int reads_left = max_loop_reads;
     Result<Found> found = database_->get(key_, nullptr, &reads_left);
-    // A worker thread will find out whether the block is damaged or merely not in memory.
+    // After any failure, let a worker thread find out whether the block is damaged or merely not in memory.
     if (!found) return Found{Found::State::needs_disk, {}, {}, {}};
     if (JoinOperator::joined_parts > max_entry_parts && admit()) {
         rocksdb::WriteBatch batch;

@@ -25,7 +25,7 @@ public:
     /// Stores the changes of a sweep's slice, which was read at sequence number `seen`. Returns how many keys it
     /// purged.
     std::uint64_t store(const Sweep& sweep, Sequence seen);
-    /// Reads a key from memory. If it consists of many parts, their join is stored for the next reader.
+    /// Reads a key without blocking. If it has many merge operands, the merged entry is stored for the next reader.
     Found read(const EntryKey& key);
 
     std::shared_ptr<const Snapshot> snapshot() const { return make_snapshot(database_, tables_, retirements_.era()); }
@@ -33,7 +33,7 @@ public:
     const Tables& tables() const { return *tables_; }
     Usage usage() const;
     Sequence applied() const { return applied_; }
-    /// Counts the batches and the deleted ranges, which is what a sync has to cover.
+    /// Counts the batches and range deletions so far, so that a sync can tell whether it has anything to do.
     std::uint64_t changes() const { return changes_; }
     std::uint64_t deleted_ranges() const { return deleted_ranges_; }
 
@@ -46,7 +46,7 @@ public:
 private:
     Result<void> admit();
     Result<void> write(rocksdb::WriteBatch& batch);
-    /// Writes records that have no sequence number of the contract.
+    /// Writes the engine's internal changes, which do not advance the sequence numbers that apply() returns.
     Result<void> write_own(rocksdb::WriteBatch& batch);
 
     std::shared_ptr<Database> database_;

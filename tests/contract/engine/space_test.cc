@@ -23,7 +23,7 @@ protected:
         return applied ? synced : applied.error();
     }
 
-    /// The limit allows for an engine that has preallocated its log.
+    /// Writes until the engine reports a full disk, and checks its state. The limit allows for a preallocated log.
     void write_until_full(Rig& rig) {
         Result<void> written;
         for (int n = 0; written && n < 20'000; ++n) written = write_one(rig);
@@ -67,8 +67,8 @@ TEST_P(EngineSpace, WritesResumeWhenAFullDiskHasSpaceAgain) {
     expect_recovery(rig);
 }
 
-/// This is what a disk quota looks like, or a disk that another program fills between two measurements.
-TEST_P(EngineSpace, ASyncThatCannotAppendIsRetried) {
+/// Appends fail although the disk reports free space, as with a quota or when another program fills the disk.
+TEST_P(EngineSpace, ASyncThatFailsForLackOfSpaceSucceedsOnceThereIsSpace) {
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();
     fill(rig, model_, 150, 2, 800);
@@ -80,7 +80,7 @@ TEST_P(EngineSpace, ASyncThatCannotAppendIsRetried) {
     expect_recovery(rig);
 }
 
-TEST_P(EngineSpace, AStartOnAFullDiskRecoversWithoutARestart) {
+TEST_P(EngineSpace, StartsOnAFullDiskAndAcceptsWritesOnceThereIsSpace) {
     Rig first(GetParam(), disk_);
     ASSERT_TRUE(first.open()) << first.log();
     fill(first, model_, 150, 2, 800);
@@ -94,7 +94,7 @@ TEST_P(EngineSpace, AStartOnAFullDiskRecoversWithoutARestart) {
     expect_recovery(rig);
 }
 
-TEST_P(EngineSpace, TheDeclaredReserveIsReportedAndKeptFree) {
+TEST_P(EngineSpace, TheConfiguredDiskReserveIsReportedAndKeptFree) {
     const Descriptor& descriptor = *GetParam().descriptor;
     const auto* declared = std::ranges::find(descriptor.resources, Resource::Kind::disk_reserve, &Resource::kind);
     if (declared == descriptor.resources.end()) GTEST_SKIP() << "the engine declares no disk reserve";
@@ -110,7 +110,7 @@ TEST_P(EngineSpace, TheDeclaredReserveIsReportedAndKeptFree) {
     EXPECT_LE(rig->figures().disk_free_bytes, reserve + (128 << 10));
 }
 
-TEST_P(EngineSpace, DiskBytesAndLogBytesAddUpToItsFiles) {
+TEST_P(EngineSpace, ReportedDataAndLogBytesAddUpToTheDiskSpaceUsed) {
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();
     for (std::uint64_t round = 0; round < 6; ++round) {

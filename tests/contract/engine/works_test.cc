@@ -134,7 +134,7 @@ private:
     Crossing& crossing_;
 };
 
-TEST_P(EngineWorks, ReadNothingThatTheLoopChanges) {
+TEST_P(EngineWorks, BackgroundWorkReadsNoDataThatTheEventLoopChanges) {
     constexpr std::uint64_t keys = 60;
     Crossing crossing;
     Rig rig(GetParam(), std::make_shared<CrossingDisk>(*disk_, crossing), small(),
@@ -151,7 +151,7 @@ TEST_P(EngineWorks, ReadNothingThatTheLoopChanges) {
     };
     for (int round = 0; round < 20; ++round) {
         write_all();
-        // No tombstone is old enough to be purged, but the engine has to read its data to find that out.
+        // Permit a purge that no tombstone is old enough for, so that maintenance reads the data but changes nothing.
         ASSERT_OK(rig->retire({TokenRange{}, TableId{1}, false, WallTime{1}}));
         for (const bool syncs : {true, false}) {
             std::unique_ptr<Work> work = syncs ? rig->sync(SyncDepth::synced) : rig->maintain(64 << 10, WallTime{1});
@@ -166,7 +166,7 @@ TEST_P(EngineWorks, ReadNothingThatTheLoopChanges) {
     EXPECT_TRUE(same_content(model, taken(rig.content()))) << "background work undid concurrent writes";
 }
 
-TEST_P(EngineStores, OnlyInsideItsWork) {
+TEST_P(EngineStores, BlockingDiskCallsHappenOnlyInBackgroundWork) {
     SKIP_BEFORE_REVISION_5();
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();
@@ -175,7 +175,7 @@ TEST_P(EngineStores, OnlyInsideItsWork) {
     auto is_running = std::make_shared<std::atomic<bool>>(false);
     disk_->judge([=, loop = std::this_thread::get_id()](const sim::Call& call) -> std::optional<Code> {
         const bool is_loop = std::this_thread::get_id() == loop;
-        // This hook cannot distinguish the blocking read() from read_now().
+        // Reads are allowed on the event loop, because this hook cannot tell the blocking read() from read_now().
         const bool may_block = call.kind != sim::CallKind::free_bytes && call.kind != sim::CallKind::read;
         if (is_loop ? may_block && !*is_running : !has_threads)
             *misplaced = kit::text(sim::name_of(call.kind), " ", call.path,
@@ -198,7 +198,7 @@ TEST_P(EngineStores, OnlyInsideItsWork) {
     EXPECT_TRUE(misplaced->empty()) << "the engine called " << *misplaced;
 }
 
-TEST_P(EngineStores, WholeEntriesWhileTheLoopWritesThem) {
+TEST_P(EngineStores, EntriesRewrittenDuringASyncAreIntactAfterAPowerFailure) {
     constexpr std::uint64_t keys = 12;
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();

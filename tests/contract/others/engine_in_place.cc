@@ -54,7 +54,7 @@ Result<void> write_whole(Disk& disk, const std::string& directory, const Snapsho
     Result<void> done = (*file)->sync();
     if (done) done = disk.rename(directory + next_name, directory + file_name);
     if (done) done = disk.sync_directory(directory.empty() ? "" : directory.substr(0, directory.size() - 1));
-    return done ? done : fail(Code::io, done.error().detail);  // Only a failed append may be retried.
+    return done ? done : fail(Code::io, done.error().detail);  // Failures after the append are permanent.
 }
 
 Settings unbounded() {
@@ -190,7 +190,7 @@ private:
     bool lacks_room_ = false, is_retrying_ = false;
 };
 
-/// These settings have the same names as those of the bundled engines, but different meanings and bounds.
+/// These settings reuse names from the bundled engines with other meanings and bounds, which the suite must tolerate.
 constexpr std::array settings{
     SettingSpec{"capacity_bytes", SettingType::bytes, "1GiB", 1 << 30, std::int64_t{1} << 40, nullptr,
                 "It is not used."},

@@ -18,8 +18,8 @@ protected:
             GTEST_SKIP() << "timestamps decide when blind puts replace each other";
     }
 
-    /// Returns the entry after a change with this request ID. As in the kernel, requests are not recorded if timestamps
-    /// decide between writes.
+    /// Applies a change with this request ID to the entry `held`, and returns the result. As in the kernel, the ID is
+    /// not recorded if timestamps decide between writes.
     Bytes made(View held, Change change, std::uint8_t id, WallTime horizon = WallTime{0}) const {
         change.request.bytes[0] = id;
         const Result<Bytes> entry = used_.update(held, change, {!GetParam().merges(), false, change.wall, horizon});
@@ -63,7 +63,7 @@ protected:
     Bytes second_ = made("", put("twice", {actor(2), 1}), 1);
 };
 
-TEST_P(Duplicates, ALateCopyDoesNotBringBackAReplacedValue) {
+TEST_P(Duplicates, ALateDuplicateOfAWriteDoesNotBringBackAReplacedValue) {
     for (const auto& [seen, late] : {std::pair{first_, second_}, std::pair{second_, first_}}) {
         EXPECT_EQ(names(joined(removed(seen, {actor(3), 1}, 2), late)), Names{});
         const Bytes newer = replaced(seen, "newer", {actor(3), 1}, 2);
@@ -72,7 +72,7 @@ TEST_P(Duplicates, ALateCopyDoesNotBringBackAReplacedValue) {
     }
 }
 
-TEST_P(Duplicates, ReplacingOneCopyReplacesBoth) {
+TEST_P(Duplicates, AWriteThatReplacesOneOfTwoDuplicatesReplacesBoth) {
     const Bytes both = joined(first_, second_);
     EXPECT_EQ(names(both), Names{"twice"});
     EXPECT_EQ(names(made(both, put("newer", {actor(3), 1}, opened(first_).context), 2)), Names{"newer"});
@@ -81,7 +81,7 @@ TEST_P(Duplicates, ReplacingOneCopyReplacesBoth) {
         << "both copies must be replaced, even if the coordinator held neither";
 }
 
-TEST_P(Duplicates, ACopyStaysHiddenAfterTheRequestRecordsAreDropped) {
+TEST_P(Duplicates, ADuplicateOfAReplacedWriteStaysHiddenAfterItsRequestIdIsForgotten) {
     const Bytes hidden = joined(replaced(second_, "newer", {actor(3), 1}, 2), first_);
     const WallTime horizon{wall_ + 10'000'000};
     const Bytes written = made(hidden, put("newest", {actor(3), 2}, opened(hidden).context), 3, horizon);
@@ -91,7 +91,7 @@ TEST_P(Duplicates, ACopyStaysHiddenAfterTheRequestRecordsAreDropped) {
         << "settle() must turn the hidden duplicate into a tombstone";
 }
 
-TEST_P(Duplicates, AHiddenCopyDoesNotPreventThePurgeOfARemovedKey) {
+TEST_P(Duplicates, ALateDuplicateOfAWriteDoesNotPreventPurgingTheRemovedKey) {
     const Bytes hidden = joined(removed(second_, {actor(3), 1}, 2), first_);
     EXPECT_FALSE(kit::has_value(settled(hidden)));
     EXPECT_EQ(settled(hidden, WallTime{wall_ + 1}), "");
@@ -107,13 +107,13 @@ TEST_P(Duplicates, AWriteWithAnotherIdOrValueIsNotADuplicate) {
     EXPECT_EQ(names(joined(joined(gone, first_), concurrent)), Names{"beside"});
 }
 
-TEST_P(Duplicates, ARetryThatReplacesALaterWriteLeavesAValue) {
+TEST_P(Duplicates, ARetryWhoseContextCoversALaterWriteIsKeptAsTheValue) {
     const Bytes other = replaced(first_, "other", {actor(3), 1}, 2);
     const Bytes again = made("", put("twice", {actor(4), 1}, opened(other).context), 1);
     EXPECT_EQ(names(joined(other, again)), Names{"twice"});
 }
 
-TEST_P(Duplicates, JoinStaysCommutativeAssociativeAndIdempotent) {
+TEST_P(Duplicates, MergingWithDuplicatesIsCommutativeAssociativeAndIdempotent) {
     for (std::uint64_t seed = 1; seed <= rounds(5, 200); ++seed) {
         sim::SeededRandom random(seed);
         std::vector<Bytes> replicas(3), pool;

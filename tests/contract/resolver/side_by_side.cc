@@ -8,7 +8,7 @@ namespace ashlar::contract {
 
 namespace {
 
-/// A remove needs something to remove, so this first writes a value that only the remove has seen.
+/// Returns an entry that holds only this removal's tombstone, by first writing a value for it to remove.
 Result<Bytes> removed_alone(const ConflictResolver& resolver, Change removal) {
     const std::string value = Values::written("to be removed");
     Change before = removal;
@@ -50,8 +50,8 @@ Result<Bytes> side_by_side(const ConflictResolver& resolver, std::uint64_t capab
     for (Change& write : writes) {
         write.context = {};
         write.complete_through = 0;
-        // With per-key counters, a write to an empty entry is always its actor's first, so each write needs its own
-        // actor.
+        // With per-key counters, every write to an empty entry gets the counter 1, so each write needs a different
+        // writer ID to get a distinct dot.
         if ((capabilities & per_key_counters) != 0) write.dot.actor.slice = write.dot.actor.slice * 1000 + ++place;
         Result<Bytes> made = write.remove ? removed_alone(resolver, write) : resolver.update({}, write);
         if (made && !all.empty()) made = resolver.join(all, *made);

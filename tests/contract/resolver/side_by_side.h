@@ -1,4 +1,4 @@
-// Computes what a resolver returns for a set of concurrent writes, by applying each to an empty entry and joining the
+// Computes what a resolver returns for a set of concurrent writes, by applying each to an empty entry and merging the
 // results.
 //
 // A resolver may return all concurrent values, one of them, or a combination. The suite uses these functions to learn
