@@ -28,8 +28,8 @@ TESTED_BOLT = 16
 DAEMON = "server/main/ashlard"
 HOT = (DAEMON, "plugins/storage_engine_lsm.so", "plugins/conflict_resolver_dotted_version_vector.so")
 MIX = ("--mix", "read=50,update=30,insert=10,modify=10")
-# The options of each playground, and of its benchmark runs. With four nodes, a node is not a replica of every key, so writes are forwarded
-# too.
+# The options of each playground, and of its benchmark runs. With four nodes, no node is a replica of every key, so the profile also
+# includes forwarded writes.
 TRAINING = (
     (("--nodes", "3"), (("-c", "3"), ("-c", "32"), ("-c", "16", "--sync", "always"))),
     (("--nodes", "1"), (("-c", "1"), ("-c", "32"), ("-c", "16", "--sync", "always"))),
@@ -93,8 +93,8 @@ def link_again(build: pathlib.Path, name: str, out: pathlib.Path, note: pathlib.
 
 
 def forbid_code_on_stack(file: pathlib.Path) -> None:
-    """Restores the PT_GNU_STACK header, without which the stack would be executable, in the slot of the spare note. BOLT is told to take
-    the original for its new code, because strip breaks the file if BOLT moves the table to add a header."""
+    """Restores the PT_GNU_STACK program header, without which the stack would be executable, by overwriting the header of the spare note
+    section. BOLT is told to reuse the original header for its new code, because if BOLT adds a header instead, strip breaks the file."""
     with open(file, "r+b") as elf:
         head = elf.read(64)
         (first,), (count,) = struct.unpack_from("<Q", head, 32), struct.unpack_from("<H", head, 56)
@@ -161,7 +161,8 @@ def serve_load(command: pathlib.Path, environment: pathlib.Path, options: tuple[
 
 
 def serve_other_tables(command: pathlib.Path, environment: pathlib.Path) -> None:
-    """Exercises key group scans and serial tables, because BOLT places code that the profile lacks with the cold error handling."""
+    """Exercises key group scans and serial tables, because BOLT treats code that is missing from the profile as cold, like error
+    handling."""
     run("sh", "-ec", """. "$0"
         "$1" table create seats --resolver serial
         "$1" table create carts --group-by /

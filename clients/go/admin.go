@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	adminShares         = 3 // Each attempt gets at least a third of the timeout, but not all of it, so a node that hangs leaves time for the others.
+	// Each attempt gets at least 1/adminShares of the timeout, but not all of it, so that other nodes can be tried if one hangs.
+	adminShares         = 3
 	adminPort           = "7312"
 	madeWithin          = 10 * time.Second       // the default timeout, which is long because all members must agree on a new table
 	newTableKnownWithin = 10 * time.Second       // the time within which every node is expected to learn of a new table
@@ -93,7 +94,7 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 }
 
 // refuseCrdtTTL refuses a new CRDT table with a TTL, which its counters would ignore. It returns nil if such a table exists already, so
-// that a deployed application that asks for it at each start keeps starting.
+// that an application that creates the table at every start still starts.
 func (s *Store) refuseCrdtTTL(l *limit, name string) error {
 	_, err := s.Table(name).readContext(l, "-")
 	if errors.Is(err, ErrRejected) {

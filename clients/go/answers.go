@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// version is a VersionValue of the API.
+// version is one stored version of a key, decoded from the Thrift struct VersionValue.
 type version struct {
 	value            []byte
 	written, expires int64 // microseconds since 1970; expires is 0 if the value has no TTL
@@ -23,19 +23,19 @@ type found struct {
 	yes       bool          // the response's main flag: stored (put_if, settle), found (remove), changed (wait_for_write) or caught up (changes)
 	failure   *failure      // the error of a failed item of a batch
 	items     []found       // the items of a batch or a page
-	page      []byte        // scan: the page token; wait_for_write: the mark; changes: the position
+	page      []byte        // where to continue: the page token (scan), the mark (wait_for_write) or the feed position (changes)
 	begins    bool          // whether a snapshot begins before this page of a feed
-	ends      bool          // whether a snapshot ends after this page
+	ends      bool          // whether a snapshot of the table ends after this page of a change feed
 	lacking   int           // the number of nodes whose change logs could not be read for this page
 	wins      bool          // whether the table is a last_write_wins table
 	serial    bool          // whether the table is serial
 	outcome   int32         // the outcome of an increment
 	written   int64         // the write time of a put_if in a serial table, in microseconds since 1970
 	sum       *int64        // the new value of a CRDT counter or an increment, if the node reports it
-	expiresIn time.Duration // the time that the key of an increment has left, or 0 if the node does not report it
+	expiresIn time.Duration // the remaining TTL of an incremented key, or 0 if the node does not report it
 }
 
-// failure is a StoreError.
+// failure is an error that a node has returned, decoded from the Thrift struct StoreError.
 type failure struct {
 	code    Code
 	detail  string
@@ -153,7 +153,7 @@ func milliseconds(count int64) time.Duration {
 	return time.Duration(count) * time.Millisecond
 }
 
-// entry reads a ScanEntry.
+// entry decodes a ScanEntry, which is one key of a scan or of a change feed.
 func (r *reader) entry() (f found) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
@@ -180,7 +180,7 @@ var (
 	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
 		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded,
 		achieved: multiPutItemAchieved}
-	// The error of a whole call has no status, because it is always a failure.
+	// A StoreError has no status field, because it always describes a failure.
 	storeError = itemLayout{code: storeErrorErrorCode, detail: storeErrorDetail, safe: storeErrorRetrySafe, after: storeErrorRetryAfterMs,
 		landed: storeErrorMayHaveLanded, achieved: storeErrorAchieved}
 )

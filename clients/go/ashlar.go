@@ -36,7 +36,7 @@ type Options struct {
 	// Trace returns the W3C traceparent to send with a call.
 	Trace func(context.Context) string
 	// Around is called at the start of each whole call, for tracing. It can return a derived context, and a function that receives the call's
-	// error when the call ends. That function can call TimingOf.
+	// error when the call ends. That function can call TimingOf to learn where the call spent its time.
 	Around func(context.Context, Call) (context.Context, func(error))
 	// Addresses maps advertised node addresses to reachable ones: {"10.0.0.1:7311": "localhost:17311"}.
 	Addresses map[string]string

@@ -24,7 +24,7 @@ func tlsOfEnvironment() (*tls.Config, error) {
 	return nil, nil
 }
 
-// badBundle must never be given any of the bundle's text, which contains a key.
+// badBundle returns the error for an unusable ASHLAR_TLS_BUNDLE. why must never quote the bundle, which contains a private key.
 func badBundle(why string) error {
 	return rejected("ASHLAR_TLS_BUNDLE %s. Set it to the output of `ashlar cert client NAME --bundle`", why)
 }
@@ -35,7 +35,7 @@ func unwrapped(text string) string {
 	return regexp.MustCompile(`\\+[rn]|["'\x{FEFF}]`).ReplaceAllString(text, "\n")
 }
 
-// fromBase64 ignores white space and padding.
+// fromBase64 decodes base64, ignoring white space and padding.
 func fromBase64(text string) ([]byte, error) {
 	return base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.Join(strings.Fields(text), ""), "="))
 }
@@ -120,7 +120,7 @@ func tlsOfBundle(text string) (*tls.Config, error) {
 	return config, nil
 }
 
-// addIntermediates completes the chain that the client sends, because a node may know only the root.
+// addIntermediates adds the intermediate CAs to the client's certificate chain, because a node may know only the root CA.
 func addIntermediates(own *tls.Certificate, authorities []*x509.Certificate) {
 	last := own.Leaf
 	for range authorities {

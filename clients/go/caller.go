@@ -14,12 +14,12 @@ import (
 
 const (
 	budgetMax  = 10_000 // The retry budget in tenths of a retry. It is large enough that losing a node with 1,000 calls in flight causes no error.
-	retryCost  = 10     // the cost of a retry; each success refunds 1
+	retryCost  = 10     // the cost of a retry in budget units; each successful call refunds 1
 	firstPause = 20 * time.Millisecond
 	pauseMax   = time.Second
 	tryMin     = 250 * time.Millisecond
 	callMax    = time.Minute
-	unreadFor  = time.Minute // how long writes skip their initial read after the table has denied a read
+	unreadFor  = time.Minute // how long writes skip the read of the causal context after a read was denied for lack of permission
 	logPause   = time.Minute // the minimum interval between two log lines about a node
 )
 
@@ -31,25 +31,25 @@ type request struct {
 	call, table string
 	key         string
 	routed      bool                       // whether this is a single-key request, which is routed by its key
-	group       func(*ring) (string, bool) // returns the partition key by which a request without a key is routed
+	group       func(*ring) (string, bool) // for a scan or a batch within one key group, returns the partition key to route by
 	options     int                        // the ID of the RequestOptions field
 	level       Consistency
 	fields      func(w *writer, h *hello) // writes the fields that precede the options, except for the table and the key
 	after       func(w *writer)           // writes the fields that follow the options
 	write       bool
-	operation   bool   // The write is a CRDT operation, whose retry only the node that received it can recognise.
+	operation   bool   // The write is a CRDT operation, which must be retried at the same node, because no other node would recognise the retry.
 	overwrites  bool   // The write has no causal context, so a retry could replace what others have written since the first attempt.
 	id          []byte // the request ID, by which nodes recognise a retry; send generates one if it is nil
 	repeated    bool   // whether an earlier attempt with this ID may have been applied
 
-	dedicated *dedicated    // the connection of a request that waits at the node
+	dedicated *dedicated    // for a long poll, the separate connection to use
 	wait      time.Duration // how long the node may hold the request
 	local     bool          // whether only a node in the client's data centre may serve the request
 }
 
 // put writes all fields of the request.
 func (q *request) put(w *writer, h *hello, until time.Time, trace string) {
-	if q.options == 0 { // The request has no RequestOptions, and fields writes all of it.
+	if q.options == 0 { // For a request without RequestOptions, q.fields writes every field.
 		q.fields(w, h)
 		return
 	}
@@ -87,9 +87,9 @@ type limit struct {
 	ctx   context.Context
 	end   time.Time
 	share time.Duration // the time for one attempt
-	// An urgent call is never used to probe a node that has failed, because a probe may take a whole attempt's time.
+	// An urgent call avoids failed nodes even when they are due to be probed, because a probe may take as long as a whole attempt.
 	urgent bool
-	// If set, abort ends the call as soon as heartbeats show that its node hangs. None is sent if the node responds promptly.
+	// If abort is set, heartbeats are sent to a node that is slow to respond, and abort is called if they show that the node hangs.
 	abort context.CancelFunc
 }
 
@@ -116,7 +116,7 @@ type caller struct {
 	learner
 	options Options
 	memory  *memory // if not nil, the in-memory store that handles all requests
-	names   []*node // the seeds as the application gave them
+	names   []*node // the seed addresses as the application gave them
 
 	seeding  sync.Mutex
 	seeds    []*node   // the seeds, with each host name expanded into its addresses
@@ -126,14 +126,15 @@ type caller struct {
 	locks      lockQueues
 
 	budget atomic.Int64
-	// Whether an address that has never responded has timed out. If so, perhaps only those that have responded are reachable.
+	// Set after a timeout at an address that has never responded. The client may be outside the cluster's network, and able to reach only the
+	// addresses that have responded.
 	far      atomic.Bool
 	closing  context.Context // done when the store is closed
 	close    context.CancelFunc
 	loggedAt sync.Map // maps an address or another subject to the time of its last log line
 	wins     sync.Map // maps each table that has been read to whether it is a last_write_wins table
 	serial   sync.Map // the tables that a read or the ring has reported as serial
-	unread   sync.Map // maps each table that has denied a read to the time until which writes skip their initial read
+	unread   sync.Map // maps each table that this client may not read to the time until which writes skip the read of the causal context
 	made     sync.Map // maps each table that this store has created to the time until which some nodes may not know it yet
 }
 
@@ -184,7 +185,8 @@ func (c *caller) limit(ctx context.Context) (*limit, error) {
 	return &limit{ctx: ctx, end: end, share: c.share(end.Sub(now))}, nil
 }
 
-// newID returns a request ID. It begins with the time, from which a serial table can tell whether it still remembers the write.
+// newID returns a request ID. It begins with the current time, so that a serial table can tell a new write from the retry of a write that
+// it has forgotten.
 func newID() ([]byte, error) {
 	id := make([]byte, 16)
 	binary.BigEndian.PutUint64(id, uint64(time.Now().UnixMilli())<<16)
@@ -202,7 +204,7 @@ func (c *caller) isSerial(table string) bool {
 // unsafe returns why a write that may have been applied must not be retried, or the empty string if a retry is safe.
 func (c *caller) unsafe(q *request) string {
 	switch {
-	case c.isSerial(q.table): // A serial table never applies a write twice.
+	case c.isSerial(q.table): // A retry is safe in a serial table, which never applies a write twice.
 	case c.latestWins(q.table):
 		return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
 	case q.overwrites:
@@ -250,7 +252,7 @@ func (c *caller) pause(l *limit, wait time.Duration) error {
 // errAgain means that nothing was sent and that the node should be chosen again, for example because the ring has changed.
 var errAgain = &lost{}
 
-// try makes one attempt at one node. isGuess means that the node was chosen before the first ring was known.
+// try makes one attempt at one node. isGuess means that the node was chosen before the client had fetched the ring.
 func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace string, out *found) (*failure, int, *lost) {
 	if q.dedicated != nil {
 		return q.dedicated.try(l, n, q, trace, out)
@@ -274,7 +276,7 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 		n.release(made, false)
 		return nil, 0, &lost{why: noConnection, busy: true}
 	}
-	if l.left() <= 0 || l.ctx.Err() != nil { // The call ended while it waited for the connection.
+	if l.left() <= 0 || l.ctx.Err() != nil { // The call timed out or was cancelled while it waited for the connection.
 		n.release(made, true)
 		return nil, 0, &lost{why: "the timeout expired before the request could be sent", busy: true}
 	}
@@ -282,7 +284,7 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 		n.releaseAfter(made, c.learn(l, made, made.hello.epoch))
 		return nil, 0, errAgain
 	}
-	if isGuess && c.ring.Load().epoch > 0 { // The ring has arrived while this call was connecting.
+	if isGuess && c.ring.Load().epoch > 0 { // The ring arrived while this call was connecting, so choose the node again.
 		n.release(made, true)
 		return nil, 0, errAgain
 	}
@@ -309,7 +311,7 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 }
 
 // choose returns the first replica of the key that has not been tried yet. Nodes that have failed recently come last. With knownFirst,
-// nodes that have responded before are preferred. urgent is the field of limit.
+// nodes that have responded before are preferred. With urgent, failed nodes come last even if they are due to be probed.
 func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *node {
 	avoids := (*node).resting
 	if urgent {

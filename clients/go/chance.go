@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// chance is the library's own random source. In Go 1.19, the default source of math/rand starts alike in every process, so all clients
+// chance is the library's own random source. In Go 1.19, the default source of math/rand has the same seed in every process, so all clients
 // would retry at the same moments.
 var chance = struct {
 	sync.Mutex

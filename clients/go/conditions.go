@@ -56,7 +56,8 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 	}
 	out, unsure, err := send()
 	if expiry.isOver(err) {
-		// A serial table may have rejected the request ID instead, so the remaining TTL is sent. It would not replace an expired value anyway.
+		// In a serial table, the same error can mean that the request ID was too old, so the retry keeps the remaining TTL. If the value has
+		// really expired, the conditional write fails anyway.
 		left := int64(math.Ceil(time.Until(expiry.end.time()).Seconds()))
 		if expiry = lastSecond; t.isSerial() && left > 1 {
 			expiry = span{seconds: left}
@@ -70,14 +71,14 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 		if e.wrote(out.context, expiry); out.written != 0 {
 			e.Written = time.UnixMicro(out.written)
 		}
-	case unsure && !t.isSerial(): // A serial table answers a retry with the result of the first attempt.
+	case unsure && !t.isSerial(): // Only a serial table would tell a retry whether the first attempt succeeded.
 		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the response to the first attempt was lost, and the key has changed since"}
 	}
 	return out.yes, nil
 }
 
-// onlySerial rejects the call unless the table is serial. The client must check this, because an older node would accept the write and
-// could let two clients succeed.
+// onlySerial rejects the call unless the table is serial. The client must check this, because a node of an older release would accept the
+// conditional write in any table, and two concurrent clients could both succeed.
 func (t *Table[T]) onlySerial(l *limit, call, key string) error {
 	if t.isSerial() {
 		return nil

@@ -16,10 +16,10 @@ import (
 
 const (
 	frameMax = 512 << 20
-	atOnce   = 1 << 20 // Only responses up to this size are allocated before their bytes have arrived.
+	atOnce   = 1 << 20 // A response up to this size is allocated at once. A larger one is allocated as its bytes arrive.
 )
 
-// hello is a node's response to the hello call.
+// hello is a node's response to the hello call, the handshake that begins each connection.
 type hello struct {
 	node               string
 	epoch              int64
@@ -47,7 +47,7 @@ func (r *reader) hello() (h hello) {
 	return h
 }
 
-// connection serves one call at a time.
+// connection is a connection to a node. It serves one call at a time.
 type connection struct {
 	net.Conn
 	plain  net.Conn // the TCP connection, which is below Conn if TLS is used

@@ -11,16 +11,16 @@ import (
 
 // This file keeps Update fair when many callers change one key of a serial table.
 //
-// The callers of one store queue up, so only one of them competes with other processes. After a conflict a caller pauses for a random time
-// within a window that doubles. The pauses shrink as the call gets older, and a store that has just won pauses before its next update of the
-// key, so the calls that have waited longest are the most likely to win.
+// Updates of one key through the same client queue up, so only one of them competes with other processes. After a conflict, an update backs
+// off for a random time whose upper bound, the backoff window, doubles. The pauses shrink as the call gets older, and a client whose update
+// has just succeeded pauses before its next update of the key. The calls that have waited longest are therefore the most likely to succeed.
 
 const (
 	windowMin, windowMax = 5 * time.Millisecond, 250 * time.Millisecond
-	ageing, shrinkMax    = 250 * time.Millisecond, 5 // a pause is divided by 1 + age / ageing, and by shrinkMax at most
+	ageing, shrinkMax    = 250 * time.Millisecond, 5 // a pause is divided by 1 + (age of the call) / ageing, but by no more than shrinkMax
 	stall                = 250 * time.Millisecond    // the time after which the caller at the head of a queue is skipped
 	forgetAfter          = time.Second               // the time without an update after which a key no longer counts as contended
-	rememberedMax        = 1024                      // the limit on remembered contended keys
+	rememberedMax        = 1024                      // the maximum number of keys whose backoff window is remembered
 	// The time that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 	updateTryMin = 50 * time.Millisecond
 )
@@ -38,7 +38,7 @@ type lastUpdate struct {
 	ended  time.Time
 }
 
-// contention holds the queues and backoff windows that the updates of one store share.
+// contention holds, for each key, the queue and the backoff window that this client's updates share.
 type contention struct {
 	sync.Mutex
 	queues  map[subject]*updateQueue

@@ -8,27 +8,29 @@ import (
 )
 
 const (
-	// The longest wait that is asked of a node. A node that hangs is noticed after this time plus the store's timeout, unless the wait is
-	// urgent.
+	// The longest time for which a node is asked to hold a long poll. Without heartbeats, a node that hangs is noticed only after this time
+	// plus the store's timeout.
 	waitMax    = 10 * time.Second
 	backOffMax = 500 * time.Millisecond
 	waitsSince = 9 // the first API version with wait_for_write and changes
 )
 
-// dedicated is the connection of one watcher, follower or lock queue. A request that waits at the node would occupy a pooled connection
-// for seconds, and look like a node that hangs. Only close and interruption may be called concurrently with the other methods.
+// dedicated is a connection outside the pool, for the long polls of one watch, change feed or lock queue. A long poll would occupy a pooled
+// connection for seconds, and its node would seem to hang. Only close and interruption may be called concurrently with the other methods.
 type dedicated struct {
 	caller *caller
 	closed context.Context
 	cancel context.CancelFunc
-	urgent bool // whether heartbeats are used to leave a node that hangs at once
+	urgent bool // whether heartbeats are sent, so that a node that hangs is abandoned at once
 
-	node       *node   // The node that answered the last request. Requests stay with it, because a mark is valid only there.
+	// The node that answered the last request. Requests stay with it, because the mark from which a long poll continues is valid only at the
+	// node that issued it.
+	node       *node
 	asked      []*node // the nodes that have failed since the last success
-	left       []*node // the nodes that moveOn has left
+	left       []*node // the nodes that moveOn has abandoned because they made no progress
 	knownFirst bool
 	longest    time.Duration // the upper bound of the next pause
-	after      time.Duration // the pause that a node has asked for
+	after      time.Duration // the delay before a retry that a node has asked for
 
 	mutex sync.Mutex
 	made  *connection
@@ -67,10 +69,10 @@ func (d *dedicated) replace(n *node, made *connection) {
 	}
 }
 
-// errIteratorClosed never reaches the program: an iterator that was closed has no error.
+// errIteratorClosed ends the work of a closed iterator. The application never sees it, because Err returns nil after Close.
 var errIteratorClosed = errors.New("the iterator was closed")
 
-// interruption returns why no more work may be done, or nil.
+// interruption returns an error if the iterator or the store was closed or the context has ended, and otherwise nil.
 func (d *dedicated) interruption(ctx context.Context) error {
 	switch {
 	case d.closed.Err() != nil:
@@ -83,7 +85,8 @@ func (d *dedicated) interruption(ctx context.Context) error {
 	return nil
 }
 
-// run calls work with a context that ends at an interruption. That context has no deadline, so each request has the store's timeout.
+// run calls work with a context that is cancelled when interruption would return an error. That context has no deadline, so each request
+// has the store's timeout.
 func (d *dedicated) run(ctx context.Context, work func(context.Context) error) error {
 	if err := d.interruption(ctx); err != nil {
 		return err
@@ -106,7 +109,7 @@ func (d *dedicated) run(ctx context.Context, work func(context.Context) error) e
 	return err
 }
 
-// call makes a single attempt, which has the store's timeout in addition to q.wait.
+// call sends a request once, without retries. The timeout is the store's timeout plus the length of the long poll, q.wait.
 func (d *dedicated) call(ctx context.Context, q *request) (out found, err error) {
 	c := d.caller
 	l, err := c.limit(ctx)
@@ -127,14 +130,14 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 	n, bad := s.ask(&out)
 	if bad == nil {
 		s.succeeded(n)
-		if n == d.node { // A node may answer the first request, which does not wait, and refuse every wait.
+		if n == d.node { // Only a second success resets the backoff, because a node may answer the first request but refuse every long poll.
 			d.longest = firstPause
 		}
 		d.node, d.asked = n, nil
 		return out, nil
 	}
 	d.replace(nil, nil)
-	if d.node = nil; d.interruption(ctx) == nil { // A wait that is cancelled says nothing about the node.
+	if d.node = nil; d.interruption(ctx) == nil { // A long poll that the application has cancelled does not count as a failure of the node.
 		if bad.code == 0 && !bad.lost.isBusy() || bad.code.elsewhere() {
 			c.rest(n, bad.why)
 		}
@@ -144,7 +147,8 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 	return found{}, &Error{Code: bad.code, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
 }
 
-// moveOn switches away from a node that responds but makes no progress. It is not used again until all other nodes have been left too.
+// moveOn switches away from a node that responds but makes no progress. That node is avoided until all other nodes have also failed to make
+// progress.
 func (d *dedicated) moveOn(q *request) {
 	if d.node == nil {
 		return
@@ -167,7 +171,7 @@ func (d *dedicated) moveOn(q *request) {
 
 func (l *lost) isBusy() bool { return l != nil && l.busy }
 
-// try is the counterpart of caller.try for a dedicated connection.
+// try makes one attempt at one node, like caller.try, but on the dedicated connection.
 func (d *dedicated) try(l *limit, n *node, q *request, trace string, out *found) (*failure, int, *lost) {
 	if !d.urgent {
 		return d.exchange(l, n, q, trace, out)
@@ -219,7 +223,7 @@ func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
 		return made, nil
 	}
 	patience := l.share
-	if patience < openingMin { // No later attempt takes over a connection that is still being opened.
+	if patience < openingMin { // Allow enough time, because no later attempt takes over a connection that is still being opened.
 		patience = openingMin
 	}
 	coming := make(chan opening)

@@ -17,12 +17,12 @@ type Entry[T any] struct {
 	// Siblings are the distinct values that were read. There are several after concurrent writes.
 	Siblings []T
 
-	store      *caller // The store, table and key that were read. The causal context is valid only for them.
+	store      *caller // The entry was read from this store, table and key, and its causal context is valid only for them.
 	table, key string
 	context    []byte
 	end        lifetime
 	latest     int    // the index of the sibling that was written last
-	unresolved []byte // The encoded zero value while siblings are unresolved, by which Save detects that Value was never set.
+	unresolved []byte // The encoded zero value while siblings are unresolved. Save compares with it to detect that Value was never set.
 }
 
 // lifetime is an expiry time in microseconds since 1970, or one of the two constants below.
@@ -78,28 +78,29 @@ func (s span) until() lifetime {
 	return s.end
 }
 
-// isOver reports whether the error may mean that the node has rejected the expiry time, because it has passed by the node's clock.
+// isOver reports whether the node may have rejected the write because the expiry time has already passed by the node's clock.
 func (s span) isOver(err error) bool {
 	known, is := err.(*Error)
 	return is && s.end > 0 && known.kind == ErrRejected && known.Code == CodeInvalidRequest
 }
 
-// expires writes expires_us if the value keeps the expiry time of the one that it replaces.
+// expires encodes the request field expires_us if the new value keeps the expiry time of the value that it replaces.
 func (s span) expires(w *writer, id int) {
 	if s.end > 0 {
 		w.i64(id, int64(s.end))
 	}
 }
 
-// exact writes ttl_ms or touch_ms, if there is a fraction of a second. Older nodes ignore these fields, and use the seconds.
+// exact encodes the request field ttl_ms or touch_ms if the TTL has a fraction of a second. Older nodes ignore these fields, and use the
+// TTL in seconds.
 func (s span) exact(w *writer, id int) {
 	if s.exactMs > 0 {
 		w.i64(id, s.exactMs)
 	}
 }
 
-// ttl writes ttl_s. A value that must expire always gets this field, because otherwise the table's default would apply, which may be no
-// expiry.
+// ttl encodes the request field ttl_s. A value that must expire always gets this field, because otherwise the table's default would apply,
+// which may be no expiry.
 func (s span) ttl(w *writer, id int) {
 	switch seconds := s.seconds; {
 	case seconds > 0:
@@ -136,7 +137,7 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 			out.end = expires
 		}
 		if known(f.versions[:at], one.value) {
-			continue // A retried write may have been stored twice.
+			continue // Skip duplicates, because a retried write may have been stored twice.
 		}
 		value, err := t.decode(one.value)
 		if err != nil {
@@ -147,7 +148,7 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 			out.latest = len(out.Siblings) - 1
 		}
 	}
-	if t.latest && out.Exists { // The value that wins keeps its own expiry.
+	if t.latest && out.Exists { // With Latest, the most recent sibling keeps its own expiry time.
 		if out.end = never; last.expires > 0 {
 			out.end = lifetime(last.expires)
 		}

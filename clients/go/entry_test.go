@@ -9,7 +9,7 @@ import (
 )
 
 // A TTL must never be rounded down to 0 seconds, or the value might not expire.
-func TestTTLInSeconds(t *testing.T) {
+func TestATTLIsRoundedUpToWholeSecondsForOlderNodes(t *testing.T) {
 	for ttl, seconds := range map[TTL]int64{TTL(time.Millisecond): 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2, TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
 		before := time.Now()
 		expiry, err := spanOfWrite(never, []TTL{ttl})
@@ -19,7 +19,7 @@ func TestTTLInSeconds(t *testing.T) {
 	}
 }
 
-func TestOnlyATableRefusesAFractionOfASecond(t *testing.T) {
+func TestAFractionalTTLIsAcceptedForAWriteButNotAsATableDefault(t *testing.T) {
 	ctx, store := context.Background(), storeOfTest(t, "memory://refused", Options{})
 	_, err := store.CreateTable(ctx, "jobs", NewTable{Resolver: serial})
 	succeeds(t, err)

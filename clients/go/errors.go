@@ -17,7 +17,7 @@ var (
 	// ErrKeyTaken means that the key of a Create already exists, or that another client holds the lock. It also matches ErrRejected.
 	ErrKeyTaken = errors.New("the key is taken")
 	// ErrOutOfBounds means that the result of an Increment would be below Min or above Max, so nothing changed. Error.Value is the key's
-	// current value. It also matches ErrRejected, as do the next two.
+	// current value. It also matches ErrRejected, as do ErrOverflow and ErrNotANumber.
 	ErrOutOfBounds = errors.New("out of bounds")
 	// ErrOverflow means that the result of an Increment would not fit into an int64, so nothing changed.
 	ErrOverflow = errors.New("overflow")
@@ -54,7 +54,8 @@ const (
 	CodeClosed         Code = errorClosed
 )
 
-// later reports an error that goes away with time, and elsewhere one that concerns a single node, so that another can be tried at once.
+// later reports whether the error is transient, so that the call can be retried after a pause. elsewhere reports whether it concerns only
+// one node, so that another node can be tried at once.
 func (c Code) later() bool     { return c == CodeUnavailable || c == CodeTimedOut || c == CodeOverloaded }
 func (c Code) elsewhere() bool { return c == CodeIO || c == CodeCorrupt || c == CodeClosed }
 func (c Code) passing() bool   { return c.later() || c.elsewhere() }
@@ -70,13 +71,13 @@ type Error struct {
 	Failed map[string]error
 	// Value is the key's current value if the error is ErrOutOfBounds.
 	Value int64
-	// ExpiresIn is the time that the key has left if the error is ErrOutOfBounds, as in Counted.
+	// ExpiresIn is the key's remaining TTL if the error is ErrOutOfBounds. See Counted.ExpiresIn.
 	ExpiresIn time.Duration
 
 	kind   error // one of the Err variables
 	why    string
 	cause  error                                // context.Canceled or context.DeadlineExceeded
-	settle func(context.Context) (found, error) // set only for a single-key write to a serial table
+	settle func(context.Context) (found, error) // asks whether the write was applied; set only for a single-key write to a serial table
 }
 
 func (e *Error) Error() string {
@@ -139,8 +140,8 @@ func rejected(format string, values ...any) error {
 	return &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: fmt.Sprintf(format, values...)}
 }
 
-// isCrowded reports whether a write whose read found no value was rejected because others have since filled the key with siblings. Another
-// read resolves that.
+// isCrowded reports whether a write whose read found no value was rejected because others have since filled the key with siblings. The
+// write can succeed after a new read, whose causal context covers those siblings.
 func isCrowded(err error) bool {
 	known, is := err.(*Error)
 	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest && strings.Contains(known.Error(), " siblings")

@@ -11,15 +11,15 @@ import (
 const (
 	sharesMax = 65536
 	feedIdle  = 50 * time.Millisecond // the minimum interval between requests that return nothing
-	// A follower stays this long with a node that delivers changes but cannot read all change logs.
+	// How long a follower keeps using a node that delivers changes but cannot reach the change logs of all other nodes.
 	lackingMax = 10 * time.Second
 )
 
-// Feed says where a follower starts, and what it follows. Every field is optional.
+// Feed has the options of Changes: where in the change feed to start, and which keys to follow. Every field is optional.
 type Feed struct {
 	// Since is the Position of the last event that was processed. If it is nil, the feed begins with a snapshot of the table.
 	Since []byte
-	// Share and Shares select a part of the table, such as the third (3) of eight (8).
+	// Share and Shares divide the keys among several consumers. With Share 3 and Shares 8, the feed has the third of eight parts.
 	Share, Shares int
 	// FromNow skips the first snapshot if Since is nil, so that only the keys that change from now on are delivered.
 	FromNow bool
@@ -33,9 +33,9 @@ type FeedEventKind string
 // The kinds of event.
 const (
 	Change        FeedEventKind = "change"         // a key with its current state
-	SnapshotBegin FeedEventKind = "snapshot_begin" // all keys follow; it replaces a snapshot that has not ended
+	SnapshotBegin FeedEventKind = "snapshot_begin" // all keys of the table follow; any unfinished snapshot is abandoned
 	SnapshotEnd   FeedEventKind = "snapshot_end"   // every key that was not delivered since SnapshotBegin is gone
-	Progress      FeedEventKind = "progress"       // only the position has moved
+	Progress      FeedEventKind = "progress"       // no key has changed, but Position has advanced
 )
 
 // FeedEvent is an event of a change feed.
@@ -56,9 +56,9 @@ type pendingEvent struct {
 type Follower[T any] struct {
 	iterator
 	table    *Table[T]
-	feed     Feed   // Since is the position after the pending events
+	feed     Feed   // its Since field is advanced to the position after the pending events
 	before   []byte // the position before the pending events
-	route    string // an arbitrary key to route by, which makes requests try the nodes of the client's data centre first
+	route    string // an arbitrary key, used only for routing, because requests with a key go to the client's own data centre first
 	pending  []pendingEvent
 	caughtUp bool
 	leaveAt  time.Time // when to try another node, if this one still cannot read all change logs
@@ -99,7 +99,7 @@ func (f *Follower[T]) Next(ctx context.Context) bool {
 	next := f.pending[0]
 	f.pending = f.pending[1:]
 	f.event, f.err = FeedEvent[T]{Kind: next.kind, Position: f.before}, nil
-	if len(f.pending) == 0 { // A follower that resumes from an earlier event receives the page again.
+	if len(f.pending) == 0 { // Only the last event of a page gets the new position, so resuming from an earlier event repeats the page.
 		f.event.Position = f.feed.Since
 	}
 	if next.key != nil {
@@ -152,7 +152,7 @@ func (f *Follower[T]) readPage(ctx context.Context) error {
 	return nil
 }
 
-// judgeNode switches to another node if this one cannot catch up because it cannot reach some change logs.
+// judgeNode switches to another node if the feed cannot catch up because the current node cannot reach the change logs of some other nodes.
 func (f *Follower[T]) judgeNode(page *found) {
 	if page.yes || page.lacking == 0 {
 		f.leaveAt = time.Time{}
@@ -171,8 +171,8 @@ func (f *Follower[T]) request() *request {
 	if f.table.level == Quorum || f.table.level == LocalQuorum {
 		q.level = f.table.level
 	}
-	q.local = q.level != Quorum // The position may belong to the level LocalQuorum, and other data centres would then reject it.
-	// A request without a position does not wait, because its retry would skip the changes made in the meantime.
+	q.local = q.level != Quorum // A feed position that was issued at the level LocalQuorum is rejected by other data centres.
+	// A request without a feed position is never a long poll. If it failed after waiting, its retry would start later and miss changes.
 	if f.feed.Since != nil && !f.feed.UntilCaughtUp {
 		q.wait = waitMax
 	}

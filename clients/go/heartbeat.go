@@ -9,11 +9,12 @@ import (
 
 const (
 	beatInterval = 200 * time.Millisecond
-	beatSlack    = 200 * time.Millisecond // the time allowed for a response, in addition to twice the time that it took to connect
+	beatSlack    = 200 * time.Millisecond // a heartbeat times out after this time plus twice the time that it took to connect
 )
 
-// heartbeat notices within half a second that a node hangs while lock waiters wait there. A silent wait proves nothing, because a healthy
-// node is silent too. So a store sends hello to that node several times a second, on one connection for all its waiters.
+// heartbeat notices within half a second that a node hangs while it holds the long polls of callers that wait for a lock. A long poll
+// cannot show this, because a healthy node does not respond either until the key is written. The client therefore sends hello to the node
+// several times a second, on one connection for all its waiters.
 type heartbeat struct {
 	handshake atomic.Int64 // the shortest time that it has taken to connect, which indicates the node's distance; 0 if unknown
 
@@ -59,8 +60,8 @@ func (n *node) onHang(listener func()) (cancel func()) {
 	}
 }
 
-// beat sends heartbeats until the context ends. Only silence is a failure: a node that refuses or closes this connection is either running
-// or has closed the waiters' connections too.
+// beat sends heartbeats until the context ends. Only a timeout counts as a failure. A node that refuses or closes the heartbeat's
+// connection is either still running, or has also closed the connections of the long polls, which then fail by themselves.
 func (n *node) beat(ctx context.Context) {
 	var made *connection
 	for n.caller.pause(&limit{ctx: ctx}, beatInterval) == nil {

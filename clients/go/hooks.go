@@ -32,7 +32,7 @@ func (c *caller) begin(ctx *context.Context, name, table string) begun {
 	return begun{c, done}
 }
 
-// beginUnstoppable is begin for the renewal and the release of a lock, which must run whatever the hook does.
+// beginUnstoppable is like begin, but recovers from a panic in the hook, because a lock must be renewed or released in any case.
 func (c *caller) beginUnstoppable(ctx *context.Context, name, table string) begun {
 	defer c.survive("Around")
 	return c.begin(ctx, name, table)

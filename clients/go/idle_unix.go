@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// quiet reports whether an idle connection has nothing to read. Otherwise the node has closed it.
+// quiet reports whether an idle connection is still open. It becomes readable only when the node closes it.
 func quiet(plain net.Conn) bool {
 	socket, is := plain.(syscall.Conn)
 	if !is {
@@ -19,7 +19,7 @@ func quiet(plain net.Conn) bool {
 	}
 	var next [1]byte
 	var said error
-	err = raw.Control(func(fd uintptr) { // Read would fail, because the last call's deadline has passed.
+	err = raw.Control(func(fd uintptr) { // Use Control, because Read would fail with the last call's expired deadline.
 		_, _, said = syscall.Recvfrom(int(fd), next[:], syscall.MSG_PEEK)
 	})
 	return err == nil && (said == syscall.EAGAIN || said == syscall.EWOULDBLOCK)

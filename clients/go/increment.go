@@ -10,8 +10,8 @@ import (
 // Counted is the result of an increment.
 type Counted struct {
 	Value int64
-	// ExpiresIn is the time that the key has left, by the cluster's clock. It is 0 if the key has no expiry time, or if its leader runs a
-	// release before 0.13.0.
+	// ExpiresIn is the key's remaining TTL, by the cluster's clock. It is 0 if the key has no expiry time, or if its leader runs a release
+	// before 0.13.0.
 	ExpiresIn time.Duration
 }
 
@@ -86,7 +86,7 @@ func (in *incrementArgs) result(out found) (Counted, error) {
 	return Counted{}, rejected("the increment was not applied, for a reason that this library does not know (outcome %d)", out.outcome)
 }
 
-// crossed names the bound that refused the increment of the current value.
+// crossed describes the bound, Min or Max, that incrementing the current value would exceed.
 func (in *incrementArgs) crossed(current int64) string {
 	if len(in.min) > 0 && current+in.by < int64(in.min[0]) {
 		return fmt.Sprintf("below the minimum of %d", in.min[0])
@@ -99,9 +99,9 @@ func (in *incrementArgs) crossed(current int64) string {
 // Increment atomically adds by, which may be negative, to the integer under a key of a serial table, and returns the new value. A
 // missing key counts as 0. Concurrent increments never conflict, and a retry counts once.
 //
-// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL applies only if the key has no
-// expiry time yet, and then even if the result is out of bounds. The value is stored as decimal
-// text, so a Text or JSON[int64] table can read it.
+// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL is set only if the key has no expiry
+// time yet. It is set even if the increment is refused as out of bounds. The value is stored as decimal text, so a Text or JSON[int64]
+// table can read it.
 //
 //	used, err := limits.Increment(ctx, "ann", 1, ashlar.Max(100), ashlar.TTL(time.Minute))
 func (t *Table[T]) Increment(ctx context.Context, key string, by int64, options ...IncrementOption) (value int64, err error) {
@@ -135,7 +135,7 @@ func (t *Table[T]) IncrementWithExpiry(ctx context.Context, key string, by int64
 }
 
 // settleUnsupported resolves an increment of which one attempt was lost and whose retry reached a node too old for increments. Such a node
-// can still settle the first attempt.
+// can still report whether the first attempt was applied.
 func settleUnsupported(l *limit, unknown *Error) (Counted, error) {
 	ctx, stop := context.WithDeadline(l.ctx, l.end)
 	defer stop()
@@ -146,8 +146,9 @@ func settleUnsupported(l *limit, unknown *Error) (Counted, error) {
 	return counted, err
 }
 
-// SettleIncrement is Settle for an ErrOutcomeUnknown from Increment. If the increment was applied, it also returns its result. If the
-// node confirms the increment but does not report the result, applied is true and err is the original error.
+// SettleIncrement finds out, like Settle, whether an Increment that returned ErrOutcomeUnknown was applied. If the increment was applied,
+// it also returns its result. If the node confirms the increment but does not report the result, applied is true and err is the original
+// error.
 func SettleIncrement(ctx context.Context, unknown error) (value int64, applied bool, err error) {
 	counted, applied, err := SettleIncrementWithExpiry(ctx, unknown)
 	return counted.Value, applied, err

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// The file names that `ashlar cert client` uses, and those that cert-manager uses.
+// The file names of the CA, the certificate and the key, as written by `ashlar cert client` and by cert-manager.
 var keyFiles = [2][3]string{{"authority.crt", "client.crt", "client.key"}, {"ca.crt", "tls.crt", "tls.key"}}
 
 // Keys loads the TLS certificates in a directory created by `ashlar cert client NAME`. A Store checks the files again for each new

@@ -11,10 +11,10 @@ const (
 	laterMax = time.Minute
 )
 
-// learner keeps the ring up to date. Only one call fetches it, however many notice that it has changed.
+// learner keeps the ring up to date. If many calls notice a new epoch at once, only one of them fetches the ring.
 type learner struct {
 	ring    atomic.Pointer[ring]
-	current atomic.Int64 // A lock-free shortcut: an epoch up to this one needs no new ring. It is -1 if the fields below must be checked.
+	current atomic.Int64 // Lets calls skip the mutex: an epoch up to this one needs no new ring. It is -1 if the fields below must be checked.
 
 	mutex sync.Mutex
 	asked int64         // the newest epoch for which the ring was fetched
@@ -23,7 +23,8 @@ type learner struct {
 	busy  chan struct{} // non-nil while a call fetches the ring, and closed when it has finished
 }
 
-// outdated reports whether the caller should call learn. All calls wait for the first ring, but only one waits for each later ring.
+// outdated reports whether the calling request should wait for learn to fetch the ring. All calls wait until the ring has been fetched for
+// the first time. After that, only one call waits for each refresh.
 func (c *learner) outdated(epoch int64) bool {
 	if epoch <= c.current.Load() && c.ring.Load().epoch > 0 {
 		return false
@@ -83,7 +84,7 @@ func (c *caller) learn(l *limit, made *connection, epoch int64) error {
 	if err != nil && (l.ctx.Err() != nil || l.left() <= 0) {
 		c.doubt(0) // This call ran out of time, so the next one fetches the ring.
 	} else if err != nil {
-		c.doubt(time.Second) // Until then, the stale ring costs at most one extra hop.
+		c.doubt(time.Second) // Until the next fetch, routing by the stale ring costs at most one extra hop.
 	} else if bad == nil && len(now.members) > 0 && now.epoch >= before.epoch {
 		if c.adoptRing(now, made.hello.node) {
 			c.later = 0
@@ -150,7 +151,8 @@ func (c *caller) adoptRing(now ring, teller string) bool {
 			one.close(false)
 		}
 	}
-	for name, table := range before.tables { // Keep tables that only a read has reported as serial, since they may be newer than the ring.
+	// Forget only serial tables that the old ring listed. Those known only from a read may be newer than the new ring.
+	for name, table := range before.tables {
 		if table.serial && !now.tables[name].serial {
 			c.serial.Delete(name)
 		}

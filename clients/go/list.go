@@ -25,14 +25,14 @@ type cursor struct {
 	Range
 	table    *Table[[]byte]
 	keysOnly bool
-	exact    bool // whether the page token in place must end up directly after the last entry returned
+	exact    bool // whether the page token (place) must resume the scan directly after the last entry returned
 	sifts    bool // whether the node returns keys outside the range, as older nodes do
 	place    []byte
 	given    int
 	ended    bool
 }
 
-// bare returns the same table with raw byte values, and with the latest sibling winning.
+// bare returns a view of the table that leaves values as bytes and resolves siblings by picking the latest.
 func (t *Table[T]) bare() *Table[[]byte] {
 	same := func(value []byte) ([]byte, error) { return value, nil }
 	return &Table[[]byte]{caller: t.caller, name: t.name, level: t.level, encode: same, decode: same, latest: true}
@@ -109,8 +109,9 @@ func (c *cursor) next(ctx context.Context) (within []found, err error) {
 	return within, nil
 }
 
-// Page returns keys.Limit entries of a List, or fewer on the last page. next is a URL-safe token to pass as after for the following page,
-// and is empty on the last one. As in GetMany, ErrSiblings is returned together with all entries.
+// Page returns one page of the entries that List would return. It has keys.Limit entries, or fewer if it is the last. To get the following
+// page, pass the URL-safe token `next` as `after`. The token is empty on the last page. As in GetMany, ErrSiblings is returned together
+// with all entries.
 func (t *Table[T]) Page(ctx context.Context, keys Range, after string) (entries []*Entry[T], next string, err error) {
 	defer t.caller.begin(&ctx, "Page", t.name).end(&err)
 	if keys.Limit <= 0 {
@@ -185,7 +186,7 @@ type Scanner[T any] struct {
 //	return scan.Err()
 func (t *Table[T]) Scan(prefix string) *Scanner[T] { return t.List(Range{Prefix: prefix}) }
 
-// List is a Scan of a Range: carts.List(ashlar.Range{Prefix: "ann/", Reverse: true, Limit: 10}).
+// List is like Scan, but selects the keys with a Range: carts.List(ashlar.Range{Prefix: "ann/", Reverse: true, Limit: 10}).
 func (t *Table[T]) List(keys Range) *Scanner[T] {
 	return &Scanner[T]{table: t, cursor: t.cursor(keys, false)}
 }

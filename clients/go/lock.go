@@ -13,9 +13,10 @@ import (
 // write with an unknown outcome a read shows who has the lock.
 
 const (
-	lockPauseMax = 500 * time.Millisecond // the longest pause after a failed renewal, or after an attempt that did not see the holder's lease
-	lockSlow     = 300 * time.Millisecond // An attempt that takes longer than this may have waited for a leader that hangs.
-	releases     = 3                      // the number of attempts to release a lock, since renewals in flight can change the key
+	// The longest pause after a failed renewal, or between attempts to acquire a lock whose expiry is unknown.
+	lockPauseMax = 500 * time.Millisecond
+	lockSlow     = 300 * time.Millisecond // If an attempt to acquire a lock takes longer than this, the key's leader may be hanging.
+	releases     = 3                      // the number of attempts to release a lock; one may conflict with a renewal that is still in flight
 	lockGone     = "it was removed or has expired"
 )
 
@@ -27,22 +28,23 @@ type Lock struct {
 	table       *Table[[]byte]
 	key, holder string
 	ttl         time.Duration
-	lease       span      // the TTL as it is sent
+	lease       span      // the lock's TTL in the form in which it is sent
 	expiry      time.Time // when the other holder's lease expires, as the last attempt read it
 	other       string    // the other holder's value, if the last attempt has read it
 	lost, over  chan struct{}
 	losing      sync.Once
 
-	mutex    sync.Mutex
-	context  []byte
-	until    time.Time // When the lock expires. It is counted from before the write was sent, so it is never later than on the nodes.
-	why      string    // why the last renewal failed, or empty if it succeeded
+	mutex   sync.Mutex
+	context []byte
+	// When the lock expires. The TTL is counted from before the write was sent, so the lock never expires later here than on the nodes.
+	until    time.Time
+	why      string // why the last renewal failed, or empty if it succeeded
 	released bool
 }
 
 // Lock acquires a lock in a serial table. If its holder dies, the lock expires within ttl. The error is ErrKeyTaken if another client still
-// holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock.
-// The callers of one store get a lock in the order of their arrival.
+// holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock. Callers that share a store acquire the lock in
+// the order in which they asked for it.
 func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration) (lock *Lock, err error) {
 	defer t.caller.begin(&ctx, "Lock", t.name).end(&err)
 	lease, err := spanOf("the TTL of a lock", ttl)
@@ -53,11 +55,11 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	if _, err := rand.Read(name[:]); err != nil {
 		return nil, err
 	}
-	// The lock's value is readable both as text and as JSON. Its first half identifies the store.
+	// The lock's value is readable both as text and as JSON. Its first half identifies this client.
 	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%016x%x"`, t.caller.locks.prefix, name),
 		ttl: ttl, lease: lease, lost: make(chan struct{}), over: make(chan struct{})}
 	end := time.Now().Add(wait)
-	var unknown func(context.Context) (found, error) // settles the last attempt that may have been applied
+	var unknown func(context.Context) (found, error) // finds out whether the last attempt with an unknown outcome was applied
 	defer func() {
 		if lock == nil && unknown != nil {
 			go k.abandon(unknown)
@@ -68,7 +70,8 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	if wait > 0 {
 		waiting, looks = t.caller.queueUp(subject{t.name, key}, end)
 		defer waiting.leave()
-		// Even a caller that times out in the queue makes one attempt, so that its error distinguishes a held lock from an outage.
+		// Even a caller whose time runs out in the queue tries once to acquire the lock, so that its error can say whether the lock is held or
+		// the nodes are unavailable.
 		if waiting.awaitTurn(ctx); ctx.Err() != nil && waiting.queue.isTaken.Load() {
 			return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "another client still held the lock when the context ended", cause: ctx.Err()}
 		}
@@ -99,7 +102,8 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 				stopped = waiting.backOff(ctx)
 			}
 			if stopped == nil {
-				// Each request is slow until the cluster has noticed that the key's leader hangs, so a read before the write would double the delay.
+				// Skip the read before the next attempt if the key's leader may be hanging. Every request is slow until the cluster notices that, so
+				// the read would double the delay.
 				looks = unknown != nil || !((wasSlow || !waiting.queue.isSubscribed) && t.caller.hasFailingNode())
 				continue
 			} else if errors.Is(stopped, ErrRejected) {
@@ -153,8 +157,8 @@ func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit)
 	return work(l)
 }
 
-// try makes one attempt to acquire the lock. With looks it reads first, which is cheaper if the lock is probably held. With hasPaused it
-// uses heartbeats, because none has checked the nodes during the pause.
+// try makes one attempt to acquire the lock. If looks is set, it reads the key first, which is cheaper if the lock is probably held. If
+// hasPaused is set, it sends heartbeats, because a node may have begun to hang unnoticed during the pause.
 func (k *Lock) try(l *limit, looks, hasPaused bool) error {
 	if l.urgent, k.other = true, ""; hasPaused {
 		l.ctx, l.abort = context.WithCancel(l.ctx)
@@ -214,7 +218,8 @@ func (k *Lock) Lost() <-chan struct{} { return k.lost }
 
 func (k *Lock) lose() { k.losing.Do(func() { close(k.lost) }) }
 
-// keep renews the lock after a third of the TTL, or soon after a failed renewal. Only its goroutine changes until and context.
+// keep renews the lock each time a third of the TTL has passed, and soon after a failed renewal. No other goroutine changes k.until and
+// k.context.
 func (k *Lock) keep() {
 	for failed := false; ; {
 		due := time.Until(k.until) - 2*k.ttl/3

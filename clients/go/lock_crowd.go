@@ -3,22 +3,23 @@ package ashlar
 import "time"
 
 const (
-	storeBytes = 17 // the length of the prefix of a lock's value that identifies the holder's store
-	// After every so many lost races a waiter watches once, so that newcomers and older libraries, which wake at once, cannot starve it.
+	storeBytes = 17 // the number of leading bytes of a lock's value that identify the holder's client
+	// After this many lost races for the lock, a waiter that polls watches the key once. Otherwise it could be starved by new waiters and
+	// older libraries, which watch the key and so learn of a release first.
 	watchEvery = 10
 )
 
-// crowdPauses has the longest pause after the first lost race for the lock, and after later ones. Both leave time to notice a node that
-// hangs within a second.
+// crowdPauses has the longest pause after the first lost race for the lock, and after later ones. Both are short enough that a node that
+// hangs is still noticed within a second.
 var crowdPauses = [...]time.Duration{80 * time.Millisecond, 600 * time.Millisecond}
 
-// crowd keeps a lock cheap when the waiters are spread over many stores. A release wakes every store that watches the key, and all but
-// one wake in vain. So a waiter that sees the lock pass from one store to another stops watching, and reads the key after a pause instead.
-// A waiter that has no such competition still wakes at once.
+// crowd keeps the number of requests low when many clients wait for the same lock. A release wakes every client that watches the key, but
+// only one of them gets the lock (a thundering herd). A waiter that sees the lock pass between other clients therefore stops watching, and
+// polls the key instead. A waiter without such competition keeps watching.
 type crowd struct {
-	rival     string // the store that held the lock at the last read
+	rival     string // the client that held the lock at the last read
 	losses    int
-	races     int  // the races for the free lock that this waiter has lost since it last saw a holder
+	races     int  // how often this waiter has found the lock free but failed to acquire it, since it last saw a holder
 	hasPaused bool // whether the waiter paused before its present attempt
 }
 
@@ -39,7 +40,9 @@ func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 		return 0
 	}
 	if c.losses++; c.losses%watchEvery == 0 {
-		c.rival = "" // The next watch ends at once, because the key was written during the pauses, and that must not count as another loss.
+		// Forget the last holder. The next watch returns at once, because the lock changed hands during the pauses, and the new holder must not
+		// count as another lost race.
+		c.rival = ""
 		return 0
 	}
 	longest := crowdPauses[len(crowdPauses)-1]

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-const lockPoll = 250 * time.Millisecond // the interval between attempts while no node is watching the key for this queue
+const lockPoll = 250 * time.Millisecond // the interval between attempts to acquire the lock while no long poll is active
 
-// lockQueues has the queues of one store, by table and key.
+// lockQueues holds this client's queues of lock waiters, by table and key.
 type lockQueues struct {
 	sync.Mutex
 	all    map[subject]*lockQueue
-	prefix uint64 // the random half of a lock's value that all holders of this store share; it never changes
+	prefix uint64 // the random first half of the value of every lock that this client acquires; it never changes
 }
 
 // lockQueue holds the callers of one store that wait for the same lock. Only the first of them sends requests, so a release wakes one
@@ -22,15 +22,16 @@ type lockQueues struct {
 // the next.
 type lockQueue struct {
 	turns   list.List   // for each caller, a channel that is closed when it is the first; guarded by lockQueues
-	isTaken atomic.Bool // whether the latest attempt found a holder or acquired the lock, as opposed to failing
+	isTaken atomic.Bool // whether the latest attempt showed the lock to be held, by anyone; false if it failed with an error
 
-	// Only the first caller uses the remaining fields. While news is not nil, waiter belongs to the goroutine that will send to it.
+	// Only the first caller uses the remaining fields. While news is not nil, a background goroutine is using waiter, and will send its result
+	// to news.
 	waiter       *waiter
 	news         chan error
 	isSubscribed bool // whether a node will report the next write to the key
 }
 
-// lockWaiter is one call of Lock that is prepared to wait. It must call leave in the end.
+// lockWaiter is one call of Lock that waits in a lockQueue. The call must end with leave.
 type lockWaiter struct {
 	caller *caller
 	subject
@@ -57,8 +58,8 @@ func (c *caller) queueUp(lock subject, end time.Time) (w *lockWaiter, isBehind b
 	return &lockWaiter{caller: c, subject: lock, queue: queue, place: queue.turns.PushBack(turn), end: end, longest: firstPause}, isBehind
 }
 
-// awaitTurn returns when this caller is the first, its time is over, its context has ended or the store is closed. Only in the first case
-// may it call awaitChange.
+// awaitTurn blocks until this caller is first in the queue, its wait has timed out, its context has ended or the store is closed. The
+// caller may use awaitChange only if it is first in the queue.
 func (w *lockWaiter) awaitTurn(ctx context.Context) {
 	timer := time.NewTimer(time.Until(w.end))
 	defer timer.Stop()
@@ -70,8 +71,9 @@ func (w *lockWaiter) awaitTurn(ctx context.Context) {
 	}
 }
 
-// awaitChange returns when another attempt may succeed, and when the holder's lease expires at the latest. The wait at the node belongs to
-// no caller, because a node may take half a second to return a mark while another node hangs, and the lock may become free meanwhile.
+// awaitChange blocks until the lock may have become free, at most until the holder's lease expires. The long poll runs in the background
+// and is shared by the queue, because it can take half a second to set up while another node hangs, and the caller must be able to retry
+// meanwhile.
 func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time, holder string, hasRead bool) error {
 	q := w.queue
 	if w.caller.memory == nil { // The in-memory store never pauses, because its requests cost nothing.

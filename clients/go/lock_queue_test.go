@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestWaitersGetALockInOrderAndThoseThatGiveUpHoldNobodyUp(t *testing.T) {
+func TestWaitersAcquireALockInOrderEvenIfEarlierWaitersGiveUp(t *testing.T) {
 	ctx, store := context.Background(), storeOfTest(t, "memory://queue", Options{})
 	_, err := store.CreateTable(ctx, "jobs", NewTable{Resolver: serial})
 	succeeds(t, err)
@@ -52,10 +52,10 @@ func TestWaitersGetALockInOrderAndThoseThatGiveUpHoldNobodyUp(t *testing.T) {
 	succeeds(t, last.Release(ctx))
 }
 
-func TestAWaiterPausesOnlyAfterItHasLostToAnotherStore(t *testing.T) {
+func TestALockWaiterPollsInsteadOfWatchingOnlyAfterLosingToAnotherClient(t *testing.T) {
 	var waiter crowd
 	var pauses []bool
-	for at, store := range "aa-b-bcdefghijkll--" { // A hyphen is a write that was refused.
+	for at, store := range "aa-b-bcdefghijkll--" { // Each letter is the client that holds the lock, and a hyphen is a refused write.
 		holder := ""
 		if store != '-' {
 			holder = fmt.Sprintf(`"%016x%016x"`, store, at)

@@ -44,13 +44,13 @@ func (t *Table[T]) all(ctx context.Context, call string, items []item, write fun
 		}
 	}
 	for len(out) < len(items) {
-		// Each part gets the full timeout, because a batch may be of any size.
+		// Each request of the batch gets the full timeout, because a batch may be of any size.
 		var part []found
 		l, err := t.caller.limit(ctx)
 		if err == nil {
 			part, err = t.part(l, call, id, items[len(out):], write, failed)
 		}
-		if err != nil && len(out) > 0 { // Earlier parts have succeeded, so the error must list the remaining items.
+		if err != nil && len(out) > 0 { // Earlier requests of the batch have succeeded, so the error must list the remaining items.
 			for _, one := range items[len(out):] {
 				failed[one.key] = err
 			}
@@ -92,7 +92,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 		}
 		answer, lost, err := t.caller.send(l, q)
 		if known, is := err.(*Error); is && answered {
-			// Other items of this part may have succeeded, so the error must list exactly those that have not.
+			// Other items of this request may have succeeded, so the error must list exactly those that have not.
 			for _, place := range open {
 				one := *known
 				if unsure[place] {
@@ -128,7 +128,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			}
 		}
 		if len(again) < len(open) {
-			// Some items are done, so the response may only have been full. The rest is retried with a fresh timeout.
+			// Some items are done, so the others may have failed only because the response was full. They are retried with a fresh timeout.
 			if pause = firstPause; len(again) > 0 {
 				if l, err = t.caller.limit(l.ctx); err != nil {
 					return out, nil // The errors of the remaining items are already in failed.
@@ -149,7 +149,8 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 	}
 }
 
-// summary combines the errors of all failed items into one, whose kind is that of the error with the least certain outcome.
+// summary combines the errors of all failed items into one, which has the kind of the most serious of them; an unknown outcome ranks
+// highest.
 func summary(failed map[string]error, all int) error {
 	if len(failed) == 0 {
 		return nil

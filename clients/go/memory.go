@@ -49,7 +49,7 @@ func (t *memoryTable) cell(key string) *memoryCell {
 
 func (t *memoryTable) hasSiblings() bool { return t.resolver != latestWins && t.resolver != serial }
 
-// isUnchanged is the condition of a put_if. In a serial table the expiry of a value counts as a change.
+// isUnchanged checks the condition of a put_if: the key is unchanged since context was read. In a serial table, expiry counts as a change.
 func (t *memoryTable) isUnchanged(cell *memoryCell, context []byte) bool {
 	if sawNothing(context) {
 		return len(cell.alive()) == 0
@@ -133,7 +133,7 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	return err == nil, err
 }
 
-// send answers a request as caller.send does.
+// send answers a request from memory. It is the in-memory counterpart of caller.send.
 func (m *memory) send(c *caller, l *limit, q *request) (out found, unsure bool, err error) {
 	began, w := time.Now(), writer{}
 	w.begin(q.call, 0)
@@ -221,7 +221,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 	return m.one(t, call, wanted)
 }
 
-// one answers a call for one key.
+// one handles a single-key request, such as a get or a put.
 func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found, err error) {
 	key, value := wanted[keyField].([]byte), []byte(nil)
 	if call == "put" {
@@ -293,7 +293,7 @@ func (m *memory) now() int64 {
 	return m.written
 }
 
-// end returns when a value expires that is written now, or 0 for never.
+// end returns the expiry time of a value that is written now with these TTL fields, or 0 if it never expires.
 func (t *memoryTable) end(ttl, ttlMs, expires any) (int64, error) {
 	now := time.Now().UnixMicro()
 	if end, isSet := expires.(int64); isSet && end <= now {
@@ -313,7 +313,7 @@ func (t *memoryTable) end(ttl, ttlMs, expires any) (int64, error) {
 	return now + microseconds(seconds, ttlMs), nil
 }
 
-// microseconds returns the length of a TTL or a touch, whose field in milliseconds takes precedence if it is set.
+// microseconds converts a requested TTL to microseconds. The value in milliseconds takes precedence if it is set.
 func microseconds(seconds int64, ms any) int64 {
 	if exact, isSet := ms.(int64); isSet {
 		return exact * 1000

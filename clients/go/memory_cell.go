@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// memoryVersion is a value, a CRDT (leaves), or a tombstone. number counts the changes of the key.
+// memoryVersion is one version of a key: a plain value, a CRDT (in leaves) or a tombstone. number is the key's change counter at the time
+// of the write.
 type memoryVersion struct {
 	version
 	number  uint64
@@ -13,7 +14,7 @@ type memoryVersion struct {
 	removed bool
 }
 
-// numbers returns the numbers of the changes that the version consists of.
+// numbers returns the change numbers in the version: one for a plain value, or one for each field or element of a CRDT.
 func (v *memoryVersion) numbers() (all []uint64) {
 	for _, one := range v.leaves {
 		all = append(all, one.number)
@@ -41,7 +42,7 @@ func (c *memoryCell) alive() (all []*memoryVersion) {
 	return all
 }
 
-// context returns the context of a read.
+// context returns the causal context for a read, which covers all changes so far.
 func (c *memoryCell) context() []byte { return binary.BigEndian.AppendUint64(nil, c.last) }
 
 func sawNothing(context []byte) bool {

@@ -18,7 +18,8 @@ type memoryFeed struct {
 	id           int64
 	writes       int64
 	keys, groups map[string]int64 // the number of the last write to each key and each key group
-	// Each wait has a channel of its own, which the next write closes. A shared one could outlive the testing/synctest bubble that made it.
+	// Each long poll has its own channel, which the next write closes. A shared channel could outlive the testing/synctest bubble in which it
+	// was created.
 	sleepers map[chan struct{}]bool
 }
 
@@ -26,8 +27,8 @@ func newMemoryFeed() memoryFeed {
 	return memoryFeed{id: random(math.MaxInt64), keys: map[string]int64{}, groups: map[string]int64{}, sleepers: map[chan struct{}]bool{}}
 }
 
-// memoryPosition has the number of the last write that was delivered. During a snapshot, Snapshot is the number of the last write before
-// it began; otherwise it is -1.
+// memoryPosition is a position in the feed. Read is the number of the last write that was delivered. During a snapshot, Snapshot is the
+// number of the last write before the snapshot began; otherwise it is -1.
 type memoryPosition struct{ ID, Share, Shares, Read, Snapshot int64 }
 
 func (p memoryPosition) encode() []byte {
@@ -36,7 +37,7 @@ func (p memoryPosition) encode() []byte {
 	return binary.BigEndian.AppendUint32(data.Bytes(), crc32.ChecksumIEEE(data.Bytes()))
 }
 
-// resume continues from an encoded position, which must be of the same table and contain the share.
+// resume continues from an encoded position. That position must belong to the same table, and must cover the requested part of the keys.
 func (p *memoryPosition) resume(data []byte) error {
 	var given memoryPosition
 	switch err := binary.Read(bytes.NewReader(data), binary.BigEndian, &given); {
@@ -70,7 +71,7 @@ func (t *memoryTable) record(key string) {
 	}
 }
 
-// await answers a request. If the request may wait, it is repeated after each write to its table until it has something to report.
+// await answers a request. A long poll is evaluated again after each write to its table, until it has something to report.
 func (m *memory) await(l *limit, q *request, wanted map[int]any) (out found, err error) {
 	m.Lock()
 	defer m.Unlock()
@@ -98,7 +99,7 @@ func (m *memory) await(l *limit, q *request, wanted map[int]any) (out found, err
 	}
 }
 
-// mark answers a WaitRequest without waiting.
+// mark answers a wait_for_write request with the current write counter of the key or key group. It never blocks.
 func (t *memoryTable) mark(key string, wanted map[int]any) (out found, err error) {
 	if wanted[waitRequestGroup] == true && t.groupOf(key) == key {
 		return out, rejected("the prefix does not lie within one key group: it must contain the table's GroupBy separator, but not begin with it")

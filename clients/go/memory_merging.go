@@ -14,7 +14,7 @@ import (
 
 // This file has the CRDTs of the in-memory store. With a single node, operations are applied in sequence and never need to be merged.
 
-// leaf is a field, or an element of a set.
+// leaf is the smallest part of a CRDT: a counter, a register or one element of a set.
 type leaf struct {
 	path    []string
 	kind    string
@@ -24,7 +24,7 @@ type leaf struct {
 	value   []byte
 }
 
-const crdtBytesMax, leafBytes = 1 << 20, 8 // a node's default limit for a CRDT, and what each element or field adds
+const crdtBytesMax, leafBytes = 1 << 20, 8 // a node's default size limit for a CRDT, and the overhead of each element or field, in bytes
 
 type leaves map[string]leaf
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestMemoryKeepsWhatWasWritten(t *testing.T) {
+func TestInMemoryStoresShareCopiesOfValuesOnlyIfTheirAddressesMatch(t *testing.T) {
 	ctx := context.Background()
 	open := func(address string) *Table[[]byte] {
 		store, err := Open(address)

@@ -17,7 +17,7 @@ type lookup struct {
 func (f *lookup) ask(ctx context.Context, address string) {
 	defer close(f.done)
 	host, port, _ := net.SplitHostPort(address)
-	found, _ := net.DefaultResolver.LookupHost(ctx, host) // After an error, the attempt to connect reports it.
+	found, _ := net.DefaultResolver.LookupHost(ctx, host) // A lookup error is ignored here, because the attempt to connect reports it.
 	named := map[string]bool{}
 	for _, one := range found {
 		if !named[one] {

@@ -12,19 +12,21 @@ import (
 )
 
 const (
-	idleMax = 5 * time.Minute        // how long an idle connection is reused; a node closes it after ten minutes
-	idleMin = 100 * time.Millisecond // A connection that was idle for less is not checked before use, because the check adds 5% to a call.
+	idleMax = 5 * time.Minute // how long an idle connection is reused; a node closes it after ten minutes
+	// A connection that was idle for a shorter time is not checked before use, because the check slows a call by 5%.
+	idleMin = 100 * time.Millisecond
 	restMin = time.Second
 	restMax = 30 * time.Second
-	// The pause after a timeout at an address that has never responded. Behind published ports, no advertised address is reachable.
+	// The shortest and longest backoff after a timeout at an address that has never responded. Such an address may never be reachable, as when
+	// the nodes run in containers and advertise their internal addresses.
 	farMin = 30 * time.Second
 	farMax = 10 * time.Minute
 
 	openingMin = 2 * time.Second        // the time allowed for opening a connection, however short the calls' timeouts are
 	slice      = 250 * time.Millisecond // the interval at which a call that waits for a connection considers another node
 
-	// Once an address that has never responded has timed out, calls wait only this long to connect to any such address. The connection attempt
-	// continues in the background.
+	// The time that a call waits to connect to an address that has never responded, after one such address has timed out. It is short because
+	// the others are probably unreachable too. The connection attempt continues in the background.
 	farOpening = 100 * time.Millisecond
 
 	noAnswer     = "timed out waiting for a response"
@@ -36,7 +38,7 @@ const (
 type lost struct {
 	why     string
 	sent    bool
-	busy    bool     // whether the node is not at fault
+	busy    bool     // whether the node is not at fault, as when the pool was full or the call was cancelled
 	refusal *failure // the error with which the node answered hello, if any
 }
 
@@ -51,7 +53,7 @@ type node struct {
 	host    string      // the host name that the node's certificate must match
 	named   bool        // whether this is a seed's host name, which may resolve to several nodes
 	known   atomic.Bool // whether the node has ever responded
-	noTouch atomic.Bool // whether its last hello reported an API version without touches
+	noTouch atomic.Bool // whether its last hello reported an API version in which a read cannot extend the TTL
 
 	heartbeat heartbeat
 
@@ -63,10 +65,11 @@ type node struct {
 	tried     bool
 	opening   map[*opening]bool
 	found     *lookup
-	silent    time.Time // when a call was first abandoned, if the node has not responded since
+	silent    time.Time // when a call first gave up waiting for this node, if the node has not responded since
 }
 
-// resting reports whether other nodes should be tried first. After each pause one call probes this node, while the others still avoid it.
+// resting reports whether other nodes should be tried first. That is the case during the backoff after a failure. When the backoff ends,
+// one call probes this node while the others still avoid it.
 func (n *node) resting() bool {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -116,8 +119,8 @@ func (n *node) answered() (back bool) {
 	return back
 }
 
-// unanswered records a call that ended too early to blame the node. It returns true once the node has been silent for long enough to count
-// as hanging, which an application that uses only short timeouts would otherwise never detect.
+// unanswered records a call that ended without a response, but too soon to show that the node hangs. It returns true once a series of such
+// calls has lasted long enough to show it, so that an application with short timeouts still detects a hang.
 func (n *node) unanswered() bool {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -134,8 +137,8 @@ func (n *node) failing() bool {
 	return n.rest != 0
 }
 
-// turn waits for a connection slot until the call's deadline. A lack of free slots is not the node's fault. Unless stay is set, turn
-// returns errAgain if the node fails in the meantime and another node is healthy.
+// turn waits until the call may use one of the node's connections, at most until its deadline. Timing out here does not count as a failure
+// of the node. Unless stay is set, turn returns errAgain if the node fails in the meantime and another node is healthy.
 func (n *node) turn(l *limit, stay bool) *lost {
 	mine := n.turns.ask(l.end)
 	if mine == nil {
@@ -166,8 +169,8 @@ func (n *node) turn(l *limit, stay bool) *lost {
 	}
 }
 
-// opening is a connection that is being opened. It has its own deadline, so if the call that started it ends first, another call can adopt
-// it.
+// opening is a connection that is being opened. It has its own deadline, so if the call that started it ends first, another call can take
+// it over.
 type opening struct {
 	done   chan struct{}
 	made   *connection
@@ -175,7 +178,8 @@ type opening struct {
 	wanted bool // whether a call is waiting for this connection
 }
 
-// acquire returns a connection for a call that holds a slot from turn. The call must hand it back with release.
+// acquire returns an idle or new connection. The call must first have obtained a connection slot from turn, and must hand the connection
+// back with release.
 func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost) {
 	if found := n.pop(); found != nil {
 		return found, nil
@@ -188,7 +192,7 @@ func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost
 		}
 	}
 	if coming != nil {
-		n.turns.over() // The adopted connection already has a slot, so free this call's own.
+		n.turns.over() // The connection that this call takes over already has a slot, so free the call's own.
 		coming.wanted = true
 	} else {
 		coming = &opening{done: make(chan struct{}), wanted: true}
@@ -223,13 +227,14 @@ func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost
 
 func (n *node) open(coming *opening, until time.Time) {
 	made, err := n.connect(until)
-	// If calls are cancelled sooner than a connection times out, none may be left to notice that the node hangs.
+	// If every call is cancelled before the connection attempt times out, no call sees the timeout, so record the failure here.
 	if wanted := n.opened(coming, made, err); !wanted && err != nil && !err.busy && n.known.Load() {
 		n.failed(true)
 	}
 }
 
-// opened hands the outcome to the call that wants it, if there is one.
+// opened records the result of opening a connection, and reports whether a call is still waiting for it. If none is, a successful
+// connection goes into the pool.
 func (n *node) opened(coming *opening, made *connection, err *lost) (wanted bool) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -288,7 +293,7 @@ func (n *node) releaseAfter(c *connection, err error) {
 	n.release(c, err == nil)
 }
 
-// noteResponse records that the node does not hang, although calls may have too little time for it.
+// noteResponse records that the node has responded, and so does not hang, even if it was too slow for the call.
 func (n *node) noteResponse() {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -311,7 +316,7 @@ func (n *node) leave(c *connection) {
 	}()
 }
 
-// close closes the idle connections, and with all also those in use.
+// close closes the idle connections. If all is set, it also closes the connections in use.
 func (n *node) close(all bool) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()

@@ -15,7 +15,7 @@ import (
 
 // The tests in this file need the nodes in ASHLAR_TEST_NODES, with the tables of tests/process/cases_node_and_go.py, which runs them.
 
-const clockSlack = 500 * time.Millisecond // This is less than rounding up to a second would add.
+const clockSlack = 500 * time.Millisecond // The tolerance for expiry times. It is less than rounding a TTL up to a second would add.
 
 func nodesOfTest(t *testing.T) string {
 	nodes := os.Getenv("ASHLAR_TEST_NODES")
@@ -56,8 +56,8 @@ func atOnceInTest(t *testing.T, count int, work func(at int) error) {
 	}
 }
 
-// A waiter that has lost the race for the lock reads the key a few times a second, so the bound grows with the elapsed time.
-func TestNodesServeEachLockAcquisitionWithFewRequests(t *testing.T) {
+// A waiter that has lost the race for the lock polls a few times a second, so the allowed number of requests grows with the elapsed time.
+func TestNodesReceiveFewRequestsPerLockAcquisitionUnderContention(t *testing.T) {
 	for _, stores := range []int{1, 4, 20, 100} {
 		var requests, inside atomic.Int64
 		ctx, tables, began := context.Background(), make([]*Table[[]byte], stores), time.Now()
@@ -86,7 +86,7 @@ func TestNodesServeEachLockAcquisitionWithFewRequests(t *testing.T) {
 	}
 }
 
-func TestNodesServeACallInsideUpdateWithOneConnection(t *testing.T) {
+func TestNodesServeAGetInsideAnUpdateCallbackOverASingleConnection(t *testing.T) {
 	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{Connections: 1}).Table("serial")
 	atOnceInTest(t, 50, func(at int) error {
 		_, err := table.Update(ctx, fmt.Sprint("go/update-", at), func([]byte) ([]byte, error) {
@@ -97,7 +97,7 @@ func TestNodesServeACallInsideUpdateWithOneConnection(t *testing.T) {
 	})
 }
 
-func TestNodesGetAnExactTTL(t *testing.T) {
+func TestNodesApplyAFractionalTTLToTheMillisecond(t *testing.T) {
 	const life, ttl = time.Hour + time.Millisecond, TTL(time.Hour + time.Microsecond)
 	for _, nodes := range []string{"memory://exact", nodesOfTest(t)} {
 		ctx, store := context.Background(), storeOfTest(t, nodes, Options{})
@@ -138,7 +138,8 @@ func TestNodesGetAnExactTTL(t *testing.T) {
 	}
 }
 
-// expectExpiry checks that the key expires exactly `life` after a moment since `before`. The nodes share this machine's clock.
+// expectExpiry checks that the key's expiry time is its TTL, `life`, after some moment between `before` and now. The nodes share this
+// machine's clock.
 func expectExpiry(t *testing.T, table *Table[string], key string, before time.Time, life time.Duration) {
 	t.Helper()
 	e, err := table.Get(context.Background(), key)
@@ -148,7 +149,7 @@ func expectExpiry(t *testing.T, table *Table[string], key string, before time.Ti
 	}
 }
 
-func TestNodesRemoveManyKeysWithFewReads(t *testing.T) {
+func TestNodesReceiveBatchedReadsWhenManyKeysAreRemoved(t *testing.T) {
 	for _, name := range []string{"default", "serial"} {
 		var reads atomic.Int64
 		ctx, table := context.Background(), Text(storeOfTest(t, nodesOfTest(t), Options{OnCall: func(e Event) {
@@ -177,7 +178,7 @@ func TestNodesRemoveManyKeysWithFewReads(t *testing.T) {
 	}
 }
 
-func TestNodesAndMemoryReportWhenACounterExpires(t *testing.T) {
+func TestNodesAndTheInMemoryStoreReturnTheRemainingTTLOfAnIncrementedKey(t *testing.T) {
 	const twoHours = TTL(2 * time.Hour)
 	for _, nodes := range []string{"memory://expiry", nodesOfTest(t)} {
 		ctx, store := context.Background(), storeOfTest(t, nodes, Options{})
@@ -209,7 +210,7 @@ func TestNodesAndMemoryReportWhenACounterExpires(t *testing.T) {
 	}
 }
 
-func TestNodesReportWhenASettledCounterExpires(t *testing.T) {
+func TestNodesReturnTheRemainingTTLWhenAskedForTheOutcomeOfAnIncrement(t *testing.T) {
 	ctx, table := context.Background(), storeOfTest(t, nodesOfTest(t), Options{}).Table("serial")
 	in, err := incrementOf(1, []IncrementOption{TTL(time.Hour)})
 	succeeds(t, err)

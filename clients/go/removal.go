@@ -6,14 +6,14 @@ import (
 	"sync"
 )
 
-// Nodes take one key in each remove. To remove many, the library reads the keys in batches and sends the removes concurrently.
+// The API has no batch remove. To remove many keys, the library reads them in batches and sends the removes concurrently.
 const (
 	removedAlone      = 8 // The first keys are removed one at a time, so that a missing permission or an outage fails one request instead of many.
 	removedConcurrent = 16
 	removalBatch      = 1000
 )
 
-// removal is one call of RemoveMany or RemoveAll. Each request has the whole timeout.
+// removal holds the progress of one call of RemoveMany or RemoveAll. Each of its requests gets the full timeout.
 type removal struct {
 	table *Table[[]byte]
 	begun int
@@ -21,7 +21,7 @@ type removal struct {
 	mutex   sync.Mutex
 	count   int // the number of keys that had a value and were removed
 	failed  map[string]error
-	stopped error // why no more requests are sent
+	stopped error // the error after which no more requests are sent, or nil
 }
 
 // each calls remove for the numbers from 0 to count, and hands the errors to onError, which runs under the mutex.
@@ -83,7 +83,7 @@ func (r *removal) listed(ctx context.Context, c *cursor) error {
 	return r.stopped
 }
 
-// keys removes the current values, and records every key that may remain.
+// keys removes the current values of the keys, and records in r.failed every key that may not have been removed.
 func (r *removal) keys(ctx context.Context, keys []string) {
 	var read map[string]found
 	if r.begun >= removedAlone {
@@ -108,7 +108,8 @@ func (r *removal) keys(ctx context.Context, keys []string) {
 	})
 }
 
-// read returns the keys that one batch could read. Any other key is read again when it is removed, which then reports its error.
+// read reads the keys in one batch. A key whose read failed is left out; it is read again just before its removal, and any error is
+// reported then.
 func (r *removal) read(ctx context.Context, keys []string) map[string]found {
 	t := r.table
 	if r.stopped != nil || t.isSerial() || t.caller.mayNotRead(t.name) {

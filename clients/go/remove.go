@@ -49,7 +49,7 @@ func (t *Table[T]) remove(l *limit, key string, context []byte) ([]byte, bool, e
 	q := t.request("remove", key, removeRequestOptions, func(w *writer) { w.bytes(removeRequestContext, context) })
 	q.write = true
 	out, unsure, err := t.caller.send(l, q)
-	if t.isConflict(err) { // The version that was read is gone, perhaps because an attempt whose response was lost removed it.
+	if t.isConflict(err) { // The version that was read is gone. An earlier attempt of this call may have removed it, if its response was lost.
 		if !unsure {
 			return nil, false, nil
 		}

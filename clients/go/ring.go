@@ -18,7 +18,7 @@ type ring struct {
 	remote           map[string]bool      // the IDs of the members of other data centres; empty if the client's has no members
 	tables           map[string]ringTable // the tables that are serial or have key groups
 	nodes            []*node              // the members, followed by the seeds that are not members
-	whole            bool                 // whether all members and claims were usable; if not, the ring is fetched again
+	whole            bool                 // whether all member addresses and token ranges were valid; if not, the ring is fetched again
 }
 
 // has reports whether the node is a member.
@@ -31,7 +31,8 @@ func (r *ring) has(n *node) bool {
 	return false
 }
 
-// findRemote must precede clean, because a member without an address may still be reached as a seed.
+// findRemote records which members are in other data centres. It must run before clean drops the members without an address, because such a
+// member may still be reached as a seed.
 func (r *ring) findRemote() {
 	r.remote = map[string]bool{}
 	for _, one := range r.members {
@@ -44,7 +45,8 @@ func (r *ring) findRemote() {
 	}
 }
 
-// candidates returns the nodes at which to try the request. A local request skips the members of other data centres, if any node remains.
+// candidates returns the nodes at which to try the request. If q.local is set, the members of other data centres are left out, unless there
+// are no other nodes.
 func (r *ring) candidates(q *request) (nodes []*node) {
 	if !q.local {
 		return r.nodes
@@ -116,7 +118,8 @@ func reachedAt(address string, reached map[string]string) string {
 	return net.JoinHostPort(strings.Trim(other, "[]"), port)
 }
 
-// clean drops unusable members and claims, so their keys go to the previous member on the ring for now.
+// clean drops the members without a valid address and the invalid token ranges (claims). Until the ring is fetched again, their keys go to
+// the previous member on the ring.
 func (r *ring) clean(reached map[string]string) {
 	told, claims := r.members, r.claims
 	r.members, r.claims = nil, nil
@@ -155,7 +158,7 @@ type ringTable struct {
 // releasedFunctions has the token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one.
 var releasedFunctions = map[string]string{"equal_partitions": "xxh3", "hash_ring": "xxh3", "ordered": "key_prefix"}
 
-// ring reads a RingResponse.
+// ring decodes a RingResponse.
 func (r *reader) ring() (out ring) {
 	out.tables = map[string]ringTable{}
 	for id := r.field(); id != 0; id = r.field() {
@@ -258,7 +261,7 @@ func (r *ring) groupOfAll(table string, items []item) (string, bool) {
 	return first, r.tables[table].separator != ""
 }
 
-// placeOf returns the index of the claim that contains the keys of a request, or false if the request can go to any node.
+// placeOf returns the index of the token range (claim) that contains the keys of a request, or false if the request can go to any node.
 func (r *ring) placeOf(q *request) (int, bool) {
 	if q.routed {
 		group, _ := r.groupOf(q.table, q.key)
@@ -272,7 +275,7 @@ func (r *ring) placeOf(q *request) (int, bool) {
 	return 0, false
 }
 
-// place returns the index of the claim that contains the key, or false if the client cannot compute its token.
+// place returns the index of the token range (claim) that contains the key, or false if the client cannot compute its token.
 func (r *ring) place(key string) (int, bool) {
 	token, longest := xxh3, hashedMax
 	switch r.tokenFunction {
@@ -290,8 +293,8 @@ func (r *ring) place(key string) (int, bool) {
 	return (at + len(r.claims) - 1) % len(r.claims), true
 }
 
-// walk visits the nodes in ring order from a claim, those of the client's data centre first, and returns the first for which ask is true. A
-// node may be visited several times. In a serial table the first replica is the leader, so it comes first in any data centre.
+// walk visits the nodes in ring order from a token range, those of the client's data centre first, and returns the first for which ask is
+// true. A node may be visited several times. In a serial table the first replica is the leader, so it comes first in any data centre.
 func (r *ring) walk(place int, serial bool, ask func(*node) bool) *node {
 	for _, near := range [2]bool{true, false} {
 		for at := range r.claims {

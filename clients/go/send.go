@@ -17,7 +17,7 @@ type sending struct {
 	next       *node         // the node to try next, or nil to choose the best one
 	knownFirst bool          // whether to prefer nodes that have responded before
 	unsure     bool          // whether an attempt may have been applied
-	stayUntil  time.Time     // until when to keep retrying at a node that has asked for a pause
+	stayUntil  time.Time     // until when to keep retrying at an overloaded node that has asked for a delay, instead of trying another node
 	backoff    time.Duration // the upper bound of the pause before the next attempt
 }
 
@@ -64,7 +64,7 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		if why != "" {
 			return found{}, s.unsure, s.failure(why, bad)
 		}
-		// If no attempt was applied, use a new ID, because a busy key rejects IDs that are too old.
+		// If no attempt was applied, retry with a new request ID, because a serial table rejects old IDs for a key that is written often.
 		if q.repeated = q.repeated || s.unsure; s.settles() && !s.unsure {
 			if q.id, err = newID(); err != nil {
 				return found{}, false, err
@@ -115,10 +115,11 @@ func (s *sending) ask(out *found) (*node, *setback) {
 	}
 }
 
-// isBound reports whether a node may have applied this CRDT operation. Only that node can recognise a retry.
+// isBound reports whether this is a CRDT operation that a node may already have applied. It must then be retried at the same node, because
+// no other node would recognise the retry.
 func (s *sending) isBound() bool { return s.q.operation && s.unsure }
 
-// settles reports whether the request is a single-key write to a serial table, whose outcome can be settled.
+// settles reports whether the request is a single-key write to a serial table, for which Settle can find out whether it was applied.
 func (s *sending) settles() bool { return s.q.write && s.q.routed && s.isSerial(s.q.table) }
 
 // setback classifies the result of an attempt, and returns nil for a success. It also records whether the attempt may have been applied.
@@ -152,7 +153,7 @@ func (s *sending) succeeded(n *node) {
 	}
 }
 
-// blame marks the node as failed if the setback is its fault.
+// blame marks the node as failed if it caused the attempt to fail.
 func (s *sending) blame(n *node, bad *setback) {
 	silent := bad.lost != nil && !bad.lost.busy
 	switch {
@@ -205,8 +206,8 @@ func (s *sending) plan(n *node, bad *setback) {
 	}
 }
 
-// stays reports whether to retry at a node that has asked for a pause. A call stays for a quarter of its remaining time, because a table's
-// rate limit is the same on all nodes.
+// stays reports whether to retry at the same node after it has asked for a delay. A call does so for a quarter of its remaining time,
+// because a table's rate limit would also apply at any other node.
 func (s *sending) stays() bool {
 	if s.stayUntil.IsZero() {
 		s.stayUntil = time.Now().Add(s.l.left() / 4)
@@ -235,7 +236,7 @@ func (s *sending) await(bad *setback) string {
 	if s.l.left() <= bad.wait {
 		return "the call timed out"
 	}
-	if !bad.throttled { // Retries after a rate limit are not charged, or one throttled table would use up the store's whole budget.
+	if !bad.throttled { // Retries after a rate limit are free, or one throttled table would use up the whole retry budget.
 		if s.budget.Load() < retryCost {
 			return "retries are suspended because too many calls are failing"
 		}
@@ -250,7 +251,8 @@ func (s *sending) await(bad *setback) string {
 }
 
 func (s *sending) failure(why string, last *setback) error {
-	// A client whose overwrite is denied can neither read nor write. It may be granted both, so its next write should try to read again.
+	// This write skipped its read for lack of the read permission, and was denied too. The client may be granted both permissions later, so
+	// its next write should try the read again.
 	if s.q.overwrites && last.code == CodeNotAuthorized {
 		s.unread.Delete(s.q.table)
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// The second run sees the tables of the first, as the tests of an application do if they share an address.
-func TestMemoryFollowsAFakeClock(t *testing.T) {
+// The test runs twice, so that the second run uses the tables of the first. That also happens when an application's tests share an address.
+func TestInMemoryLocksAndWatchesUseTheFakeClockOfSynctest(t *testing.T) {
 	for run := 0; run < 2; run++ {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, store := context.Background(), storeOfTest(t, "memory://fake-clock", Options{})

@@ -68,7 +68,7 @@ func (t *Table[T]) Name() string { return t.name }
 // default TTL with a fraction of a second.
 type TTL time.Duration
 
-// spanOfWrite returns the expiry for a write: the TTL if one is given, and otherwise kept.
+// spanOfWrite returns the expiry for a write. It uses the TTL if one is given, and otherwise the expiry time `kept`.
 func spanOfWrite(kept lifetime, ttl []TTL) (span, error) {
 	switch {
 	case len(ttl) == 0:
@@ -100,8 +100,8 @@ func (t *Table[T]) readContext(l *limit, key string) (found, error) {
 	return t.find(l, q)
 }
 
-// before makes the read that precedes a put or a remove. blind means that the write should overwrite unconditionally. That is so without
-// the read permission, and in a serial table, where overwrites are safe to retry and a context would make the write conditional.
+// before reads the causal context that a put or a remove needs. It returns blind if the write should overwrite without a context instead.
+// That is the case if the client lacks the read permission, and in a serial table, where a context would make the write conditional.
 func (t *Table[T]) before(l *limit, key string) (out found, blind bool, err error) {
 	if t.isSerial() || t.caller.mayNotRead(t.name) {
 		return out, true, nil

@@ -11,7 +11,7 @@ type Timing struct {
 	Duration time.Duration // from the request's arrival at the node until the response
 	// The cause of the longest wait: queue, disk, stall, network, silent, ring or unknown. It is empty if no wait exceeded a millisecond.
 	Cause  string
-	Node   string        // the name of the node at which, or for which, the request waited
+	Node   string        // the name of the node where the request waited, or whose response it waited for
 	Waited time.Duration // the length of that wait
 }
 
@@ -50,7 +50,7 @@ func noteTiming(ctx context.Context, timing *Timing) {
 	}
 }
 
-// achieved reads an Achieved. The timing is nil unless the node reported one.
+// achieved decodes the Achieved struct of a response, which has the ring's epoch and, if the node reported one, the request's timing.
 func (r *reader) achieved() (epoch int64, timing *Timing) {
 	if !r.is(typeStruct) {
 		return 0, nil
@@ -74,7 +74,7 @@ func (r *reader) achieved() (epoch int64, timing *Timing) {
 		}
 	}
 	if isTold {
-		timing = new(Timing) // Only this path allocates.
+		timing = new(Timing) // Allocate only if the node reported a timing, which is rare.
 		*timing = told
 	}
 	return epoch, timing

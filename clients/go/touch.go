@@ -8,12 +8,15 @@ import (
 )
 
 const (
-	spare      = 1.25 // Like a node, an emulated touch grants this multiple of the requested TTL.
-	touches    = 3    // the number of attempts to emulate a touch while other clients keep changing the key
-	touchSince = 7    // the first API version with touches
+	// A touch (a read that extends the TTL) sets this multiple of the requested TTL. The library uses the nodes' factor when it emulates a
+	// touch for older nodes.
+	spare      = 1.25
+	touches    = 3 // the number of attempts to extend a TTL by a conditional write, for nodes that ignore touches
+	touchSince = 7 // the first API version in which a read can extend the TTL (a touch)
 )
 
-// mayIgnoreTouches reports whether a member is too old for touches. No node of the cluster applies them then.
+// mayIgnoreTouches reports whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then
+// ignore touches.
 func (c *caller) mayIgnoreTouches() bool {
 	for _, one := range c.ring.Load().nodes {
 		if one.noTouch.Load() {
@@ -35,7 +38,8 @@ func (t *Table[T]) Touch(ctx context.Context, key string, ttl time.Duration) (e 
 		return nil, err
 	}
 	for try := 1; ; try++ {
-		wanted := time.Now().UnixMicro() + asked.ms()*1000 - int64(math.Min(float64(asked.ms())*100, 1e6)) // Allow for a little clock skew.
+		// The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
+		wanted := time.Now().UnixMicro() + asked.ms()*1000 - int64(math.Min(float64(asked.ms())*100, 1e6))
 		q := t.request("get", key, getRequestOptions, nil)
 		q.after = func(w *writer) {
 			w.i64(getRequestTouchS, asked.seconds)
@@ -48,8 +52,8 @@ func (t *Table[T]) Touch(ctx context.Context, key string, ttl time.Duration) (e 
 		if e, err = t.entry(key, out); err != nil || e.end <= 0 || int64(e.end) >= wanted || !t.caller.mayIgnoreTouches() {
 			return e, err
 		}
-		// A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a
-		// newer cluster has missed is never turned into a write, because that write would survive a concurrent remove.
+		// A cluster with a node of release 0.6 ignores a read's request to extend the TTL, so the library extends it with a conditional write. It
+		// never does so in a newer cluster, even if the TTL was not extended, because the write would survive a concurrent remove.
 		data := out.versions[0].value
 		if len(e.Siblings) > 1 {
 			if data, err = t.dataOf(e); err != nil {

@@ -16,10 +16,10 @@ type turns struct {
 
 type turn struct {
 	end  time.Time
-	come chan struct{} // closed when the turn has come
+	come chan struct{} // closed when the call has been given a slot
 }
 
-// ask takes a free slot and returns nil, or else returns the turn to wait for.
+// ask takes a free slot and returns nil. If there is none, it queues the call and returns its place in the queue.
 func (t *turns) ask(end time.Time) *turn {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-const pollFor = 30 * time.Second // How long to poll after a node did not know wait_for_write. It may have been upgraded by then.
+// How long to poll after a node has rejected wait_for_write as unsupported. The call is then tried again, in case the node was upgraded.
+const pollFor = 30 * time.Second
 
 // waiter waits until a key or a key group may have changed, for watches and for locks.
 type waiter struct {
@@ -17,8 +18,8 @@ type waiter struct {
 	pollUntil  time.Time
 }
 
-// wait returns when the key may have been written since the previous call returned, and at the time `due` at the latest, unless that is
-// zero. The first call does not wait. If a wait fails or the node is too old for it, this call pauses instead, so that the caller polls.
+// wait blocks until the key may have been written since the previous call returned, or until `due` if that is not zero. The first call
+// returns at once. If the long poll fails or the node does not support it, wait only pauses, so that the caller polls.
 func (k *waiter) wait(ctx context.Context, due time.Time) error {
 	if time.Now().Before(k.pollUntil) {
 		return k.backOff(ctx, due)
@@ -58,8 +59,8 @@ func (k *waiter) request(due time.Time) *request {
 	return q
 }
 
-// expiryOf returns the time at which to read a key again because one of its versions expires, or zero. Expiry is not a write, so it ends
-// no wait. This machine's clock may be wrong: the time is never further away than the version's TTL, and a version that should have
+// expiryOf returns the time at which to read a key again because one of its versions expires, or zero. Expiry is not a write, so it does
+// not end a long poll. In case this machine's clock is wrong, the delay is capped at the version's TTL, and a version that should have
 // expired already is polled.
 func expiryOf(key found) (due time.Time) {
 	for _, one := range key.versions {

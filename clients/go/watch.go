@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// iterator holds the state that watchers and followers have in common.
+// iterator holds the state that the iterators of watches and of change feeds have in common.
 type iterator struct {
 	line  *dedicated
 	err   error
@@ -43,7 +43,7 @@ func (it *iterator) Close() error {
 	return nil
 }
 
-// watch waits for a write, reads, and reports what differs from its last report.
+// watch implements Watcher and GroupWatcher. It waits for a write, reads the keys, and reports those that changed since its last report.
 type watch struct {
 	iterator
 	waiter  *waiter
@@ -59,7 +59,7 @@ func newWatch(t *Table[[]byte], key string, group bool) watch {
 		known: map[string]string{}}
 }
 
-// stateOf is equal for two reads with the same values, write times and expiry times. A missing key has the empty state.
+// stateOf returns a fingerprint of a key's values, write times and expiry times. It is empty for a missing key.
 func stateOf(key found) string {
 	var all []string
 	for _, one := range key.versions {
@@ -69,7 +69,7 @@ func stateOf(key found) string {
 	return strings.Join(all, ",")
 }
 
-// next returns the keys that differ, in order. Only its first result may be empty.
+// next waits for a change, and returns the changed keys in order. Only the first call can return no keys.
 func (w *watch) next(ctx context.Context) (differing []found, ok bool) {
 	ok = w.advance(ctx, func(ctx context.Context) error {
 		for {
@@ -82,7 +82,7 @@ func (w *watch) next(ctx context.Context) (differing []found, ok bool) {
 				})
 			}
 			if err != nil {
-				w.waiter.mark = nil // Without a mark, the next wait returns at once, so the failed read is repeated.
+				w.waiter.mark = nil // Forget the long poll's mark, so that the next wait returns at once and the failed read is repeated.
 				return err
 			}
 			if differing = w.compare(keys); len(differing) > 0 || !w.started {
@@ -111,8 +111,8 @@ func (w *watch) compare(keys map[string]found) (differing []found) {
 	return differing
 }
 
-// read returns the watched keys, including those that have vanished. A scan of a serial table may show a write that is not committed, so
-// there each key that differs is read again through the leader.
+// read returns the watched keys, including those that have vanished. A scan of a serial table may show a write that is not committed, so in
+// such a table each key that has changed is read again with a get, which goes through the key's leader.
 func (w *watch) read(ctx context.Context) (map[string]found, error) {
 	keys := map[string]found{}
 	get := func(key string) error {

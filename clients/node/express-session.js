@@ -1,7 +1,7 @@
 // A session store for express-session. It takes that package's exports as an argument, so the library does not depend on the package.
 //
-// A session that has ended leaves a marker, which wins over any write from a request that is still in progress, so the session never comes
-// back.
+// A session that has ended is replaced by an end marker. When siblings are merged, the marker wins over any write from a request that was
+// still in progress, so the session never comes back.
 
 const { AshlarError, CODES, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
@@ -19,11 +19,11 @@ const { connect } = require('./lib/store.js')
  */
 
 const DAY_MS = 86_400_000
-/** How long an end marker outlives the session, for a write that is in progress. */
+/** How much longer than the session its end marker lives, so that it also outlasts the write of a request that is in progress. */
 const MARGIN_MS = 120_000
-/** A TTL in whole seconds is too coarse for a shorter lifetime, so such a record holds its exact expiry and each request rewrites it. */
+/** Below this lifetime, a TTL in whole seconds is too coarse. The record then holds its exact expiry time, and each request rewrites it. */
 const EXACT_BELOW_MS = 4000
-/** express-session recomputes originalMaxAge from the clock at each request, so the number drifts. */
+/** The tolerance when comparing originalMaxAge, which drifts because express-session recomputes it from the clock at each request. */
 const DRIFT_MS = 50
 /** If a login is sent twice, the second request waits about a second for the first to save the new session. */
 const [SUCCESSOR_READS, SUCCESSOR_PAUSE_MS] = [20, 50]
@@ -32,7 +32,7 @@ const [SUCCESSOR_READS, SUCCESSOR_PAUSE_MS] = [20, 50]
 const BATCH = 1000
 
 /**
- * Rounds up, so that the nodes' clocks alone decide when a record expires.
+ * Converts milliseconds to a TTL in seconds. It rounds up, so that the nodes' clocks alone decide when a record expires.
  * @param {number} ms
  */
 const secondsOf = ms => Math.ceil(ms / 1000)
@@ -45,7 +45,7 @@ const secondsOf = ms => Math.ceil(ms / 1000)
 const markerOf = record => ({ life: (record.life ?? 0) * SPARE + MARGIN_MS, ended: true })
 
 /**
- * Whether two cookies have the same settings. The expiry that follows from a maxAge differs at each request.
+ * Whether two cookies have the same settings. An expiry time that is derived from maxAge is ignored, because it differs at each request.
  * @param {any} a
  * @param {any} b
  */
@@ -91,15 +91,16 @@ function sessionStore(session, options = {}) {
     const entry = await table.get(id, { touchMs })
     /** @type {SessionRecord[]} */
     const siblings = entry.siblings
-    // Siblings with different TTLs are merged at once, or only the longest-lived one would remain. If that fails, the next reader does it.
+    // Write back the merge of siblings that have different TTLs, or the changes in the shorter-lived ones would be lost when they expire.
+    // If this fails, the next read tries again.
     if (siblings.length > 1 && entry.value.ended) await table.save(entry).catch(unlessOurs)
     else if (siblings.some(one => one.life !== siblings[0].life) && isLive(entry)) await write(entry, new Map(), []).catch(unlessOurs)
     return entry
   }
 
   /**
-   * Stores the changes in the first form that the nodes accept: with or without tombstones, and plain or compressed. The lifetime follows
-   * the cookie that is stored, which another request may have changed.
+   * Stores the changes. If the nodes reject the record as too large, it is tried without the tombstones of removed keys, and then
+   * compressed. The lifetime is taken from the stored cookie, which another request may have changed.
    * @param {any} entry
    * @param {Map<string, any>} written
    * @param {string[]} removed
@@ -138,7 +139,7 @@ function sessionStore(session, options = {}) {
   function dataOf(entry) {
     const data = valuesOf(entry.value)
     const age = data.cookie?.originalMaxAge
-    // Touches have extended the session since the cookie was stored, so its stored expiry is out of date.
+    // Reads have extended the session's TTL since the cookie was stored, so the cookie's stored expiry time is out of date.
     if (typeof age === 'number') data.cookie.expires = new Date(Math.min(untilOf(entry), Date.now() + age)).toISOString()
     return data
   }
@@ -168,7 +169,8 @@ function sessionStore(session, options = {}) {
     if (was && !newCookie && !differs.length && !missing(was.parts.keys()).length && was.life >= EXACT_BELOW_MS && was.life === lifeOf(was.cookie)) {
       if (was.until - Date.now() >= was.life) return
       entry = await read(id, was.life)
-      if (!(entry.value?.life < was.life)) return // Otherwise the touch has extended a session that was just shortened.
+      // If another request has just shortened the lifetime, the write below must undo the read's extension of the TTL.
+      if (!(entry.value?.life < was.life)) return
     }
     entry ??= await read(id)
     if (was || !withKeys ? !isLive(entry) : entry.value?.ended) return // The user has logged out meanwhile.
@@ -186,8 +188,8 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Returns the keys of the session that has taken the place of an ended one. There are none if that has ended too, or was never saved,
-   * as after a logout by regenerate().
+   * Returns the keys of the session that regenerate() has created in place of an ended one. The result is empty if the new session has
+   * ended too, or was never saved, as when regenerate() is used to log out.
    * @param {string} id
    */
   async function successorOf(id) {
@@ -218,7 +220,7 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Ends a session, and returns the Predecessor that decides what the new session `next` may keep of it.
+   * Ends a session whose ID is being regenerated. Returns a Predecessor, which decides which of its data the new session `next` may keep.
    * @param {string} id
    * @param {any} data
    * @param {string} next
@@ -233,7 +235,7 @@ function sessionStore(session, options = {}) {
     return predecessor ?? predecessors.get(data) // The request may regenerate twice before it saves.
   }
 
-  /** The table may also hold sessions of other frameworks, which store no cookie. */
+  /** Yields the live Express sessions. It skips the sessions of other frameworks in the table, which store no cookie. */
   async function * sessions() {
     for await (const entry of table.scan()) if (isLive(entry) && entry.value.keys.cookie) yield entry
   }
@@ -251,7 +253,7 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Like markEnded for each session. All markers live as long as the longest-lived one needs to.
+   * Replaces several sessions with end markers in one batch. All markers get the TTL of the longest-lived one.
    * @param {any[]} entries
    */
   async function markAllEnded(entries) {
@@ -302,7 +304,7 @@ function sessionStore(session, options = {}) {
      */
     regenerate(req, done) {
       const old = { sessionID: req.sessionID, session: req.session }
-      this.generate(req) // The marker needs the new ID, but the request keeps its old session until the callback.
+      this.generate(req) // The end marker needs the new ID now, but the request must keep its old session until the callback.
       const fresh = { sessionID: req.sessionID, session: req.session }
       Object.assign(req, old)
       toCallback(retire(old.sessionID, old.session, fresh.sessionID), (why, predecessor) => {
@@ -313,7 +315,8 @@ function sessionStore(session, options = {}) {
     }
 
     /**
-     * express-session turns the result of get() into a new object, which it later passes to set(), so the snapshot must follow that object.
+     * express-session copies the result of get() into a new object, which it later passes to set(). This override attaches the snapshot of
+     * the loaded session to that new object.
      * @param {any} req
      * @param {any} data
      */

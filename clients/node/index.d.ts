@@ -39,8 +39,8 @@ export interface IncrementOptions extends CallOptions {
   /** An inclusive upper bound on the result. */
   max?: number | bigint | undefined
   /**
-   * The TTL in milliseconds; 0 means no expiry. It applies only if the key has no expiry time yet,
-   * and then even if the result is out of bounds. Without it, a new key gets the table's TTL.
+   * The TTL in milliseconds; 0 means no expiry. It is set only if the key has no expiry time yet, even by an increment that is refused as
+   * out of bounds. Without it, a new key gets the table's TTL.
    */
   ttlMs?: number | undefined
   /** The TTL in seconds, as an alternative to `ttlMs`. */
@@ -173,8 +173,8 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
   incrementWithExpiry(key: Key, by?: number, options?: IncrementOptions): Promise<Counted>
   incrementWithExpiry(key: Key, by: bigint, options?: IncrementOptions): Promise<Counted<bigint>>
   /**
-   * Acquires a lock in a serial table. Throws `KeyTaken` if another client still holds it after `waitMs`. The callers of one store get a
-   * lock in the order of their arrival.
+   * Acquires a lock in a serial table. Throws `KeyTaken` if another client still holds it after `waitMs`. Callers that share a store
+   * acquire the lock in the order in which they asked for it.
    */
   lock(key: Key, options: LockOptions): Promise<Lock>
   /**
@@ -195,13 +195,13 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
 export interface ChangesOptions {
   /** The `position` of the last event that was processed. Without it, the feed begins with a snapshot of the table. */
   since?: Uint8Array | undefined
-  /** `[3, 8]` follows only the third of eight shares of the table. */
+  /** Divides the keys among several consumers: `[3, 8]` follows only the third of eight parts. */
   share?: readonly [number, number] | undefined
-  /** Without `since`: skips the first snapshot, and delivers only the keys that change from now on. */
+  /** If `since` is not given, this skips the initial snapshot, and delivers only the keys that change from now on. */
   fromNow?: boolean | undefined
   /** If false, the iterator ends once it has caught up. Defaults to true. */
   follow?: boolean | undefined
-  /** The consistency level. Defaults to the table's `consistency` option if that is one of these two. */
+  /** The consistency level. Defaults to the table's `consistency` option if that is `quorum` or `local_quorum`. */
   consistency?: 'quorum' | 'local_quorum' | undefined
   /** Milliseconds for each page, in addition to the time that the node waits for changes. */
   timeout?: number | undefined
@@ -219,7 +219,10 @@ export type FeedEvent<T> = {
   /** The key's current entry, or undefined if the key is gone. */
   readonly entry: StoreEntry<T> | undefined
 } | {
-  /** At `snapshot_end`, every key that was not delivered since the last `snapshot_begin` is gone. `progress` only moves the position. */
+  /**
+   * At `snapshot_end`, every key that was not delivered since the last `snapshot_begin` is gone. A `progress` event only advances the
+   * position.
+   */
   readonly kind: 'snapshot_begin' | 'snapshot_end' | 'progress'
 })
 
@@ -325,7 +328,7 @@ export interface Timing {
   duration: number
   /** The cause of the longest wait: queue, disk, stall, network, silent, ring or unknown. Empty if no wait exceeded a millisecond. */
   cause: string
-  /** The name of the node at which, or for which, the request waited. */
+  /** The name of the node where the request waited, or whose response it waited for. */
   node: string
   /** The length of that wait in milliseconds. */
   waited: number
@@ -430,7 +433,7 @@ export class KeyTaken extends Rejected {}
 
 /** The result of an increment would be below `min` or above `max`, so nothing changed. */
 export class OutOfBounds extends Rejected {
-  /** The key's current value, of the same type as the amount. */
+  /** The key's current value. It is a bigint if the increment's amount was a bigint. */
   readonly value: number | bigint
   /** The milliseconds until the key expires, as in `Counted`. */
   readonly expiresInMs?: number | undefined

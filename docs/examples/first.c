@@ -38,7 +38,7 @@ static ThriftSSLSocket* tls_socket(char* host, int port, GError** error) {
     SSL_CTX_use_PrivateKey_file(socket->ctx, "client-app/client.key", SSL_FILETYPE_PEM);
     SSL_CTX_set_verify(socket->ctx, SSL_VERIFY_PEER, NULL);
     X509_VERIFY_PARAM* checks = SSL_CTX_get0_param(socket->ctx);
-    X509_VERIFY_PARAM_set_flags(checks, X509_V_FLAG_PARTIAL_CHAIN);  // the file may contain only an intermediate CA
+    X509_VERIFY_PARAM_set_flags(checks, X509_V_FLAG_PARTIAL_CHAIN);  // needed if authority.crt contains only an intermediate CA
     if (!X509_VERIFY_PARAM_set1_ip_asc(checks, host)) X509_VERIFY_PARAM_set1_host(checks, host, 0);
     THRIFT_TRANSPORT_GET_CLASS(socket)->read = read_all;
     return socket;

@@ -11,7 +11,7 @@ host, port, key, value = ARGV
 context = OpenSSL::SSL::SSLContext.new
 context.verify_mode = OpenSSL::SSL::VERIFY_PEER # without this, any node would be trusted
 context.cert_store = OpenSSL::X509::Store.new.add_file('client-app/authority.crt')
-context.cert_store.flags = OpenSSL::X509::V_FLAG_PARTIAL_CHAIN # the file may contain only an intermediate CA
+context.cert_store.flags = OpenSSL::X509::V_FLAG_PARTIAL_CHAIN # needed if authority.crt contains only an intermediate CA
 context.cert = OpenSSL::X509::Certificate.new(File.read('client-app/client.crt'))
 context.key = OpenSSL::PKey.read(File.read('client-app/client.key'))
 # The socket's own timeout corrupts responses. Leave it nil, and wrap `open` and each call in Timeout.timeout(6) { }.

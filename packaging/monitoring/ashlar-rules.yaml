@@ -63,7 +63,7 @@ groups:
             Check that ashlard is running and that `curl http://{{ $labels.instance }}/health` responds. A node that cannot
             listen on listen.http logs a warning at startup.
 
-      # Service discovery removes the target of a node that is gone, so no other rule has a series left to judge.
+      # If all nodes are gone, service discovery removes their targets, and no other rule has any series left to fire on.
       - alert: AshlarNoTargets
         expr: absent(up{job="ashlar"})
         for: 5m

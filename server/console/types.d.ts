@@ -98,7 +98,10 @@ interface Overview {
   move: Move | null;
   convergence_age_ms: number;
   convergence_target_ms: number;
-  /** The number of table partitions that the responding node owns. `never_proven` counts those not compared since it started. */
+  /**
+   * The number of partitions that the responding node stores, over all tables. `never_proven` counts those that anti-entropy has not
+   * verified in sync since the node started.
+   */
   partitions: number;
   never_proven: number;
   data_bytes: number;
@@ -111,7 +114,7 @@ interface Overview {
   /** Present only in a playground. */
   playground?: boolean;
 }
-/** A transfer: its source node, its target node, and its share of all data. */
+/** A data transfer during rebalancing: its source node, its target node, and its fraction of all data. */
 type Flow = [string, string, number];
 interface Change {
   waiting: string[];
@@ -243,7 +246,7 @@ interface View {
   params: Record<string, string>;
   /** The page's own state, which is kept until the user goes to another page. */
   state: any;
-  /** The time at which the displayed data was received if it is out of date, and otherwise empty. */
+  /** If the displayed data is out of date, the time at which it was received. Otherwise it is empty. */
   old: string;
   set(changed: Record<string, string>): void;
   go(to: string): void;

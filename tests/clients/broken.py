@@ -244,7 +244,8 @@ FAULTS: dict[str, list[Patch]] = {
 
 
 def missed(name: str) -> str:
-    """Runs the case once against its fault. The result is empty if the case fails as it should."""
+    """Runs a case against a copy of the library that has the case's bug. Returns an empty string if the case fails as it should, and
+    otherwise the problem."""
     if name not in FAULTS:
         return "no fault is made for this case"
     patches = FAULTS[name]

@@ -42,13 +42,14 @@ def tries_at(t: Trial, addresses: list[str]) -> int:
 
 
 def has_failed(event: dict[str, Any]) -> bool:
-    """The event of a successful attempt has no error code, except in Python, where it has the code 0."""
+    """Whether an event reports a failed attempt. A successful attempt has no error code, except in Python, where it has the code 0."""
     return bool(event.get("error", event.get("code")) != (0 if "seconds" in event else None))
 
 
 @case(may_skip=True, hosts=TWO, timeout_ms=8000)
 def each_address_of_a_name_is_a_node(t: Trial) -> None:
-    """The name resolves like a headless service. The case runs twice, so that the address that hangs comes first in one of the runs."""
+    """The host name resolves to several nodes, like a headless service in Kubernetes, and one of them hangs. The case runs twice, so that
+    the address that hangs comes first in one of the runs."""
     port = int(t.nodes[0].address.rpartition(":")[2])
     t.nodes[0].close()
     for well, hangs in (("127.0.0.1", "127.0.0.2"), ("127.0.0.2", "127.0.0.1")):
@@ -127,7 +128,8 @@ def unreachable_advertised_addresses_are_avoided(t: Trial) -> None:
     while time.monotonic() < end:
         said += [t.told({"do": "get", "key": f"key-{at}"}) for at in range(4)]
         time.sleep(0.1)
-    # On a busy machine the one node within reach may be late. Until it responds again, the library is right to try the others.
+    # On a busy machine, the only reachable node may respond late. The library may then try the other addresses, so those attempts are not
+    # counted.
     tries, is_late, was_late = 0, False, False
     for one in t.ask("events"):
         if one["node"] in silent:
@@ -144,8 +146,8 @@ def unreachable_advertised_addresses_are_avoided(t: Trial) -> None:
 
 @case(timeout_ms=16000)
 def only_the_first_unreachable_address_costs_a_full_attempt(t: Trial) -> None:
-    """The first unreachable address costs a quarter of the call's timeout. The second and third, which never responded either, must cost
-    far less."""
+    """The first unreachable address uses up a quarter of the call's timeout. The library must give up much sooner on the second and third,
+    which have never responded either."""
     kept, silent = zip(*(silent_address() for _ in range(3)))
     t.nodes[0].ring = scripted_node.ring(list(silent), [(at << 62, at) for at in range(3)])
     for _ in attempts(1, stall_s=0.25):

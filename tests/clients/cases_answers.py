@@ -33,7 +33,8 @@ def answer_to_another_call(t: Trial) -> None:
 
 @case()
 def late_answer_is_dropped(t: Trial) -> None:
-    """The case has several rounds, because on a busy machine a call may time out before it is sent."""
+    """A response that arrives after its call has timed out must not be given to the next call. The case has several rounds, because on a
+    busy machine a call may time out before it is sent."""
     for _ in range(5):
         t.nodes[0].does(get=[answer()])
         t.ask("get", key="first")

@@ -26,9 +26,11 @@ def connection_is_reused_after_a_late_response(t: Trial) -> None:
 @case(timeout_ms=20000)
 def many_calls_wait_their_turn(t: Trial) -> None:
     """Calls queue in the library for longer than an attempt may take. That must neither count as a node failure nor cause retries."""
-    t.told({"do": "connect", **t.options, "connections": 2})  # A library that pipelines calls skips this, and has two connections by default.
+    # A library that pipelines calls does not support this option, but has two connections by default.
+    t.told({"do": "connect", **t.options, "connections": 2})
     t.ask("get", key="a")
-    # Two connections carry 256 calls at most. The last of the other 384 waits at least 5.7 s for its turn, and a node may be silent for 5.
+    # Two pipelined connections carry at most 256 calls. The last of the other 384 calls is queued for at least 5.7 s, which is longer than
+    # the 5 s that an attempt may take.
     t.nodes[0].does(get=[answer(after=0.03)])
     count, began = 640, time.monotonic()
     failed = [one for one in t.ask("many", calls=[{"do": "get", "key": "a"}] * count) if "ok" not in one]
@@ -41,7 +43,8 @@ def many_calls_wait_their_turn(t: Trial) -> None:
 @case()
 def started_puts_finish_before_new_ones_begin(t: Trial) -> None:
     """A put reads before it writes. If all queued puts did their reads first, they would all finish late."""
-    t.told({"do": "connect", **t.options, "connections": 2})  # A library that pipelines calls skips this, and has two connections by default.
+    # A library that pipelines calls does not support this option, but has two connections by default.
+    t.told({"do": "connect", **t.options, "connections": 2})
     t.ask("get", key="a")
     before, count = len(t.nodes[0].seen), 1000
     t.ask("many", calls=[{"do": "put", "key": "a", "value": "new", "timeout_ms": 60_000}] * count)
@@ -79,9 +82,11 @@ def cancelled_calls_leak_no_connection(t: Trial) -> None:
     for at in range(300):
         said = t.told({"do": "get", "key": "a", "cancel_ms": 1 + at % 3})
         expect("ok" in said or said.get("error") == "cancelled", f"a call that was given up gave {said}")
-        if at % 10 == 9:  # On a busy machine, abandoned connections would otherwise queue up faster than the node accepts them.
+        # Wait for a response now and then, or on a busy machine abandoned connections would pile up faster than the node accepts them.
+        if at % 10 == 9:
             t.ask("get", key="a")
-    # On a busy machine, few of the calls above are cancelled while they wait for a response. The slow node ensures that these are.
+    # On a busy machine, few of the calls above are cancelled while they wait for a response. Slow the node down, so that the next calls
+    # certainly are.
     t.nodes[0].does(get=[answer(after=0.2)])
     for _ in range(10):
         t.told({"do": "get", "key": "a", "cancel_ms": 100})

@@ -11,7 +11,7 @@ from trial import Trial, case, expect
 
 
 def events(t: Trial, count: int) -> list[tuple[Any, ...]]:
-    """The kind, key, value and position of the next events."""
+    """Returns the kind, key, value and position of each of the next `count` events."""
     return [(one["kind"], one.get("key"), one.get("entry") and one["entry"].get("siblings", one["entry"].get("value")), one["position"])
             for one in t.ask("next", count=count)]
 
@@ -22,7 +22,8 @@ def positions(t: Trial) -> list[bytes | None]:
 
 @case()
 def feed_positions_are_safe_to_resume_from(t: Trial) -> None:
-    """Only the last event of a page has the page's position. An empty page is an event only if it moves the position."""
+    """Only the last event of a page may carry the position after that page. An empty page yields an event only if it advances the
+    position."""
     t.nodes[0].does(changes=[page("p1", snapshot_begins=True), page("p2", {"a": "tea", "b": ["milk", "tea"]}), page("p2"), page("p3"),
                              page("p4", {"c": None}, snapshot_ends=True, caught_up=True), page("p5", {"a": "coffee"}, caught_up=True), idle])
     t.ask("changes")
@@ -36,7 +37,7 @@ def feed_positions_are_safe_to_resume_from(t: Trial) -> None:
 
 @case(consistency="one", merge="join")
 def feed_ends_when_it_has_caught_up(t: Trial) -> None:
-    """Without `follow`, the library never waits at the node, so it must pause by itself while the feed is stalled."""
+    """Without `follow`, the library makes no long polls, so it must pause between requests while the feed is stalled."""
     first: list[float] = []
 
     def stalled(arrival: Arrival) -> object:
@@ -54,7 +55,8 @@ def feed_ends_when_it_has_caught_up(t: Trial) -> None:
 
 @case()
 def feed_from_now_gets_its_position_at_once(t: Trial) -> None:
-    """If the first call waited and then failed, its retry would begin later and miss the changes in between."""
+    """The first request must not be a long poll. If it waited and then failed, its retry would start later and miss the changes in
+    between."""
     t.nodes[0].does(changes=[page("p1", caught_up=True), cut, page("p2", {"a": "tea"}), idle])
     t.ask("changes", from_now=True)
     said = events(t, 2)
@@ -66,7 +68,7 @@ def feed_from_now_gets_its_position_at_once(t: Trial) -> None:
 
 @case(nodes=2, timeout_ms=1000)
 def feed_survives_failures(t: Trial) -> None:
-    """The follower retries with the same position, for longer than a call's timeout, and leaves a node that hangs."""
+    """The follower retries with the same position, for longer than a call's timeout, and fails over from a node that hangs."""
     first: list[float] = []
 
     def unavailable(arrival: Arrival) -> object:
@@ -91,7 +93,7 @@ def feed_survives_failures(t: Trial) -> None:
 
 @case(nodes=3)
 def feed_leaves_nodes_that_cannot_catch_up(t: Trial) -> None:
-    """Two nodes respond, but cannot read the change logs of the others. Only the node that is asked last can."""
+    """Two nodes respond, but cannot read the other nodes' change logs. The library must move on to the third node, which can."""
     asked: list[Any] = []
 
     def only_the_last_catches_up(arrival: Arrival) -> object:
@@ -118,7 +120,7 @@ def feed_stays_in_its_data_centre(t: Trial) -> None:
     expect(events(t, 2) == [("progress", None, None, "p1")], "it did not wait for its own data centre")
     t.ask("changes", since="p1", follow=False, consistency="quorum")
     expect(events(t, 2) == [("progress", None, None, "p2")], "the other data centre was not asked")
-    # A node that has just started knows no address of the far member, which the program still has as a seed.
+    # The ring now lacks the remote member's address, as just after a node has started. The program still has that address as a seed.
     for node in t.nodes:
         node.ring = ring([near.address, ""], centres=["near", "far"])
     far.does(hello=[answer(node=far.ring["members"][1]["node"])])
@@ -130,7 +132,7 @@ def feed_stays_in_its_data_centre(t: Trial) -> None:
 
 @case(timeout_ms=1000)
 def feed_waits_longer_than_the_timeout(t: Trial) -> None:
-    """The wait is added to the timeout, so a node that holds a long poll is not mistaken for one that hangs."""
+    """The length of a long poll is added to the timeout, so a node that holds the poll is not mistaken for one that hangs."""
     def late(arrival: Arrival) -> None:
         time.sleep(min(arrival.request["wait_ms"] / 1000, 1.5))
         page("p1", {"a": "tea"} if arrival.request["wait_ms"] else {}, caught_up=True)(arrival)
@@ -143,7 +145,7 @@ def feed_waits_longer_than_the_timeout(t: Trial) -> None:
 
 @case(timeout_ms=2000)
 def feed_over_a_slow_connection(t: Trial) -> None:
-    """Connecting takes longer than one attempt of an ordinary call may take."""
+    """The feed must work even if connecting takes longer than one attempt of an ordinary call may take."""
     t.nodes[0].does(hello=[answer(after=0.8)], changes=[page("p1", {"a": "tea"}, caught_up=True)])
     t.ask("changes", since="p0", follow=False)
     expect(events(t, 2) == [("change", "a", "tea", "p1")], "the change was not delivered")

@@ -18,7 +18,8 @@ SIZE, GROUP = next((size, token_key(size)) for size in range(5, 241) if "/" not 
 
 
 def owned_by_the_last(t: Trial, tables: list[dict[str, Any]]) -> None:
-    """Makes the last node own only the token of GROUP, so that it otherwise gets only requests that may go to any node."""
+    """Builds a ring in which the last node has only the token of GROUP. It therefore gets the requests for that key group, and otherwise
+    only requests that may go to any node."""
     token = TOKENS[SIZE - 1]
     for node in t.nodes:
         node.ring = {**scripted_node.ring([one.address for one in t.nodes], [(0, 0), (token, len(t.nodes) - 1), (token + 1, 0)]), "tables": tables}
@@ -61,14 +62,14 @@ def keys_are_routed_by_their_key_group(t: Trial) -> None:
 
 @case(nodes=3)
 def key_that_begins_with_the_separator(t: Trial) -> None:
-    """Such a key is its own partition key, rather than a member of a group with an empty name."""
+    """A key that begins with the separator is its own partition key, rather than a member of a group with an empty name."""
     owned_by_the_last(t, [{"name": "t", "group_by": GROUP[0]}])
     expect(at_the_owner(t, "get", "get", key=GROUP), "it is not asked of its own owner")
 
 
 @case(nodes=3)
 def scans_and_batches_are_routed_by_their_key_group(t: Trial) -> None:
-    """The table is created while the program is running."""
+    """The table is created while the program is running, so the library must learn its separator from a newer ring."""
     owned_by_the_last(t, [])
     for node in t.nodes:
         node.epoch, node.ring = 2, {**node.ring, "tables": [{"name": "t", "group_by": "/"}]}

@@ -28,7 +28,7 @@ def increment_is_one_call(t: Trial) -> None:
 
 @case()
 def increment_that_is_refused(t: Trial) -> None:
-    """The error's text names the bound, but not the stored value."""
+    """The error for an increment that is out of bounds names the bound, but does not reveal the stored value."""
     table = Serial(t.nodes)
     table.store(b"a", b"48151623")
     for bound, more in (("maximum of 100", {"min": "0", "max": "100"}), ("minimum of -7", {"by": "-50000000", "min": "-7", "max": "100"})):
@@ -60,7 +60,7 @@ def increment_needs_a_serial_table(t: Trial) -> None:
 
 @case(nodes=2)
 def increment_whose_answer_is_lost(t: Trial) -> None:
-    """The retry returns the first result, whether that was a value or a refusal."""
+    """The retry of an increment returns the result of the first attempt, whether that was a new value or a refusal."""
     table = Serial(t.nodes)
     table.fates(increment=[table.made_and_cut, table.serves] * 2)
     expect(t.ask("increment", key="a", by="5", max="5") == "5", "it returns another value")
@@ -72,7 +72,7 @@ def increment_whose_answer_is_lost(t: Trial) -> None:
 
 @case(nodes=3)
 def increments_of_a_serial_table_count_once(t: Trial) -> None:
-    """This holds however requests and responses are lost."""
+    """Each increment is applied exactly once, although requests and responses are lost at random."""
     table, chance = Serial(t.nodes), random.Random(48)
     table.fates(increment=[*chance.choices([table.serves, table.made_and_cut, cut, error("UNAVAILABLE")], [4, 3, 1, 1], k=40), table.serves])
     told = t.ask("many", calls=[{"do": "increment", "key": "a"}] * 20)
@@ -82,7 +82,7 @@ def increments_of_a_serial_table_count_once(t: Trial) -> None:
 
 @case(nodes=2)
 def increment_is_settled_with_its_result(t: Trial) -> None:
-    """This holds even if the result is 0, and if the first attempt to settle fails."""
+    """After an unknown outcome, `settle` reports the increment's result, even if the result is 0 or the first `settle` fails."""
     table = Serial(t.nodes)
     table.store(b"a", b"1")
     for first, result in ((table.made_and_cut, "0"), (cut, False)):
@@ -95,7 +95,7 @@ def increment_is_settled_with_its_result(t: Trial) -> None:
 
 @case(nodes=2)
 def increment_at_an_older_node(t: Trial) -> None:
-    """The outcome is known, even if an earlier attempt was lost."""
+    """A node that does not support increments must not cause an unknown outcome, even if an earlier attempt got no response."""
     table = Serial(t.nodes)
     for older in (unknown_method, error("UNSUPPORTED", "a replica runs an older release")):
         for steps in ([older], [cut, older]):

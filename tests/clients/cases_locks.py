@@ -9,7 +9,7 @@ from scripted_serial import Serial
 from scripted_waits import waits_for
 from trial import Trial, case, expect, until
 
-TTL = 15  # The TTL in seconds of a lock that must not be lost. A busy machine has two thirds of it for a renewal.
+TTL = 15  # The TTL in seconds of a lock that must not be lost. It leaves a busy machine ten seconds for each renewal.
 
 
 @case()
@@ -44,13 +44,14 @@ def lock_is_waited_for(t: Trial) -> None:
     def released(arrival: Arrival) -> None:
         table.values.clear()
         table.serves(arrival)
-    table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves], wait_for_write=[unknown_method])  # An older node is polled.
+    # The node acts as an older release, so the library must poll.
+    table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves], wait_for_write=[unknown_method])
     expect(t.ask("lock", key="a", ttl_s=TTL, wait_ms=30_000) == table.values[b"a"].written, "another token")
 
 
 @case()
 def lock_whose_answer_is_lost(t: Trial) -> None:
-    """The client must recognise its own lock instead of waiting for it."""
+    """The response to the write that acquires the lock is lost. The client must recognise its own lock instead of waiting for it."""
     table = Serial(t.nodes)
     table.fates(put_if=[table.made_and_forgotten, table.serves])
     expect(t.ask("lock", key="a", ttl_s=3600, wait_ms=20_000) == table.values[b"a"].written, "another token")
@@ -60,7 +61,7 @@ def lock_whose_answer_is_lost(t: Trial) -> None:
 
 @case()
 def lock_outlives_renewals_that_fail(t: Trial) -> None:
-    """One of the failed renewals was in fact applied."""
+    """The lock stays held although two renewals fail, one of which was in fact applied."""
     table = Serial(t.nodes)
     table.fates(put_if=[table.serves, error("NO_SPACE"), table.made_and_forgotten, table.serves])
     token = t.ask("lock", key="a", ttl_s=2 * TTL)
@@ -72,7 +73,7 @@ def lock_outlives_renewals_that_fail(t: Trial) -> None:
 
 @case()
 def lock_is_released_during_a_renewal(t: Trial) -> None:
-    """The renewal has been applied, but the holder has not received its response."""
+    """The release must succeed while a renewal has been applied but the holder has not received its response."""
     table, made = Serial(t.nodes), threading.Event()
 
     def unanswered(arrival: Arrival) -> None:
@@ -87,7 +88,8 @@ def lock_is_released_during_a_renewal(t: Trial) -> None:
 
 @case()
 def lock_that_another_has_taken(t: Trial) -> None:
-    """The former holder finds out at its next renewal or at the release, and leaves the new holder's lock alone."""
+    """Another client takes over the lock. The former holder finds out at its next renewal or at the release, and leaves the new holder's
+    lock alone."""
     table = Serial(t.nodes)
     t.ask("lock", key="a", ttl_s=TTL, name="renews")
     t.ask("lock", key="b", ttl_s=3600, name="releases")

@@ -70,7 +70,7 @@ def closing_the_store_ends_waiting_calls(t: Trial) -> None:
             took = time.monotonic() - began
             expect(took < after_ms / 1000 + 10, f"close() did not end the calls that waited for an answer to {list(wait)}")
             if all(one.get("error") != "rejected" for one in read):
-                break  # Otherwise one of the calls had not begun yet, so try again with more time.
+                break  # Otherwise the store was closed before one of the calls had begun, so try again with more time.
         expect(all("ok" in one or one["error"] == "unavailable" for one in read), f"they ended as {read}")
 
 

@@ -52,8 +52,8 @@ def retries_have_a_budget(t: Trial) -> None:
 
 @case()
 def retries_back_off(t: Trial) -> None:
-    """Retries back off, so a call makes few attempts before its deadline. The case has several rounds, because a busy machine limits the
-    attempts too."""
+    """Retries back off, so a call makes few attempts before its deadline. The case has several rounds, because on a busy machine even a
+    library without backoff may make few attempts."""
     t.nodes[0].does(get=[error("UNAVAILABLE")])
     tries = []
     for _ in range(8):
@@ -116,7 +116,8 @@ def one_node_is_slow(t: Trial) -> None:
         t.ask("get", key="a")
         if len(t.nodes[0].calls("get")) == before:
             break
-        # The node failed after 2 s at the earliest, and may be probed again a second later.
+        # The node is marked as failed 2 s into the call at the earliest, and may be probed a second later, so only a probe within 3 s is
+        # wrong.
         expect(time.monotonic() - began > 3, "the node that failed is not asked last")
     else:
         expect(False, "the node that failed was asked first, 20 times")
@@ -146,7 +147,7 @@ def leaves_hanging_node(t: Trial, calls: int, pause_s: float, **hasty: int) -> b
 
 @case(nodes=2)
 def short_calls_detect_a_hung_node(t: Trial) -> None:
-    """Each call times out or is cancelled before the node counts as late."""
+    """Each call times out or is cancelled too soon to show that the node hangs, but a series of them must cause a failover."""
     for hasty in ({"timeout_ms": 100}, {"cancel_ms": 100}):
         t.ask("connect", **t.options)
         expect(leaves_hanging_node(t, 80, 0, **hasty), f"80 calls with {hasty} were all made to the node that hangs")
@@ -154,19 +155,20 @@ def short_calls_detect_a_hung_node(t: Trial) -> None:
 
 @case(nodes=2)
 def rare_short_calls_detect_a_hung_node(t: Trial) -> None:
-    """The calls are so far apart that each one's connection has been closed before the next call starts."""
+    """Short calls must cause a failover even if they are so far apart that each one's connection is closed before the next call starts."""
     expect(leaves_hanging_node(t, 20, 0.7, timeout_ms=100), "20 short calls were all made to the node that hangs")
 
 
 @case(nodes=2, timeout_ms=2000)
 def rare_cancelled_calls_detect_a_hung_node(t: Trial) -> None:
-    """No call is still waiting when a new connection to the node times out."""
+    """Cancelled calls must cause a failover even if no call is still waiting when a new connection to the node times out."""
     expect(leaves_hanging_node(t, 20, 0.7, cancel_ms=100), "20 cancelled calls were all made to the node that hangs")
 
 
 @case()
 def short_timeout_does_not_affect_other_calls(t: Trial) -> None:
-    """The short call times out without affecting the others on its connection, because the node is not late yet."""
+    """A call with a short timeout gives up, but the other calls on its connection must not be retried, because the node is only a little
+    slow."""
     t.ask("get", key="a")
     calls: list[dict[str, object]] = [{"do": "get", "key": "a", "timeout_ms": 50}] + [{"do": "get", "key": "a", "after_ms": 10}] * 10
     for _ in range(20):
@@ -179,7 +181,7 @@ def short_timeout_does_not_affect_other_calls(t: Trial) -> None:
         again = [one for one in t.ask("events")[before:] if one["call"] == "get" and one["try"] > 1]
         if not again:
             return
-        # Retries are justified only after this time, when the node is late for a call of 50 ms.
+        # Retries are acceptable only if a busy machine delayed the responses so long that the node seemed to hang.
         expect(took > 0.35, f"{len(again)} of them were sent again")
     expect(False, "some were sent again, 20 times")
 
@@ -197,7 +199,7 @@ def cancelled(t: Trial) -> None:
 @case(may_skip=True, connections=2)
 def no_connection_free(t: Trial) -> None:
     for unit in (0.25, 2):  # The second round gives a busy machine more time for the first two calls.
-        node = Node()  # The store of the first round keeps its connections.
+        node = Node()  # Use a new node, because the store of the first round keeps its connections open.
         t.nodes.append(node)
         options: dict[str, Any] = {**t.options, "nodes": [node.address], "timeout_ms": int(16000 * unit)}
         t.ask("connect", **options)
@@ -234,10 +236,11 @@ def idle_connections_were_closed(t: Trial) -> None:
 
 @case()
 def idle_connection_is_checked_before_a_write(t: Trial) -> None:
-    """The check must precede a write, because in a last_write_wins table a write that is lost with its connection cannot be retried."""
+    """The library must check an idle connection before a write, because in a last_write_wins table a write that is lost with its connection
+    cannot be retried."""
     t.nodes[0].does(get=[answer(latest_wins=True)])
     t.ask("get", key="a", timeout_ms=8000)
-    t.nodes[0].close_connections()  # A node that restarts does the same.
+    t.nodes[0].close_connections()  # This simulates a restart of the node.
     time.sleep(2.5)  # Some libraries check a connection only after it has been idle for an attempt's time, a quarter of the 8 s above.
     t.ask("save", key="a", value="new")
 
@@ -252,7 +255,8 @@ def connections_are_kept(t: Trial) -> None:
 @case(nodes=2, timeout_ms=30000)
 def connection_limit_is_respected(t: Trial) -> None:
     """Any number of calls share the allowed number of connections."""
-    t.told({"do": "connect", **t.options, "connections": 8})  # A library that pipelines calls skips this, and has fewer connections by default.
+    # A library that pipelines calls does not support this option, but has fewer connections by default.
+    t.told({"do": "connect", **t.options, "connections": 8})
     for node in t.nodes:
         node.does(get=[echo])
     keys = [f"key-{at}" for at in range(1000)]

@@ -86,7 +86,8 @@ def denied_hello_does_not_blame_the_node(t: Trial) -> None:
 
 @case(nodes=2)
 def denial_after_a_lost_response_leaves_the_outcome_unknown(t: Trial) -> None:
-    """The outcome is unknown, because the first attempt may have been applied before the permission was revoked."""
+    """The first attempt gets no response, and the retry is denied. The outcome is unknown, because the first attempt may have been applied
+    before the permission was revoked."""
     everywhere(t, put=[in_turn(cut, *NO_WRITES["put"])])
     said = t.ask("put", key="a", value="new", fails="outcome_unknown")
     expect(MAY_NOT_WRITE in said["detail"] and not said.get("not_authorized"), f"it gives {said}")
@@ -94,7 +95,8 @@ def denial_after_a_lost_response_leaves_the_outcome_unknown(t: Trial) -> None:
 
 @case(nodes=2)
 def write_only_client_overwrites(t: Trial) -> None:
-    """Without the read permission, writes overwrite. Whichever call finds that out, later calls do not try to read again."""
+    """Without the read permission, writes overwrite without a causal context. Once any call has found that out, later calls skip the
+    read."""
     commands: list[dict[str, Any]] = [{"do": "put", "key": "a", "value": "new", "ttl_s": 60}, {"do": "remove", "key": "a"},
                                       {"do": "put_many", "items": [["a", "new"]], "ttl_s": 60}, {"do": "remove_many", "keys": ["a", "b"]}]
     everywhere(t, **NO_READS)
@@ -115,7 +117,8 @@ def write_only_client_overwrites(t: Trial) -> None:
 
 @case(nodes=2)
 def overwrite_is_not_retried(t: Trial) -> None:
-    """A retry could replace what others have written in between, so it is made only if the first attempt was certainly not applied."""
+    """A write without a causal context is retried only if the first attempt was certainly not applied, because the retry could replace what
+    others have written in between."""
     def late(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {"status": 2, "key": "a", "error_code": 3, "detail": "scripted", "retry_safe": False, "may_have_landed": True}]) + b"\0")
@@ -130,7 +133,8 @@ def overwrite_is_not_retried(t: Trial) -> None:
 
 @case()
 def put_reads_first_once_both_permissions_are_granted(t: Trial) -> None:
-    """A client that had no permissions reads first as soon as it has both. Until then, a put reports the missing write permission."""
+    """While the client has no permissions, a put reports the missing write permission. As soon as it may read and write, a put reads the
+    causal context first."""
     everywhere(t, **NO_READS, **NO_WRITES)
     refused(t, MAY_NOT_WRITE, "put", "put", key="a", value="new")
     everywhere(t, get=[answer()], put=[answer()])
@@ -150,7 +154,8 @@ def rate_limited_call_retries_at_the_same_node(t: Trial) -> None:
         expect(len({one.node for one in tries}) == 1, f"a {call} went on to another node")
         pauses = [later.at - one.at for one, later in zip(tries, tries[1:])]
         expect(min(pauses) >= 0.09, f"a {call} was told to wait 100 ms and came after {min(pauses) * 1000:.0f}")
-    everywhere(t, put=[error("OVERLOADED", "'t' takes 10 requests a second", after_ms=60000)])  # The pause ends after the deadline.
+    # The requested delay is longer than the call's timeout.
+    everywhere(t, put=[error("OVERLOADED", "'t' takes 10 requests a second", after_ms=60000)])
     said = t.ask("put", key="a", value="new", fails="unavailable")
     expect(said["code"] == 4 and "10 requests a second" in said["detail"], f"the error lacks the node's code or sentence: {said}")
     expect(len(t.calls("put")) == 4, "it asked again before it was told to")
@@ -159,7 +164,8 @@ def rate_limited_call_retries_at_the_same_node(t: Trial) -> None:
 
 @case(nodes=2)
 def node_that_stays_overloaded_is_left(t: Trial) -> None:
-    """An overloaded node responds as it does at a table's rate limit, but other nodes may be less busy."""
+    """An overloaded node returns the same error as a rate limit, but other nodes may be less busy, so the library must eventually try
+    them."""
     t.ask("get", key="a")
     t.nodes[0].does(get=[error("OVERLOADED", after_ms=100)])
     t.ask("get", key="a", timeout_ms=6000)
@@ -168,7 +174,8 @@ def node_that_stays_overloaded_is_left(t: Trial) -> None:
 
 @case()
 def rate_limit_does_not_use_the_retry_budget(t: Trial) -> None:
-    """The calls need more retries than the store's budget allows. That budget is meant for nodes that fail."""
+    """Rate-limited calls must succeed even if they need more retries than the retry budget allows. That budget is meant for failing
+    nodes."""
     lock, tries = threading.Lock(), dict[bytes, int]()
 
     def fifth_time(arrival: Arrival) -> object:

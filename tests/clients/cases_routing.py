@@ -18,7 +18,7 @@ def nodes_asked(t: Trial, keys: list[str]) -> list[int]:
     """Returns, for each key, the index of the node that receives its request."""
     for node in t.nodes:
         node.does(get=[echo])
-    # Only a few go at once, because a call that waits too long in the queue of a busy machine is sent to another node.
+    # Only a few calls are made at once, because a call that waits too long in the queue of a busy machine is sent to another node.
     answers = [one for at in range(0, len(keys), 8) for one in t.ask("many", calls=[{"do": "get", "key": key} for key in keys[at:at + 8]])]
     expect([one.get("ok", {}).get("value") for one in answers] == keys, "not every key got its answer")
     at = {one.request["key"].decode("latin-1"): place for place, node in enumerate(t.nodes) for one in node.calls("get")}
@@ -27,7 +27,7 @@ def nodes_asked(t: Trial, keys: list[str]) -> list[int]:
 
 @case(nodes=2, timeout_ms=30000)
 def tokens(t: Trial) -> None:
-    """The second node owns exactly the keys' tokens, so a token that is off by even 1 is sent to the first node."""
+    """The ring assigns exactly the keys' tokens to the second node, so a token that is off by even 1 is sent to the first node."""
     firsts = {0: 0}
     for token in TOKENS:
         firsts[token + 1] = firsts.get(token + 1, 0)
@@ -77,7 +77,7 @@ def asks_the_owner(t: Trial) -> None:
 
 @case(nodes=2)
 def addresses_moved(t: Trial) -> None:
-    """The first node comes back under another address. The epoch stays as it is."""
+    """The first node comes back under another address, and the library must find it although the epoch has not changed."""
     t.ask("get", key="a")
     moved = Node()
     t.nodes.append(moved)
@@ -91,8 +91,8 @@ def addresses_moved(t: Trial) -> None:
 
 @case(nodes=2, timeout_ms=30_000)
 def node_has_left(t: Trial) -> None:
-    """A call is in progress at the node when the library learns that it has left. No socket may remain once the node has closed its
-    connections."""
+    """A call is in progress at the node when the library learns that the node has left the ring. No socket may remain once the node has
+    closed its connections."""
     t.options["nodes"] = [t.nodes[1].address]
     t.ask("connect", **t.options)
     t.ask("get", key="a")
@@ -101,7 +101,8 @@ def node_has_left(t: Trial) -> None:
     known = len(t.calls("ring"))
 
     def after_the_new_ring(arrival: Arrival) -> None:
-        """A library that sends all calls over this connection cannot ask for the ring before it has this answer."""
+        """Delays the response until the library has asked for the new ring, but for at most 3 s, because a library that sends all calls
+        over this connection cannot ask before it has the response."""
         end = time.monotonic() + 3
         while len(t.calls("ring")) == known and time.monotonic() < end:
             time.sleep(0.01)
@@ -147,7 +148,7 @@ def own_data_centre_first(t: Trial) -> None:
 
 @case(nodes=4)
 def first_operations_wait_for_the_ring(t: Trial) -> None:
-    """At a node that is not the key's replica, a retry could count an operation twice."""
+    """A CRDT operation must wait for the ring, because at a node that is not the key's replica, a retry could be applied twice."""
     for node in t.nodes:
         node.does(ring=[answer(after=0.5)])
     t.nodes[3].does(hello=[answer(after=1.5)])  # The calls that chose this node are still connecting when the ring arrives.

@@ -22,7 +22,7 @@ def repeated(arrivals: list[Arrival]) -> list[bool]:
 
 @case()
 def request_ids_begin_with_the_time(t: Trial) -> None:
-    """This holds for every table, not only for serial ones."""
+    """Request IDs begin with the time in every table, not only in serial tables."""
     began = int(time.time() * 1000)
     t.ask("get", key="a")
     t.ask("save_if_unchanged", key="a", value="tea")
@@ -51,7 +51,8 @@ def create_has_one_winner(t: Trial) -> None:
 
 @case()
 def create_needs_a_serial_table(t: Trial) -> None:
-    """The library must check this itself, because an older node would accept the write and could let two clients succeed."""
+    """The library must check the table's type itself, because a node of an older release would accept the conditional write in any table,
+    and two concurrent clients could both succeed."""
     for said in (t.ask("create", key="a", value="tea", fails="rejected"), t.ask("lock", key="a", ttl_s=30, fails="rejected")):
         expect("--resolver serial" in said["detail"], f"the error does not say what helps: {said}")
     expect(not t.calls("put_if") and not t.calls("put"), "something was written")
@@ -71,7 +72,8 @@ def retry_gets_the_result_of_the_first_attempt(t: Trial) -> None:
 
 @case()
 def unapplied_attempt_is_retried_with_a_new_id(t: Trial) -> None:
-    """The next attempt gets a fresh request ID, because a busy key rejects old ones. Once an attempt may have been applied, the ID stays."""
+    """After an attempt that was certainly not applied, the retry gets a new request ID, because a serial table rejects old IDs for a key
+    that is written often. Once an attempt may have been applied, the ID must stay the same."""
     table = Serial(t.nodes)
     table.fates(put_if=[error("OVERLOADED", after_ms=20), cut, error("UNAVAILABLE"), table.serves])
     t.ask("create", key="a", value="tea")
@@ -82,7 +84,7 @@ def unapplied_attempt_is_retried_with_a_new_id(t: Trial) -> None:
 
 @case(values="text")
 def update_reads_again_after_a_conflict(t: Trial) -> None:
-    """This also holds if the key did not exist at the first read."""
+    """An update reads again after a conflict, even if the key did not exist at its first read."""
     table = Serial(t.nodes)
     table.fates(put=[table.overtaken, table.serves], put_if=[table.overtaken, table.overtaken, table.serves])
     t.ask("update", key="a", add="!")
@@ -126,7 +128,7 @@ def updates_of_one_store_take_turns(t: Trial) -> None:
 
 @case(values="text")
 def stalled_update_holds_up_no_other(t: Trial) -> None:
-    """The node tells the first update to retry in five seconds."""
+    """The node tells the first update to retry in five seconds. The second update of the key must not wait for it."""
     table = Serial(t.nodes)
     t.ask("get", key="a")
     table.fates(put_if=[error("OVERLOADED", after_ms=5000), table.serves])
@@ -137,7 +139,7 @@ def stalled_update_holds_up_no_other(t: Trial) -> None:
 
 @case(nodes=3, values="text")
 def updates_count_once(t: Trial) -> None:
-    """This holds however requests and responses are lost."""
+    """Each update is applied exactly once, although requests and responses are lost at random."""
     table, chance = Serial(t.nodes), random.Random(41)
     table.fates(put_if=[*chance.choices([table.serves, table.made_and_cut, cut, error("UNAVAILABLE")], [5, 2, 1, 1], k=60), table.serves])
     marks = [chr(ord("A") + at) for at in range(20)]
@@ -148,7 +150,7 @@ def updates_count_once(t: Trial) -> None:
 
 @case(values="text")
 def entry_that_is_out_of_date(t: Trial) -> None:
-    """Nothing is written, whether the entry was read with a value or as a missing key."""
+    """Saving an entry after its key has changed writes nothing, whether the entry was read with a value or as a missing key."""
     table = Serial(t.nodes)
     for key in (b"was nothing", b"was tea"):
         table.store(b"was tea", b"tea")
@@ -162,7 +164,7 @@ def entry_that_is_out_of_date(t: Trial) -> None:
 
 @case(nodes=2)
 def conflict_after_a_lost_remove(t: Trial) -> None:
-    """The CONFLICT describes only the retry, so the library must settle the first attempt."""
+    """The CONFLICT describes only the retry of the remove, so the library must ask whether the first attempt was applied."""
     table = Serial(t.nodes)
     for first, made in ((table.made_and_cut, True), (cut, False)):
         t.ask("create", key=str(made), value="tea")
@@ -181,7 +183,8 @@ def rejected_request_id_does_not_shorten_the_ttl(t: Trial) -> None:
 
 @case(nodes=2)
 def put_in_a_serial_table_has_no_condition(t: Trial) -> None:
-    """A context would make the put conditional. The put therefore needs no read, and is still safe to retry."""
+    """A put in a serial table sends no causal context, which would make it conditional. It therefore needs no read, and is still safe to
+    retry."""
     table = Serial(t.nodes)
     table.store(b"a", b"tea")
     table.fates(put=[table.overtaken, table.made_and_cut, table.serves], remove=[table.made_and_cut, table.serves], multi_put=[cut, answer()])

@@ -12,7 +12,7 @@ CROWDED = "the key has 100 siblings, the limit is 100 (limits.siblings_refuse): 
 
 @case(values="text")
 def write_reads_again_after_too_many_siblings(t: Trial) -> None:
-    """The node rejects a write whose read found no value, so the library reads again."""
+    """The node rejects a write because the key has gained too many siblings since the read, so the library reads again."""
     for name, fields in (("put", {"value": "x"}), ("update", {"add": "x"})):
         t.nodes[0].does(get=[answer(values=[], context="nothing"), answer(context="crowd")], put=[error("INVALID_REQUEST", CROWDED), answer()])
         t.ask(name, key="a", **fields)
@@ -27,7 +27,7 @@ def write_reads_again_after_too_many_siblings(t: Trial) -> None:
 
 @case(values="text", merge="latest")
 def latest_value_keeps_its_own_expiry(t: Trial) -> None:
-    """The winning value does not inherit the longer TTL of its sibling."""
+    """The latest sibling keeps its own expiry time, and does not inherit the longer TTL of an older sibling."""
     end = int(time.time() + 600) * 10**6
     t.nodes[0].does(get=[answer(values=[value("new", written_us=2000, expires_us=end), value("old", written_us=1000)])])
     expect(t.ask("get", key="a").get("expires_ms") == end // 1000, "the entry has the expiry of the older value")

@@ -93,7 +93,8 @@ def create_table_uses_the_admin_port(t: Trial) -> None:
 
 @case()
 def crdt_table_with_a_ttl_is_refused(t: Trial) -> None:
-    """The table's counters would never expire. If the table exists already, the call succeeds, so that the application still starts."""
+    """A CRDT table with a TTL is refused, because its counters would never expire. If the table exists already, the call succeeds, so that
+    the application still starts."""
     admin = Node()
     names: dict[str, Any] = {"name": "hits", "resolver": "crdt", "admin": admin.address}
     t.nodes[0].does(get=[error("NOT_FOUND"), answer()])

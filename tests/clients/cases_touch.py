@@ -19,7 +19,8 @@ def ending(seconds: int, data: str = "tea", context: str = "read") -> Step:
 
 @case(values="text")
 def touch_is_one_call(t: Trial) -> None:
-    """No write follows if the node has applied the touch, if the key is missing, or if the value has no TTL."""
+    """A touch is a get that extends the TTL. No write follows it if the node has extended the TTL, if the key is missing, or if the value
+    has no TTL."""
     for found in (ending(HOUR + 900), answer(values=[]), answer()):
         t.nodes[0].does(get=[found])
         t.ask("get", key="a", touch_s=HOUR)
@@ -30,7 +31,8 @@ def touch_is_one_call(t: Trial) -> None:
 
 @case(values="text")
 def missed_touch_is_not_a_write(t: Trial) -> None:
-    """A current node misses a touch when its disk is slow. A write in its place would survive a concurrent remove."""
+    """A current node may fail to extend the TTL when its disk is slow. The library must not write the value instead, because that write
+    would survive a concurrent remove."""
     t.nodes[0].does(get=[ending(600)])
     found = t.ask("get", key="a", touch_s=HOUR)
     expect(found["value"] == "tea" and found["expires_ms"] < (time.time() + 601) * 1000, f"the entry is {found}")
@@ -52,7 +54,7 @@ def touch_at_an_older_node(t: Trial) -> None:
 
 @case(values="text")
 def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
-    """The remove or the change comes between the read and the write of an emulated touch."""
+    """For an older node, the library extends a TTL by a read and a conditional write. A remove or a change between the two must survive."""
     t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600), answer(values=[])], put_if=[answer(stored=False)])
     expect(not t.ask("get", key="a", touch_s=HOUR)["exists"], "what was removed is shown")
@@ -64,7 +66,8 @@ def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
 
 @case(values="text")
 def touch_that_is_not_stored_is_still_a_read(t: Trial) -> None:
-    """The entry shows the unchanged expiry time. A permanent error is still reported."""
+    """If the write that extends the TTL fails, the get still returns the entry, with its old expiry time. A permanent error is still
+    reported."""
     t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600)], put_if=[error("NO_SPACE")])
     found = t.ask("get", key="a", touch_s=HOUR)

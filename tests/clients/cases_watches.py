@@ -21,7 +21,7 @@ def long_polls(t: Trial) -> list[Arrival]:
 
 @case()
 def watch_yields_each_state_that_differs(t: Trial) -> None:
-    """The mark is fetched before the read, so a write that follows the read at once is not missed."""
+    """The watch must set up its long poll before it reads, so that a write directly after the read is not missed."""
     table = Watched(t.nodes)
 
     def overtaken(arrival: Arrival) -> None:
@@ -43,7 +43,7 @@ def watch_yields_each_state_that_differs(t: Trial) -> None:
         table.store("a", "coffee")
         table.waits(arrival)
     table.fates(wait_for_write=[in_vain, in_vain, without_a_write, with_a_write, table.waits])
-    table.wake()  # A library that reads ahead is already waiting.
+    table.wake()  # End the long poll of a library that has already begun its next one.
     expect(next_value(t) == "coffee", "a state was yielded although it had not changed")
     expect(len(t.calls("get")) <= 5, f"the key was read {len(t.calls('get'))} times, so also after waits that reported no change")
     table.store("a", "coffee", expires_us=4_102_444_800_000_000)
@@ -93,7 +93,7 @@ def watch_of_a_group(t: Trial) -> None:
 
 @case()
 def watch_of_a_serial_group(t: Trial) -> None:
-    """A scan may show writes and removals that are not committed. Only a get goes through the leader."""
+    """A scan of a serial table may show writes and removals that are not committed, so the watch must confirm them with a get."""
     def state() -> list[list[Any]]:
         return [[one["key"], one["value"]] for one in t.ask("next")[0]]
 
@@ -167,7 +167,7 @@ def watch_polls_an_older_node(t: Trial) -> None:
 
 @case()
 def waits_have_connections_of_their_own(t: Trial) -> None:
-    """A watch, a follower and a lock waiter hold up no other call, even if the store may open only one connection for calls."""
+    """A watch, a change feed and a lock waiter hold up no other call, even if the store may open only one connection for calls."""
     if "skipped" in t.told({"do": "connect", **t.options, "connections": 1}):
         t.ask("connect", **t.options)
     table = Serial(t.nodes)
@@ -192,7 +192,7 @@ def waits_have_connections_of_their_own(t: Trial) -> None:
 
 @case()
 def waits_end_promptly(t: Trial) -> None:
-    """The node never responds to these waits. Stopping, cancelling or closing ends them, and closes their connections."""
+    """The node never responds to these long polls. Stopping, cancelling or closing ends them, and closes their connections."""
     table = Watched(t.nodes)
 
     def marked(arrival: Arrival) -> object:

@@ -190,7 +190,7 @@ def save_of_an_expiring_value_keeps_a_short_ttl(t: Trial) -> None:
 
 @case()
 def time_to_live_begins_with_the_write(t: Trial) -> None:
-    """This holds however long the read before the write takes."""
+    """The whole TTL is sent, however long the read before the write takes."""
     t.ask("get", key="a")
     t.nodes[0].does(get=[answer(after=1.2)], multi_get=[answer(after=1.2)])
     t.ask("put", key="a", value="new", ttl_s=1)
@@ -253,7 +253,7 @@ def saved_twice(t: Trial) -> None:
 
 @case()
 def new_value_gets_the_ttl_of_the_table(t: Trial) -> None:
-    """The table's TTL also applies when the entry is saved a second time."""
+    """A new value gets the table's default TTL, even when its entry is saved a second time."""
     t.nodes[0].does(get=[answer(values=[])])
     t.ask("get", key="a")
     for text in ("one", "two"):
@@ -281,7 +281,7 @@ def value_set_during_a_save(t: Trial) -> None:
 def removed_entry_has_no_value(t: Trial) -> None:
     t.ask("get", key="a")
     expect(t.ask("remove", key="a", entry=True) is True, "there was a value, and it says that there was none")
-    t.told({"do": "save", "key": "a"})  # A library in which an entry can lack a value rejects this.
+    t.told({"do": "save", "key": "a"})  # A library may reject this save, because the removed entry has no value.
     expect(all(one.request["value"] != b"tea" for one in t.calls("put")), "the value that was removed is written again")
 
 
@@ -370,7 +370,7 @@ def batch_whose_retry_fails(t: Trial) -> None:
             {**item, "status": 2, "error_code": 3, "detail": "scripted", "retry_safe": item["key"] != b"late", "may_have_landed": item["key"] == b"late"}
             if item["key"] != b"fine" else item for item in arrival.node.standard(arrival)["items"]]) + b"\0")
     for keys, error_of_all in ((["fine", "busy"], "unavailable"), (["fine", "busy", "late"], "outcome_unknown"), (["late"], "outcome_unknown")):
-        t.nodes[0].does(multi_put=[partly, error("UNAVAILABLE", after_ms=60000)])  # The pause ends after the deadline.
+        t.nodes[0].does(multi_put=[partly, error("UNAVAILABLE", after_ms=60000)])  # The requested delay is longer than the call's timeout.
         failure = t.ask("put_many", items=[[key, "new"] for key in keys], fails=error_of_all)
         expect(sorted(failure.get("failed") or []) == [key for key in keys if key != "fine"], f"of {keys} the error names {failure.get('failed')}")
 
@@ -389,7 +389,7 @@ def batch_of_large_values(t: Trial) -> None:
 
 @case(timeout_ms=30000)
 def batch_of_very_many_keys(t: Trial) -> None:
-    """The error lists every key that was not sent."""
+    """When a batch of 150,000 keys fails early, the error lists every key that was not sent."""
     t.nodes[0].does(multi_get=[answer(), error("NO_SPACE")])
     failure = t.ask("put_many", items=[[f"{at:06}", ""] for at in range(150_000)], fails="unavailable")
     expect(len(failure.get("failed") or []) == 149_000, f"the error names {len(failure.get('failed') or [])} keys")
@@ -398,7 +398,7 @@ def batch_of_very_many_keys(t: Trial) -> None:
 @case(timeout_ms=60000)
 def cancelled_batch_reports_what_was_written(t: Trial) -> None:
     """The batch is cancelled after its first part. The error lists the remaining keys, or says that some may have been written."""
-    def is_second(arrival: Arrival) -> bool:  # Parts are recognised by size, because one from a cancelled call may arrive during the next.
+    def is_second(arrival: Arrival) -> bool:  # Match by size, because a request of a cancelled call may arrive during the next call.
         return len(arrival.request["items"]) == 500
     t.nodes[0].does(multi_put=[lambda arrival: (error("OVERLOADED", after_ms=40000) if is_second(arrival) else answer())(arrival)])
     for cancel_ms in (1500, 10000):

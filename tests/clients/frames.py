@@ -54,7 +54,8 @@ UNUSED = {
 
 
 def options(write: bool = False, **more: Any) -> Any:
-    """The timeout and the request ID differ for each attempt, so they are zeros here and the suite zeroes them before it compares."""
+    """Returns the request options of a sample. The timeout and the request ID differ for each attempt, so they are zeros here, and the
+    suite zeroes them in a library's request before comparing."""
     return t.RequestOptions(timeout_ms=0, request_id=ID if write else None, traceparent="00-trace-01", **more)
 
 
@@ -107,7 +108,8 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
      t.ChangesRequest("t", b"before", share=3, shares=8, options=options(**level(8))),
      [{"kind": "snapshot_begin", "position": "before"}, {"kind": "change", "key": "cup", "entry": ENTRY, "position": "before"},
       {"kind": "snapshot_end", "position": "position"}]),
-    # These requests precede a call. The suite replaces the library's name with `client`, and raises the epoch to trigger the ring request.
+    # A library sends these requests by itself, before a call. The suite replaces the library's name with `client`, and raises the epoch to
+    # trigger the ring request.
     ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
 ]

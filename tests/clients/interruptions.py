@@ -44,7 +44,8 @@ def interrupted(work: Callable[[], object], point: int) -> Interrupt | None:
 
 
 def check(is_connected: bool, attempts: list[Step]) -> int:
-    """Returns the number of points. After each interruption, the store must still be able to connect, pause and close."""
+    """Interrupts a call at each possible point in turn, and returns the number of points. After each interruption, the store must still be
+    able to connect, pause and close."""
     for point in itertools.count():
         with contextlib.closing(Node()) as node, ashlar.connect(node.address, connections=1, timeout=30) as store:
             table = store.table("t")
@@ -63,7 +64,7 @@ def check(is_connected: bool, attempts: list[Step]) -> int:
 
 
 def main() -> None:
-    sys.unraisablehook = lambda _: None  # An interruption of a finalizer would only be printed.
+    sys.unraisablehook = lambda _: None  # An exception in a finaliser cannot propagate, so silence the report of it.
     faulthandler.dump_traceback_later(1700, exit=True)  # Show where the test hangs before its time limit kills it.
     first, retried = check(False, [answer()]), check(True, [cut, answer()])
     print(f"interrupted a first call at {first} points, and a call that is retried at {retried}")

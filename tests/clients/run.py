@@ -63,7 +63,8 @@ def main() -> int:
     words.add_argument("--without", metavar="FILE", help="skip the cases that this file lists as unsupported")
     words.add_argument("program", nargs=argparse.REMAINDER)
     asked = words.parse_args()
-    asked.case = asked.case or os.environ.get("ASHLAR_CLIENT_CASES", "").split()  # Meson can pass arguments only to PROGRAM.
+    # The environment also selects cases, because Meson can pass arguments only to PROGRAM.
+    asked.case = asked.case or os.environ.get("ASHLAR_CLIENT_CASES", "").split()
     if asked.list:
         print("\n".join(CASES))
         return 0
@@ -79,7 +80,7 @@ def main() -> int:
     if asked.tap:
         print(f"1..{len(chosen)}", flush=True)
     counts = {"passed": 0, "failed": 0, "skipped": 0}
-    pool = concurrent.futures.ThreadPoolExecutor(asked.jobs)  # A case spends most of its time waiting.
+    pool = concurrent.futures.ThreadPoolExecutor(asked.jobs)  # The cases run in parallel, because they spend most of their time waiting.
     running = [None if made.name in left_out else pool.submit(run, asked.program, made) for made in chosen]
     for at, (made, one) in enumerate(zip(chosen, running), 1):
         word, why, took = one.result() if one else ("skipped", left_out[made.name], 0.0)

@@ -68,7 +68,7 @@ class Node:
         self.seen: list[Arrival] = []
         self.lock, self.closing = threading.RLock(), threading.Event()
         self.plugs: set[socket.socket] = set()
-        # `most` is the peak number of open connections, and `ended` counts those that closed before the node did.
+        # `most` is the peak number of open connections, and `ended` counts the connections that closed while the node was running.
         self.accepted = self.most = self.ended = self.contexts = 0
         self.faults: list[str] = []
         self.held: dict[socket.socket, bytes] = {}
@@ -182,7 +182,8 @@ class Node:
 
 def ring(addresses: list[str], claims: list[tuple[int, int]] | None = None, centres: list[str] | None = None,
          partitioner: str = "equal_partitions") -> dict[str, Any]:
-    """Builds a ring. Without `claims`, the first address owns practically every key, and the others follow in their order."""
+    """Builds a ring. Without `claims`, the first address is the first replica of practically every key, and the others follow in their
+    order."""
     if claims is None:
         claims = [(0, 0)] + [(2**64 - len(addresses) + at, at) for at in range(1, len(addresses))]
     return {"partitioner": partitioner, "addresses": hash(tuple(addresses)) >> 1,
@@ -205,7 +206,7 @@ def is_open(plug: socket.socket) -> bool:
     return not closing.poll(0)
 
 
-# The steps.
+# The steps of a script. Each one handles a request in a particular way.
 
 def answer(after: float = 0, **fields: Any) -> Step:
     """Sends the standard response after `after` seconds, with the given fields replaced. `values` may be plain text."""
@@ -224,7 +225,7 @@ def held(key: bytes, **fields: Any) -> Step:
 
     def step(arrival: Arrival) -> None:
         while (waits := arrival.plug.recv(65536, socket.MSG_PEEK)) and key not in waits:
-            time.sleep(0.01)  # The queued request is a retry of the same call.
+            time.sleep(0.01)  # The queued request is not for `key` yet, so it is a retry of the held call.
         late(arrival)
     return in_turn(step, silent)
 

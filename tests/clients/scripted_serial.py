@@ -88,7 +88,7 @@ class Serial:
         self.store(asked["key"], b"%d" % after)
         return answer(value=after)
 
-    # The steps.
+    # The steps of a script. Each one handles a request in a particular way.
 
     def serves(self, arrival: Arrival) -> Any:
         return self.apply(arrival)(arrival)

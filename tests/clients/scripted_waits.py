@@ -30,7 +30,8 @@ def hold(arrival: Arrival, is_over: Callable[[], object] = lambda: False) -> boo
 
 
 def waits_for(state: Callable[[], object]) -> Step:
-    """Serves wait_for_write. A mark consists of the node's address and of `state()`, which every write must change."""
+    """Serves wait_for_write. The mark from which a long poll continues consists of the node's address and of `state()`, which every write
+    must change."""
     def step(arrival: Arrival) -> None:
         def mark() -> bytes:
             return f"{arrival.node.address} {state()}".encode()
@@ -54,7 +55,7 @@ class Watched:
             node.does(**shared)
 
     def store(self, key: str, *siblings: str, **more: Any) -> None:
-        """Removes the key if no value is given."""
+        """Stores the siblings under the key, or removes the key if there are none, and ends the long polls."""
         with self.lock:
             self.values[key.encode()] = [value(one, **more) for one in siblings]
             self.writes += 1

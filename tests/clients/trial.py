@@ -18,7 +18,7 @@ import scripted_node
 from scripted_node import Node
 
 PATIENCE = 40  # the seconds allowed for any command, after which the case fails
-PATIENCE_PER_CALL = 0.25  # further seconds for each call of a `many`, which a busy machine may serve one at a time
+PATIENCE_PER_CALL = 0.25  # further seconds allowed for each call in a `many` command, whose calls a busy machine may serve one at a time
 # The timeout of calls unless a case sets its own. A library fails over after a quarter of it, so it is long enough that a busy machine is
 # not mistaken for a node that hangs.
 TIMEOUT_MS = 30_000
@@ -69,7 +69,7 @@ def until(what: str, holds: Callable[[], object], seconds: float = PATIENCE) -> 
 
 
 def attempts(count: int, stall_s: float) -> Iterator[None]:
-    """Yields `count` times, for a case that needs punctual nodes and returns at its first success.
+    """Yields `count` times, for a case that depends on the scripted nodes' timing and returns at its first success.
 
     An attempt does not count if this process, and so every scripted node, was held up for `stall_s`. If that is still happening
     after PATIENCE seconds, the case has shown nothing about the library, and is skipped."""

@@ -46,7 +46,7 @@ function failure(item, why, before) {
 }
 
 /**
- * Combines the errors of all failed items into one, whose class is that of the error with the least certain outcome.
+ * Combines the errors of all failed items into one, which has the class of the most serious of them; an unknown outcome ranks highest.
  * @param {Failed[]} failed
  * @param {number} all
  */
@@ -141,7 +141,7 @@ class Batches {
         }, limit))
       } catch (why) {
         if (!answers.size || !(why instanceof AshlarError)) throw why
-        // Other items of this part have succeeded, so the error must list exactly those that have not.
+        // Other items of this request have succeeded, so the error must list exactly those that have not.
         for (const item of part) failed.set(item, failure(item, why, failed.get(item)))
         break
       }
@@ -161,7 +161,7 @@ class Batches {
         return PASSING.has(answer[code]) && !(unsure && this.caller.tables.unsafe(this.kind.name, overwrites))
       })
       if (again.length < part.length) {
-        // Some items are done, so the response may only have been full. The rest is retried with a fresh timeout.
+        // Some items are done, so the others may have failed only because the response was full. They are retried with a fresh timeout.
         pause = FIRST_PAUSE_MS
         limit.begin()
       } else {
@@ -186,7 +186,7 @@ class Batches {
   async #all(items, how, write) {
     /** @type {Outcome} */
     const out = { answers: [], failed: [], begun: false }
-    // Each part gets the full timeout, because a batch may be of any size.
+    // Each request of the batch gets the full timeout, because a batch may be of any size.
     for (let from = 0; from < items.length;) {
       try {
         from += await this.caller.within(this.options, limit => this.#part(items.slice(from), how, write, out, limit))
@@ -195,7 +195,7 @@ class Batches {
           why.cause = new OutcomeUnknown('some of the keys were written', 0)
         }
         if (from === 0 || !(why instanceof AshlarError)) throw why
-        // Earlier parts have succeeded, so the error must list the remaining items.
+        // Earlier requests of the batch have succeeded, so the error must list the remaining items.
         for (const item of items.slice(from)) out.failed.push(failure(item, why))
         break
       }

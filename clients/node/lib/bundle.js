@@ -44,7 +44,8 @@ function unless(why, work) {
 }
 
 /**
- * The client's certificate is the one that belongs to the key, and all others are trusted as CAs.
+ * Builds the TLS options from a bundle. The certificate that matches the private key is the client's own, and all others are trusted as
+ * CAs.
  * @param {string} text
  * @returns {import('node:tls').ConnectionOptions}
  */

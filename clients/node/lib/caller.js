@@ -17,16 +17,19 @@ const { Tables } = require('./tables.js')
 const { noteTiming } = require('./timing.js')
 const { refusalOf, unknownCall, Writer } = require('./wire.js')
 
-const BUDGET = 1000 // The store's retry budget. It is large enough that losing a node with this many calls in flight causes no error.
-const BUDGET_BACK = 0.1 // what each success refunds to the budget
+// The number of retries that all calls of a store may make until successes replenish this budget. It is large enough that losing a node
+// with this many calls in flight causes no error.
+const BUDGET = 1000
+const BUDGET_BACK = 0.1 // the number of retries that each successful call adds back to the budget
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
-const TOUCH_SINCE = 7 // the first API version with touches
+const TOUCH_SINCE = 7 // the first API version in which a read can extend the TTL (a touch)
 const WAITS_SINCE = 9 // the first API version with wait_for_write and changes
-// The minimum time for opening a dedicated connection, because no later attempt takes over one that is still being opened.
+// The minimum time for opening the connection of a long poll. It is generous, because unlike in the pool, no later attempt takes over a
+// connection that is still being opened.
 const DEDICATED_OPENING_MS = 2000
-// Once an address that has never responded has timed out, calls wait only this long to connect to any such address. The connection attempt
-// continues in the background.
+// The time that a call waits to connect to an address that has never responded, after one such address has timed out. It is short because
+// the others are probably unreachable too. The connection attempt continues in the background.
 const FAR_OPENING_MS = 100
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -39,7 +42,7 @@ const FAR_OPENING_MS = 100
  * @property {string} call
  * @property {string} table
  * @property {Buffer} [key] the key by which the request is routed
- * @property {(ring: Ring) => Buffer | undefined} [group] returns the partition key by which a request without a key is routed
+ * @property {(ring: Ring) => Buffer | undefined} [group] for a scan or a batch, returns the partition key to route by
  * @property {number} size the approximate number of bytes that fields() writes
  * @property {(writer: Writer, options: (field: number) => void, hello: Fields) => void} fields writes the fields in the order of their IDs;
  *   options() writes the RequestOptions, and `hello` has the node's limits
@@ -51,10 +54,11 @@ const FAR_OPENING_MS = 100
  * @property {Buffer} [id] the request ID, if several calls share one, as the parts of a batch do
  * @property {boolean} [repeated] an earlier call with the same ID may have applied part of this batch
  * @property {(value: bigint) => number | bigint} [settled] converts the result that `settle` reports for an increment
- * @property {boolean} [operation] the write is a CRDT operation, whose retry only the node that received it can recognise
- * @property {import('./dedicated.js').Dedicated} [dedicated] makes the call a single attempt on that connection
+ * @property {boolean} [operation] the write is a CRDT operation, which must be retried at the same node, because no other node would
+ *   recognise the retry
+ * @property {import('./dedicated.js').Dedicated} [dedicated] the connection of a long poll; the call is then not retried
  * @property {number} [waitMs] the part of the call's time that the node may spend waiting for a write
- * @property {boolean} [local] only a node in the client's data centre may serve it
+ * @property {boolean} [local] only a node in the client's data centre may serve the request
  */
 
 /** @param {Writer} writer @param {string | number | undefined} level @param {boolean} write */
@@ -88,12 +92,15 @@ class Caller {
   /** @type {Set<Limit>} */
   #open = new Set()
   /**
-   * The dedicated connections that are open, which close() must close too.
+   * The open connections of long polls. They are outside the pools, so close() must close them separately.
    * @type {Set<import('./dedicated.js').Dedicated>}
    */
   dedicated = new Set()
   #learner
-  /** Whether an address that has never responded has timed out. If so, perhaps only those that have responded are reachable. */
+  /**
+   * Set after a timeout at an address that has never responded. The client may be outside the cluster's network, and able to reach only the
+   * addresses that have responded.
+   */
   #far = false
   /** @type {string | undefined} */
   #closed
@@ -162,7 +169,7 @@ class Caller {
     /** @type {Node | undefined} */
     let only
     /** @type {Node | undefined} */
-    let again // the node to retry at, because it has said when to come back
+    let again // an overloaded node that has asked for a retry after a delay, and gets the next attempt
     let stayUntil = 0
     let pause = FIRST_PAUSE_MS
     let unsure = false
@@ -180,7 +187,8 @@ class Caller {
       again = undefined
       if (limit.endsAtHang) limit.listen(this.onHang(node, () => limit.end('the node does not respond to heartbeats')))
       const tryMs = this.#tryMs(limit.timeout - waitMs)
-      const answerMs = dedicated ? limit.timeout - waitMs : tryMs // A page that is always too slow for a part of the timeout would stall its feed.
+      // A long poll gets the whole timeout, or a feed whose pages always take longer than one attempt would stall.
+      const answerMs = dedicated ? limit.timeout - waitMs : tryMs
       const openingMs = dedicated ? Math.max(tryMs, DEDICATED_OPENING_MS)
         : this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? FAR_OPENING_MS : tryMs
       const pool = dedicated?.poolAt(node) ?? node
@@ -199,7 +207,7 @@ class Caller {
           queued = !pool.opening
           await this.#room(pool, limit, openingMs)
           if (queued) began = performance.now()
-          // The node may have failed while this call waited.
+          // The node may have failed while this call waited for a connection. If so, try a healthy node instead.
           if (!moved && !only && !dedicated && node.failing && this.ring.all.some(one => !this.#node(one).failing)) {
             moved = true
             continue attempts
@@ -215,9 +223,9 @@ class Caller {
         if (dedicated) node.greeted()
         if (this.#learner.outdated(seen)) {
           await this.#learner.renew(connection, seen, limit)
-          continue // With the new ring, another node may own the key.
+          continue // With the new ring, other nodes may be the key's replicas.
         }
-        if (isGuess && this.ring.epoch !== 0n) continue // The ring arrived while this call was connecting.
+        if (isGuess && this.ring.epoch !== 0n) continue // The ring arrived while this call was connecting, so choose the node again.
         if (request.local && this.ring.remote.has(String(hello[api.HelloResponse.node]))) {
           throw new Refused({ code: CODES.UNAVAILABLE, why: 'the node is in another data centre', landed: false, afterMs: 0 })
         }
@@ -266,7 +274,7 @@ class Caller {
           unsure ||= write && (lost ? why.sent : sent > 0)
           if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
           const silent = performance.now() - began > 0.9 * openingMs
-          // A wait that is cancelled says nothing about the node.
+          // A long poll that the application has cancelled does not count as a failure of the node.
           const blamed = dedicated ? (limit.over ? limit.left <= 0 : lost) : lost || (!queued && node.unanswered())
           if (blamed) this.#rest(node, lost ? why.message : 'timed out waiting for a response', silent || !lost)
           if (!lost && !dedicated) throw fail(why.message)
@@ -282,8 +290,8 @@ class Caller {
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
         else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
         else {
-          // A client whose overwrite is denied can neither read nor write. It may be granted both, so its next write should try to read
-          // again.
+          // This write skipped its read for lack of the read permission, and was denied too. The client may be granted both permissions
+          // later, so its next write should try the read again.
           if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.tables.unread.delete(request.table)
           throw fail('')
         }
@@ -302,7 +310,7 @@ class Caller {
       const unsafe = unsure && this.tables.unsafe(request.table, request.overwrites)
       if (unsafe) throw fail(unsafe)
       moved = false
-      // A table's rate limit is the same on all nodes, so stay with this node for a quarter of the remaining time.
+      // A table's rate limit would also apply at any other node, so keep retrying at this one for a quarter of the remaining time.
       if (throttled && performance.now() < (stayUntil ||= performance.now() + limit.left / 4)) again = node
       else {
         stayUntil = 0
@@ -317,8 +325,9 @@ class Caller {
         await limit.pause(ms).catch(why => { throw fail(why.message) })
       }
       if (limit.left <= 0) throw fail('the call timed out')
-      if (!unsure && settles()) id = newId() // No attempt was applied, so use a new ID, because a busy key rejects IDs that are too old.
-      if (throttled) continue // This retry is not charged, or one throttled table would use up the store's whole budget.
+      // No attempt was applied, so retry with a new request ID, because a serial table rejects old IDs for a key that is written often.
+      if (!unsure && settles()) id = newId()
+      if (throttled) continue // A retry after a rate limit is free, or one throttled table would use up the whole retry budget.
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }
@@ -364,7 +373,7 @@ class Caller {
     }
   }
 
-  /** Whether a member is too old for touches. No node of the cluster applies them then. */
+  /** Whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then ignore touches. */
   get mayIgnoreTouches() {
     return this.ring.all.some(one => this.#nodes.get(one)?.withoutTouch)
   }

@@ -12,7 +12,7 @@ const { net, tls } = require('./system.js')
 const FRAME_BYTES_MAX = 512 << 20
 const IDLE_MS = 300_000
 
-/** An attempt will get no response. `sent` means that the node may have received the request. */
+/** The error of an attempt that will get no response. `sent` means that the node may have received the request. */
 class Lost extends Error {
   /** @param {string} why @param {boolean} sent */
   constructor(why, sent) {
@@ -66,7 +66,7 @@ class Connection {
    * @param {string} [options.name] the host name that the address was resolved from, which the certificate must match
    * @param {string} [options.client] the library's name and version for `hello`; absent for the admin port, which has no `hello`
    * @param {number} options.patience milliseconds for connecting and `hello`
-   * @param {() => void} options.changed called when calls have ended
+   * @param {() => void} options.changed called when calls have ended, so that there is room for more
    */
   constructor(address, { tls: keys, name, client, patience, changed }) {
     const { host, port } = split(address)

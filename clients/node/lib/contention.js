@@ -1,22 +1,22 @@
 // Keeps update() fair when many callers change one key of a serial table.
 //
-// The callers of one store queue up, so only one of them competes with other processes. After a conflict a caller pauses for a random time
-// within a window that doubles. The pauses shrink as the call gets older, and a store that has just won pauses before its next update of the
-// key, so the calls that have waited longest are the most likely to win.
+// Updates of one key through the same client queue up, so only one of them competes with other processes. After a conflict, an update backs
+// off for a random time whose upper bound, the backoff window, doubles. The pauses shrink as the call gets older, and a client whose update
+// has just succeeded pauses before its next update of the key. The calls that have waited longest are therefore the most likely to succeed.
 
 const { CODES, Unavailable } = require('./errors.js')
 const { pause } = require('./failure.js')
 
 const [WINDOW_MIN_MS, WINDOW_MAX_MS] = [5, 250]
-const [AGEING_MS, SHRINK_MAX] = [250, 5] // a pause is divided by 1 + age / AGEING_MS, and by SHRINK_MAX at most
+const [AGEING_MS, SHRINK_MAX] = [250, 5] // a pause is divided by 1 + (age of the call) / AGEING_MS, but by no more than SHRINK_MAX
 const STALL_MS = 250 // the time after which the caller at the head of a queue is skipped
 const FORGET_MS = 1000 // the time without an update after which a key no longer counts as contended
-const REMEMBERED_MAX = 1024 // the limit on remembered contended keys
+const REMEMBERED_MAX = 1024 // the maximum number of keys whose backoff window is remembered
 const TRY_MIN_MS = 50 // The time that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 
 /** @typedef {import('./limit.js').Limit} Limit */
 
-/** The queues and backoff windows that the updates of one store share, keyed by table and key. */
+/** The queue and the backoff window that this client's updates of a key share, by table and key. */
 class Contention {
   /** @type {Map<string, { waiting: Set<Contender>, moved: number }>} */
   queues = new Map()

@@ -1,12 +1,15 @@
-// The connection of one watcher, follower or lock queue. A node answers the requests of a connection in order, so a request that waits
-// would delay every call behind it.
+// A connection outside the pool, for the long polls of one watch, change feed or lock queue. A node answers the requests of a connection in
+// order, so a long poll on a shared connection would delay every call behind it.
 
 const { Unavailable } = require('./errors.js')
 const { cancelled } = require('./failure.js')
 const { log } = require('./log.js')
 const { Node } = require('./node.js')
 
-/** The longest wait that is asked of a node. A node that hangs is noticed after this time plus the timeout, unless the wait is urgent. */
+/**
+ * The longest time for which a node is asked to hold a long poll. Without heartbeats, a node that hangs is noticed only after this time
+ * plus the timeout.
+ */
 const WAIT_MS = 10_000
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 500
@@ -20,12 +23,13 @@ class Dedicated {
   #longest = FIRST_PAUSE_MS
   #afterMs = 0
   /**
-   * The addresses that moveOn() has left.
+   * The addresses that moveOn() has abandoned because they made no progress.
    * @type {Set<string>}
    */
   #left = new Set()
   /**
-   * The node that answered the last request. Requests stay with it, because a mark is valid only there.
+   * The node that answered the last request. Requests stay with it, because the mark from which a long poll continues is valid only at the
+   * node that issued it.
    * @type {Node | undefined}
    */
   node
@@ -37,7 +41,7 @@ class Dedicated {
 
   /**
    * @param {import('./requests.js').Requests} requests
-   * @param {CallOptions & { urgent?: boolean }} options `urgent` uses heartbeats to leave a node that hangs at once
+   * @param {CallOptions & { urgent?: boolean }} options `urgent` sends heartbeats, to detect a node that hangs at once
    */
   constructor(requests, options) {
     this.#requests = requests
@@ -50,7 +54,7 @@ class Dedicated {
   }
 
   /**
-   * Makes a single attempt. Its deadline is the timeout plus `waitMs`, the time that it asks the node to wait.
+   * Sends a request once, without retries. The deadline is the timeout plus `waitMs`, the length of the long poll.
    * @param {import('./caller.js').Request} request
    * @param {number} waitMs
    */
@@ -78,7 +82,8 @@ class Dedicated {
 
   /** @param {Node} node */
   succeeded(node) {
-    if (this.node === node) this.#longest = FIRST_PAUSE_MS // A node may answer the first request, which does not wait, and refuse every wait.
+    // Only a second success resets the backoff, because a node may answer the first request but refuse every long poll.
+    if (this.node === node) this.#longest = FIRST_PAUSE_MS
     this.node = node
     this.asked.clear()
   }
@@ -91,8 +96,9 @@ class Dedicated {
   }
 
   /**
-   * Switches away from a node that responds but makes no progress. It is not used again until all other nodes have been left too.
-   * @param {boolean} local only the nodes of the client's data centre count
+   * Switches away from a node that responds but makes no progress. That node is avoided until all other nodes have also failed to make
+   * progress.
+   * @param {boolean} local whether to consider only the nodes of the client's data centre
    */
   moveOn(local) {
     const { ring } = this.#requests.caller

@@ -19,7 +19,7 @@ const [VALUE, WRITTEN, EXPIRES] = [api.VersionValue.value, api.VersionValue.writ
  * @property {Buffer} key
  * @property {Buffer} context
  * @property {Buffer[]} found the distinct values
- * @property {number} last the index in `found` of the latest value; every client picks the same one
+ * @property {number} last the index in `found` of the latest value; ties are broken by value, so that all clients agree
  * @property {bigint | undefined} written the write time in microseconds since 1970
  * @property {bigint | undefined} expires the expiry time in microseconds since 1970, NEVER or OF_THE_TABLE
  * @property {any[] | undefined} siblings the decoded values of `found`

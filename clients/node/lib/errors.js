@@ -86,7 +86,7 @@ class OutcomeUnknown extends AshlarError {
   #settle
   /** @type {number | bigint | undefined} the result of an increment, once settle() has returned true */
   value
-  /** @type {number | undefined} the milliseconds that the counter had left after that increment */
+  /** @type {number | undefined} the counter's remaining TTL in milliseconds after that increment */
   expiresInMs
 
   /** @param {string} message @param {number} code @param {Try[]} [tries] @param {Settle} [settle] */
@@ -118,7 +118,8 @@ class SiblingsError extends AshlarError {
 }
 
 /**
- * Whether a write that had read nothing was refused because others have since filled the key with siblings. Another read resolves that.
+ * Whether a write that had read nothing was refused because others have since filled the key with siblings. The write can succeed after a
+ * new read, whose causal context covers those siblings.
  * @param {number} code
  * @param {string} message
  */

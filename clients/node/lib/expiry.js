@@ -3,11 +3,14 @@
 /** No TTL was given, so the table's default applies. */
 const OF_THE_TABLE = undefined
 const NEVER = 0n
-/** Like a node, an emulated touch grants this multiple of the requested TTL. */
+/**
+ * A touch (a read that extends the TTL) sets this multiple of the requested TTL. The library uses the nodes' factor when it emulates a
+ * touch for older nodes.
+ */
 const SPARE = 1.25
 
 /**
- * Returns the request fields for an expiry time. Both are sent, because nodes before 0.3.0 know only ttl_s.
+ * Returns the request fields for an expiry time. Both expires_us and ttl_s are sent, because nodes before 0.3.0 know only ttl_s.
  * @param {bigint | undefined} expires
  */
 function lifetime(expires) {

@@ -27,7 +27,7 @@ function failure(what, { code, tries, unsure, limit, settle }) {
 }
 
 /**
- * Pauses between two attempts. It must be certain that nothing has been written, because an interruption is reported as Unavailable.
+ * Pauses between two attempts. Use it only if nothing can have been written, because an interruption is reported as Unavailable.
  * @param {Limit} limit
  * @param {number} ms
  * @param {(wake: () => void) => void} [withWake] gets a function that ends the pause early

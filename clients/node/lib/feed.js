@@ -9,7 +9,7 @@ const { crypto } = require('./system.js')
 /** @type {unknown[]} */
 const FEED_LEVELS = ['quorum', 'local_quorum']
 const IDLE_MS = 50 // the minimum interval between requests that return nothing
-const LACKING_MS = 10_000 // how long a follower stays with a node that delivers changes but cannot read all change logs
+const LACKING_MS = 10_000 // how long a feed is read from a node that delivers changes but cannot reach the change logs of all other nodes
 
 /** @typedef {import('./dedicated.js').Dedicated} Dedicated */
 /** @typedef {import('./requests.js').Requests} Requests */
@@ -28,7 +28,7 @@ function levelOf(requests, dedicated) {
  * @param {FeedOptions} options
  * @param {Buffer | undefined} position
  * @param {number} waitMs
- * @param {Buffer} route an arbitrary key to route by, which makes the request try the nodes of the client's data centre first
+ * @param {Buffer} route an arbitrary key, used only for routing, because requests with a key go to the client's own data centre first
  */
 function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
   const consistency = levelOf(requests, dedicated)
@@ -36,7 +36,7 @@ function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
     call: 'changes',
     table: requests.name,
     group: () => route,
-    local: consistency !== 'quorum', // The position may belong to the level local_quorum, and other data centres would then reject it.
+    local: consistency !== 'quorum', // A feed position that was issued at the level local_quorum is rejected by other data centres.
     consistency,
     size: (position?.length ?? 0) + 128,
     fields: (writer, request) => {
@@ -53,7 +53,8 @@ function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
 }
 
 /**
- * Only the last event of a page has the page's position. A follower that resumes from an earlier one receives the page again.
+ * Converts a page to events. Only the last event has the position after the page, so a consumer that resumes from an earlier event receives
+ * the whole page again.
  * @param {Requests} requests
  * @param {import('./wire.js').Fields} page
  * @param {Buffer | undefined} before
@@ -85,7 +86,7 @@ async function * follow(requests, dedicated, options) {
   let leaveAt = Infinity
   for (let position = since && Buffer.from(since); ;) {
     const began = performance.now()
-    // A request without a position does not wait, because its retry would skip the changes made in the meantime.
+    // A request without a feed position is never a long poll. If it failed after waiting, its retry would start later and miss changes.
     const waitMs = follows && position ? WAIT_MS : 0
     const page = await requests.withHook('changes', () => ask(requests, dedicated, options, position, waitMs, route)).catch(why => dedicated.tolerate(why))
     if (!page) {
@@ -95,7 +96,7 @@ async function * follow(requests, dedicated, options) {
     const before = position
     position = Buffer.from(page[api.ChangesResponse.position])
     const events = eventsOf(requests, page, before, position)
-    // Switch to another node if this one cannot catch up because it cannot reach some change logs.
+    // Switch to another node if the feed cannot catch up because the current node cannot reach the change logs of some other nodes.
     const isLacking = !page[api.ChangesResponse.caught_up] && page[api.ChangesResponse.unreachable] > 0
     const isEmpty = !page[api.ChangesResponse.changes].length && !page[api.ChangesResponse.snapshot_begins]
     leaveAt = isLacking ? Math.min(leaveAt, performance.now() + LACKING_MS) : Infinity

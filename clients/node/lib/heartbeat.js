@@ -1,13 +1,13 @@
-// Notices within half a second that a node hangs while lock waiters wait there.
+// Notices within half a second that a node hangs while it holds the long polls of callers that wait for a lock.
 //
-// A silent wait proves nothing, because a healthy node is silent too. So a store sends `hello` to that node several times a second, on
-// one connection for all its waiters.
+// A long poll cannot show this, because a healthy node does not respond either until the key is written. The client therefore sends `hello`
+// to the node several times a second, on one connection for all its waiters.
 
 const { Connection } = require('./connection.js')
 const { afterIdle } = require('./limit.js')
 
 const INTERVAL_MS = 200
-/** The time allowed for a response, in addition to twice the time that it took to open a connection to the node. */
+/** A heartbeat times out after this time plus twice the time that it took to connect to the node. */
 const SLACK_MS = 200
 const UNMEASURED_MS = 2000
 
@@ -43,8 +43,8 @@ class Heartbeat {
   }
 
   /**
-   * Sends one heartbeat. Only silence is a failure: a node that refuses or closes this connection is either running or has closed the
-   * waiters' connections too.
+   * Sends one heartbeat. Only a timeout counts as a failure. A node that refuses or closes the heartbeat's connection is either still
+   * running, or has also closed the connections of the long polls, which then fail by themselves.
    */
   #beat() {
     const { address, options, handshakeMs } = this.#node

@@ -5,7 +5,10 @@ const { AshlarError, OutcomeUnknown } = require('./errors.js')
 const { check } = require('./options.js')
 const { crypto } = require('./system.js')
 
-/** Returns a request ID. It begins with the time, from which a serial table can tell whether it still remembers the write. */
+/**
+ * Returns a request ID. It begins with the current time, so that a serial table can tell a new write from the retry of a write that it has
+ * forgotten.
+ */
 function newId() {
   const id = crypto.randomBytes(16)
   id.writeUIntBE(Date.now(), 0, 6)

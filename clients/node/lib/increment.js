@@ -18,7 +18,7 @@ function integer(name, given) {
   throw new Rejected(`${name} must be a safe integer or a 64-bit bigint, not ${typeof given === 'string' ? 'a string' : String(given)}`)
 }
 
-/** The validated arguments of one increment. Its results are bigints if its amount is one, and otherwise numbers. */
+/** The validated arguments of one increment. The results are bigints if the amount is a bigint, and otherwise numbers. */
 class Increment {
   /** @param {unknown} by @param {IncrementOptions | undefined} options */
   constructor(by, options) {
@@ -50,7 +50,7 @@ class Increment {
         settled: value => this.#typed(value),
         fields: (writer, request) => {
           writer.i64(api.IncrementRequest.amount, this.by)
-          // These default bounds let the node refuse a result that a number would round, before anything is written.
+          // Without explicit bounds, the node is told to refuse a result outside JavaScript's safe integers, before anything is written.
           writer.i64(api.IncrementRequest.min, this.min ?? (this.wide ? undefined : -SAFE))
           writer.i64(api.IncrementRequest.max, this.max ?? (this.wide ? undefined : SAFE))
           writer.i64(api.IncrementRequest.ttl_s, this.options?.ttl)
@@ -62,7 +62,8 @@ class Increment {
       return this.#result(good[api.IncrementResponse.outcome], good[api.IncrementResponse.value] ?? 0n, left === undefined ? undefined : Number(left))
     } catch (why) {
       if (!(why instanceof OutcomeUnknown) || why.code !== CODES.UNSUPPORTED) throw why
-      // One attempt was lost, and the retry reached a node too old for increments. Such a node can still settle the first attempt.
+      // One attempt was lost, and the retry reached a node too old for increments. Such a node can still report whether the first attempt
+      // was applied.
       if (!await why.settle({ timeout: Math.max(limit.left, 1), signal: limit.signal })) {
         throw new Rejected(`${NOT_APPLIED} a node does not support it: ${why.tries.at(-1)?.why}`, CODES.UNSUPPORTED, why.tries)
       }

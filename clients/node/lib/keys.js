@@ -4,13 +4,13 @@ const { Rejected } = require('./errors.js')
 const { log } = require('./log.js')
 const { fs, path, tls } = require('./system.js')
 
-/** The file names that `ashlar cert client` uses, and those that cert-manager uses. */
+/** The file names of the CA, the certificate and the key, as written by `ashlar cert client` and by cert-manager. */
 const FILES = [['authority.crt', 'client.crt', 'client.key'], ['ca.crt', 'tls.crt', 'tls.key']]
 
 /** @typedef {import('node:tls').ConnectionOptions} ConnectionOptions */
 
 /**
- * The CA may be an intermediate one, if this version of Node.js supports that.
+ * Creates a TLS context. The trusted CA may be an intermediate CA, if this version of Node.js supports that.
  * @param {string | Buffer} ca
  * @param {string | Buffer} cert
  * @param {string | Buffer} key

@@ -1,4 +1,4 @@
-// Keeps the ring up to date. Only one call fetches it, however many notice that it has changed.
+// Keeps the ring up to date. If many calls notice a new epoch at once, only one of them fetches the ring.
 
 const api = require('./api.js')
 const { Limit } = require('./limit.js')
@@ -21,7 +21,7 @@ class Learner {
 
   /**
    * @param {import('./ring.js').Ring} ring
-   * @param {Set<string>} serial the names of the serial tables, to which reads add too
+   * @param {Set<string>} serial the names of the serial tables, which both the ring and reads report
    * @param {number} patience the timeout for fetching the ring, in milliseconds
    */
   constructor(ring, serial, patience) {
@@ -36,7 +36,8 @@ class Learner {
   }
 
   /**
-   * Whether the caller should wait for renew(). All calls wait for the first ring, but only one waits for each later ring.
+   * Whether the caller should wait for renew(). All calls wait until the ring has been fetched for the first time. After that, only one
+   * call waits for each refresh.
    * @param {bigint} epoch the epoch that a node has reported
    */
   outdated(epoch) {
@@ -84,7 +85,7 @@ class Learner {
       }
       if (this.ring.epoch !== before) log('', `the ring has epoch ${this.ring.epoch} and ${this.ring.all.length} addresses`)
     } catch {
-      this.#askAgain = performance.now() + 1000 // Until then, the stale ring costs at most one extra hop.
+      this.#askAgain = performance.now() + 1000 // Until the next fetch, routing by the stale ring costs at most one extra hop.
     } finally {
       limit.done()
     }

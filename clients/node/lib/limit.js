@@ -9,8 +9,8 @@ const GRACE_MS = 100
 class Over extends Error {}
 
 /**
- * Calls `work` after `ms`. If the timer fires late because the event loop was blocked, it waits for `ms` once more. Returns a function that
- * cancels the timer.
+ * Calls `work` after `ms`. If the timer fires late because the event loop was blocked, it waits for `ms` once more, so that pending
+ * responses can be read. Returns a function that cancels the timer.
  * @param {number} ms
  * @param {() => void} work
  */
@@ -36,11 +36,14 @@ class Limit {
   /** @type {NodeJS.Timeout | undefined} */
   timer
   until = 0
-  /** If set, the call is never used to probe a node that has failed, because a probe may take a quarter of its time. */
+  /** If set, the call avoids failed nodes even when they are due to be probed, because a probe may take a quarter of its timeout. */
   urgent = false
   /** If set, the call ends as soon as heartbeats show that its node hangs. No heartbeat is sent if the node responds promptly. */
   endsAtHang = false
-  /** If set, a pause that cannot be woken only yields. The in-memory store needs no backoff, and a test's mocked timers may never run. */
+  /**
+   * If set, a pause without a wake-up function only yields to the event loop. The in-memory store needs no backoff, and a test's mocked
+   * timers may never fire.
+   */
   skipsPauses = false
 
   /**

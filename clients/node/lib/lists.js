@@ -46,7 +46,7 @@ class Cursor {
 
   /**
    * Fetches the ScanEntry structs of the next page, which may be empty.
-   * @param {boolean} [exact] whether the page token must end up directly after the last entry returned
+   * @param {boolean} [exact] whether the page token must resume the scan directly after the last entry returned
    * @returns {Promise<Fields[]>}
    */
   async next(exact) {

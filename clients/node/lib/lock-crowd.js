@@ -1,23 +1,26 @@
-// Keeps a lock cheap when the waiters are spread over many stores.
+// Keeps the number of requests low when many clients wait for the same lock.
 //
-// A release wakes every store that watches the key, and all but one wake in vain. So a waiter that sees the lock pass from one store to
-// another stops watching, and reads the key after a pause instead. A waiter that has no such competition still wakes at once.
+// A release wakes every client that watches the key, but only one of them gets the lock (a thundering herd). A waiter that sees the lock
+// pass between other clients therefore stops watching, and polls the key instead. A waiter without such competition keeps watching.
 
-/** The length of the prefix of a lock's value that identifies the holder's store. */
+/** The number of leading bytes of a lock's value that identify the holder's client. */
 const STORE_BYTES = 17
 /**
- * The longest pause after the first lost race for the lock, and after later ones. Both leave time to notice a node that hangs within a
- * second.
+ * The longest pause after the first lost race for the lock, and after later ones. Both are short enough that a node that hangs is still
+ * noticed within a second.
  */
 const PAUSES_MS = [80, 600]
-/** After every so many lost races a waiter watches once, so that newcomers and older libraries, which wake at once, cannot starve it. */
+/**
+ * After this many lost races for the lock, a waiter that polls watches the key once. Otherwise it could be starved by new waiters and older
+ * libraries, which watch the key and so learn of a release first.
+ */
 const WATCH_EVERY = 10
 
 class Crowd {
-  /** @type {string | undefined} the store that held the lock at the last read */
+  /** @type {string | undefined} the client that held the lock at the last read */
   #rival
   #losses = 0
-  /** The races for the free lock that this waiter has lost since it last saw a holder. */
+  /** How often this waiter has found the lock free but failed to acquire it, since it last saw a holder. */
   #races = 0
   /** Whether the waiter paused before its present attempt. */
   hasPaused = false
@@ -34,7 +37,8 @@ class Crowd {
     const hasLost = rival === undefined ? this.hasPaused || this.#races > 1 : this.#rival !== undefined && rival !== this.#rival
     this.#rival = rival ?? this.#rival
     this.hasPaused = hasLost && ++this.#losses % WATCH_EVERY !== 0
-    // The next watch ends at once, because the key was written during the pauses, and that must not count as another loss.
+    // Forget the last holder. The next watch returns at once, because the lock changed hands during the pauses, and the new holder must not
+    // count as another lost race.
     if (hasLost && !this.hasPaused) this.#rival = undefined
     return this.hasPaused ? PAUSES_MS[Math.min(this.#losses, PAUSES_MS.length) - 1] * (2 + Math.random()) / 3 : 0
   }

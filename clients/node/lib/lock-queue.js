@@ -1,4 +1,4 @@
-// The callers of one store that wait for the same lock.
+// The queue of this client's callers that wait for the same lock.
 //
 // Only the first of them sends requests, so a release wakes one waiter however many there are. The queue has one connection on which it
 // waits for writes to the key, and passes it from each caller to the next.
@@ -8,7 +8,7 @@ const { cancelled } = require('./failure.js')
 const { Crowd } = require('./lock-crowd.js')
 const { Waiter } = require('./waiter.js')
 
-const POLL_MS = 250 // the interval between attempts while no node is watching the key for this queue
+const POLL_MS = 250 // the interval between attempts to acquire the lock while no long poll is active
 const SLEEP_MOST_MS = 2 ** 30 // Node.js runs a timer at once if its delay is 2 ** 31 ms or more.
 
 /** @typedef {import('./requests.js').Requests} Requests */
@@ -17,9 +17,9 @@ class LockQueue {
   /** @type {Set<LockWaiter>} */
   waiters = new Set()
   #stop = new AbortController()
-  /** Whether a wait for a write is under way, or has ended without the first caller having noticed yet. */
+  /** Whether a long poll is in progress, or has ended without the first caller in the queue having noticed yet. */
   #waiting = false
-  /** @type {{ error?: unknown } | undefined} how that wait has ended */
+  /** @type {{ error?: unknown } | undefined} the result of the last long poll */
   #outcome
 
   /** @param {Requests} requests @param {Buffer} key */
@@ -34,8 +34,8 @@ class LockQueue {
   }
 
   /**
-   * Starts a wait that wakes the first caller, unless one is under way. It belongs to no caller, because a node may take half a second
-   * to return a mark while another node hangs, and the lock may become free meanwhile.
+   * Starts a long poll that wakes the first caller in the queue, unless one is in progress. It runs in the background, because it can take
+   * half a second to set up while another node hangs, and the caller must be able to retry meanwhile.
    * @param {number} due
    */
   watch(due) {
@@ -47,7 +47,7 @@ class LockQueue {
     })
   }
 
-  /** Returns whether the wait has ended since the last call, or throws its error. */
+  /** Returns whether the long poll has ended since the last call, or throws its error. */
   takeNews() {
     const outcome = this.#outcome
     if (!outcome) return false
@@ -63,7 +63,7 @@ class LockQueue {
   }
 }
 
-/** One call of lock() that is prepared to wait. It must call leave() in the end. */
+/** One call of lock() that waits in a LockQueue. The call must end with leave(). */
 class LockWaiter {
   #caller
   #subject
@@ -100,7 +100,7 @@ class LockWaiter {
     return this.#queue.waiter.isSubscribed
   }
 
-  /** Whether the caller paused instead of waiting at a node, so that no heartbeat has checked the nodes. */
+  /** Whether the caller has just paused instead of making a long poll, so that no heartbeats have checked the nodes meanwhile. */
   get hasPaused() {
     return this.#crowd.hasPaused
   }
@@ -113,7 +113,7 @@ class LockWaiter {
   }
 
   /**
-   * Returns when another attempt may succeed.
+   * Waits until the lock may have become free.
    * @param {number} expiry when the holder's lease expires
    * @param {Buffer | undefined} holder the lock's value, if the last attempt has read it
    * @param {boolean} hasRead whether that attempt began with a read

@@ -11,10 +11,10 @@ const { inSeconds } = require('./options.js')
 const { crypto } = require('./system.js')
 const { expiryOf } = require('./waiter.js')
 
-const PAUSE_MOST_MS = 500 // the longest pause after a failed renewal, or after an attempt that did not see the holder's lease
-const SLOW_MS = 300 // An attempt that takes longer than this may have waited for a leader that hangs.
+const PAUSE_MOST_MS = 500 // the longest pause after a failed renewal, or between attempts to acquire a lock whose expiry is unknown
+const SLOW_MS = 300 // If an attempt to acquire a lock takes longer than this, the key's leader may be hanging.
 const TIMER_MOST_MS = 2 ** 31 - 1 // Node.js runs a timer with a longer delay at once.
-const RELEASES = 3 // the number of attempts to release a lock, since renewals still in flight can change the key
+const RELEASES = 3 // the number of attempts to release a lock; one may conflict with a renewal that is still in flight
 const GONE = 'it was removed or has expired'
 
 /** @typedef {import('./limit.js').Limit} Limit */
@@ -26,11 +26,11 @@ class Lock {
   #key
   #ttlMs
   #timeout
-  /** The lock's value, which is readable both as text and as JSON. Its first half identifies the store. */
+  /** The lock's value, which is readable both as text and as JSON. Its first half identifies this client. */
   #holder
   /** @type {Buffer} */
   #context = Buffer.alloc(0)
-  /** When the lock expires. It is counted from before the write was sent, so it is never later than on the nodes. */
+  /** When the lock expires. The TTL is counted from before the write was sent, so the lock never expires later here than on the nodes. */
   #until = 0
   /** Why the last renewal failed, or empty if it succeeded. */
   #why = ''
@@ -87,7 +87,8 @@ class Lock {
   }
 
   /**
-   * Even a caller that times out in the queue makes one attempt, so that its error distinguishes a held lock from an outage.
+   * Even a caller whose time runs out in the queue tries once to acquire the lock, so that its error can say whether the lock is held or
+   * the nodes are unavailable.
    * @param {LockOptions} options
    * @param {number} waitMs
    * @param {LockWaiter | undefined} waiter
@@ -111,7 +112,8 @@ class Lock {
       }
       const wasSlow = performance.now() - began > SLOW_MS
       await (failure ? waiter.backOff() : waiter.awaitChange(this.#expiry, this.#other, looks))
-      // Each request is slow until the cluster has noticed that the key's leader hangs, so a read before the write would double the delay.
+      // Skip the read before the next attempt if the key's leader may be hanging. Every request is slow until the cluster notices that, so
+      // the read would double the delay.
       looks = this.#unknown !== undefined || !((wasSlow || !waiter.isSubscribed) && requests.caller.hasFailingNode)
     }
   }

@@ -20,7 +20,7 @@ function log(node, what) {
 }
 
 /**
- * A hook only observes: its exception must not fail a call whose write may have been applied.
+ * Logs an exception from a hook. It is not rethrown, because it must not fail a call whose write may have been applied.
  * @param {string} hook
  * @param {unknown} why
  */

@@ -1,7 +1,8 @@
 // One key of the in-memory store: its versions, and the causal contexts that refer to them.
 
 /**
- * A value, a CRDT (`leaves`), or a tombstone (neither). `number` counts the changes of the key.
+ * One version of a key: a plain value, a CRDT (in `leaves`), or a tombstone, which has neither. `number` is the key's change counter at the
+ * time of the write.
  * @typedef {{ number: bigint, value?: Buffer, written: bigint, expires: bigint, leaves?: import('./memory-merging.js').Leaves }} Version
  */
 
@@ -17,7 +18,7 @@ function seen(context) {
 const sawNothing = context => !context?.length || String(context) === '0'
 
 /**
- * Returns the numbers of the changes that a version consists of.
+ * Returns the change numbers in a version: one for a plain value, or one for each field or element of a CRDT.
  * @param {Version} version
  */
 const numbersOf = version => version.leaves ? [...version.leaves.values()].map(leaf => leaf.number) : [version.number]
@@ -36,7 +37,7 @@ class Cell {
     return this.versions.filter(one => one.leaves || (one.value && (!one.expires || one.expires > time)))
   }
 
-  /** The context of a read. */
+  /** Returns the causal context for a read, which covers all changes so far. */
   context() {
     return Buffer.from(String(this.last))
   }

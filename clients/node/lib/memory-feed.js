@@ -12,8 +12,8 @@ const CHECKSUM_DIGITS = 16
 /** @typedef {import('./wire.js').Fields} Fields */
 
 /**
- * `read` is the number of the last write that was delivered. During a snapshot, `snapshot` is the number of the last write before it
- * began; otherwise it is -1.
+ * A position in the feed. `read` is the number of the last write that was delivered. During a snapshot, `snapshot` is the number of the
+ * last write before the snapshot began; otherwise it is -1.
  * @typedef {{ id: string, share: number, shares: number, read: number, snapshot: number }} Position
  */
 
@@ -48,7 +48,7 @@ class MemoryFeed {
    */
   #groups = new Map()
   /**
-   * The waits that end at the next write.
+   * The long polls that the next write ends.
    * @type {Set<() => void>}
    */
   sleepers = new Set()
@@ -73,7 +73,8 @@ class MemoryFeed {
   }
 
   /**
-   * A snapshot delivers every key in the order of its last write, except those that were already gone when it began.
+   * Returns the next page of the feed. A snapshot delivers every key in the order of its last write, except those that were already gone
+   * when it began.
    * @param {Fields} wanted a ChangesRequest
    * @param {(key: string) => Fields} entryOf returns a ScanEntry
    * @returns {Fields} a ChangesResponse

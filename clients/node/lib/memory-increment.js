@@ -31,7 +31,7 @@ function incremented(table, wanted, write) {
   if (!/^(0|-?[1-9]\d{0,18})$/.test(digits) || !fits(BigInt(digits))) return response(api.INCREMENT_NOT_A_NUMBER, 0n, undefined)
   const value = BigInt(digits)
   const sum = value + BigInt(wanted[api.IncrementRequest.amount])
-  // An existing number without an expiry time gets the TTL of the call, but not that of the table.
+  // An existing counter without an expiry time gets the TTL of this increment, if it has one, but never the table's default TTL.
   const expires = !held || (!held.expires && ttl) ? fresh : held.expires
   if (!fits(sum) || sum < (wanted[api.IncrementRequest.min] ?? sum) || sum > (wanted[api.IncrementRequest.max] ?? sum)) {
     if (held && expires !== held.expires) write(Buffer.from(digits), expires)

@@ -12,7 +12,8 @@ const { CODES, Rejected } = require('./errors.js')
 const MAGIC_BYTES = 6
 const KINDS = ['', 'counter', 'set', 'set', 'register', '']
 const MOST = 2n ** 63n - 1n
-const [VALUE_BYTES_MAX, LEAF_BYTES] = [1 << 20, 8] // a node's default limit for a CRDT, and what each element or field adds
+// A node's default size limit for a CRDT, and the overhead of each element or field, in bytes.
+const [VALUE_BYTES_MAX, LEAF_BYTES] = [1 << 20, 8]
 const NOTHING = Buffer.alloc(0)
 
 /** @param {string} why */

@@ -18,7 +18,7 @@ const { Reader, Writer } = require('./wire.js')
 const ADDRESS = 'memory://'
 const RESOLVERS = ['dotted_version_vector', 'vector_clock', 'last_write_wins', 'crdt', 'serial']
 const ONE_VALUE = ['last_write_wins', 'serial']
-const PAGE = '\xa5page' // precedes the last key in a page token
+const PAGE = '\xa5page' // the prefix of a scan's page token, which continues with the last key returned
 
 // The default limits of a node.
 const [ENTRY_BYTES, ENTRY_BYTES_MIN, ENTRY_BYTES_MAX] = [10 * 1024, 64, 4 << 20]
@@ -94,7 +94,7 @@ class Kept {
   }
 
   /**
-   * The condition of a put_if. In a serial table the expiry of a value counts as a change.
+   * Checks the condition of a put_if: the key is unchanged since `context` was read. In a serial table, expiry counts as a change.
    * @param {Cell} cell
    * @param {Buffer} context
    */
@@ -260,7 +260,7 @@ class Place {
   }
 
   /**
-   * The library sends this to serial tables only.
+   * Applies an increment. The table's type is not checked, because the library sends increments only to serial tables.
    * @param {Fields} wanted
    * @returns {Fields}
    */
@@ -308,7 +308,8 @@ class Place {
   }
 
   /**
-   * The page token contains the last key returned. Range bounds are ignored here, because the library filters by them itself.
+   * Returns one page of a scan. The page token contains the last key returned. Range bounds are ignored here, because the library filters
+   * by them itself.
    * @param {Fields} wanted
    * @returns {Fields}
    */
@@ -328,7 +329,7 @@ class Place {
   }
 
   /**
-   * Like `changes`, this never waits: MemoryCaller repeats it after each write.
+   * Reports whether the key has been written. Like `changes`, it never blocks; MemoryCaller calls it again after each write.
    * @param {Fields} wanted
    * @returns {Fields}
    */
@@ -411,7 +412,8 @@ class MemoryCaller extends Caller {
         const left = began + waitMs - performance.now()
         if (left <= 0 || hasNews(call, good)) return { good, unsure: false }
         if (await this.#sleep(this.#place.table(wanted).feed, left, limit)) continue
-        // A test may have advanced mocked timers and dates, but not performance.now(). A watcher then has to look for values that expired.
+        // The timer has fired. A test may have advanced mocked timers and dates but not performance.now(), so report a change, which makes
+        // a watcher read again and find values that have expired.
         return { good: call === 'changes' ? good : { ...good, [api.WaitResponse.changed]: true }, unsure: false }
       }
     } catch (why) {

@@ -7,7 +7,8 @@ const CALLS_MAX = 128 // A node stops reading from a connection that has this ma
 const LEAST_TRY_MS = 250
 const REST_MS = 1000
 const REST_MOST_MS = 30_000
-// The pauses after a timeout at an address that has never responded. Behind published ports, no advertised address is reachable.
+// The shortest and longest backoff after a timeout at an address that has never responded. Such an address may never be reachable, as when
+// the nodes run in containers and advertise their internal addresses.
 const FAR_MS = 30_000
 const FAR_MOST_MS = 600_000
 const OPENING_MS = 2000 // the time allowed for opening a connection, however short the timeouts of the calls are
@@ -16,7 +17,7 @@ const OPENING_MS = 2000 // the time allowed for opening a connection, however sh
 /** @typedef {import('./wire.js').Answer} Answer */
 
 class Node {
-  /** Whether the node's last `hello` reported an API version without touches. */
+  /** Whether the node's last `hello` reported an API version in which a read cannot extend the TTL. */
   withoutTouch = false
   /** The shortest time that it has taken to open a connection to the node, which indicates its distance. */
   handshakeMs = Infinity
@@ -36,7 +37,7 @@ class Node {
   #known = false
   #openedAt = -Infinity
   /**
-   * When a call to this node was first abandoned, if the node has not responded since.
+   * When a call first gave up waiting for this node, if the node has not responded since.
    * @type {number | undefined}
    */
   #silent
@@ -51,7 +52,8 @@ class Node {
   }
 
   /**
-   * Whether other nodes should be tried first. After each pause one call probes this node, while the others still avoid it.
+   * Whether other nodes should be tried first. That is the case during the backoff after a failure. When the backoff ends, one call probes
+   * this node while the others still avoid it.
    * @param {number} now
    */
   resting(now) {
@@ -73,7 +75,7 @@ class Node {
     return this.#known
   }
 
-  /** The node has answered `hello`, possibly on a connection outside this pool. */
+  /** Records that the node has answered `hello`, possibly on a connection outside this pool. */
   greeted() {
     if (!this.#known) this.#restMs = 0
     this.#known = true
@@ -105,8 +107,8 @@ class Node {
   }
 
   /**
-   * Records a call that ended too early to blame the node. Returns true once the node has been silent for long enough to count as hanging,
-   * which an application that uses only short timeouts would otherwise never detect.
+   * Records a call that ended without a response, but too soon to show that the node hangs. Returns true once a series of such calls has
+   * lasted long enough to show it, so that an application with short timeouts still detects a hang.
    */
   unanswered() {
     const now = performance.now()
@@ -129,7 +131,7 @@ class Node {
     }
     if (closed) this.#open = this.#open.filter(one => one.closed === undefined)
     if (!least?.load && least) return least
-    // Open at most one extra connection a second, so that not every call tries a node that is at its connection limit.
+    // Open at most one extra connection a second, because a node that is at its connection limit would refuse one for every call.
     const now = performance.now()
     if (this.#open.length < this.options.connections && (!least || now > this.#openedAt + REST_MS)) {
       this.#openedAt = now
@@ -179,12 +181,15 @@ class Node {
 
   /** Explains why a call is still waiting for a connection. */
   get busy() {
-    // This includes a connection that became ready just as the call timed out.
+    // A connection with room must have become ready just as the call timed out, so it counts as still connecting.
     if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'still connecting'
     return `all ${this.options.connections} connections are busy with ${CALLS_MAX} calls each`
   }
 
-  /** Wakes waiting calls, but only after the calls that have just received a response could send their next request. */
+  /**
+   * Wakes the calls that wait for room on a connection. This is deferred, so that calls that have just received a response can send their
+   * next request first.
+   */
   #vacant() {
     if (this.#queue.length) setImmediate(() => this.#wake())
   }

@@ -52,7 +52,8 @@ const WRONG = {
 }
 
 /**
- * Sets `ttl` in whole seconds, which older nodes use. `ttlMs` remains only if `ttl` had to be rounded up, and is then sent as well.
+ * Returns the options with the TTL rounded up to whole seconds in `ttl`, which older nodes use. `ttlMs` is kept, and sent as well, only if
+ * the TTL has a fraction of a second.
  * @template {{ ttl?: number, ttlMs?: number }} T
  * @param {T | undefined} options
  * @returns {T | undefined}

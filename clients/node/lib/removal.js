@@ -1,4 +1,4 @@
-// Removes many keys. Nodes take one key in each remove, so the keys are read in batches and the removes are sent concurrently.
+// Removes many keys. The API has no batch remove, so the keys are read in batches and the removes are sent concurrently.
 
 const api = require('./api.js')
 const { Batches, failure, summary } = require('./batch.js')
@@ -30,14 +30,14 @@ async function concurrently(items, width, work) {
   if (errors.length) throw errors[0]
 }
 
-/** One call of removeMany or removeAll. Each request has the whole timeout. */
+/** The progress of one call of removeMany or removeAll. Each of its requests gets the full timeout. */
 class Removal {
   #requests
   #options
   #begun = 0
   /** @type {Map<Buffer, Failed>} */
   #failed = new Map()
-  /** @type {AshlarError | undefined} why no more requests are sent */
+  /** @type {AshlarError | undefined} the error after which no more requests are sent */
   #stopped
   /** The number of keys that had a value and were removed. */
   count = 0
@@ -60,7 +60,7 @@ class Removal {
   }
 
   /**
-   * Removes the current values. The error names every key that may be left.
+   * Removes the current values of the keys. After a failure, the error lists every key that may not have been removed.
    * @param {Buffer[]} keys
    */
   async keys(keys) {
@@ -75,7 +75,8 @@ class Removal {
   }
 
   /**
-   * Returns the entries that one batch could read. Any other key is read again when it is removed, which then reports its error.
+   * Reads the keys in one batch. A key whose read failed is left out; it is read again just before its removal, and any error is reported
+   * then.
    * @param {Buffer[]} keys
    */
   async #read(keys) {

@@ -14,8 +14,8 @@ const { valuesOf } = require('./values.js')
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
 
 const NOTHING = Buffer.alloc(0)
-const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that no hook may prevent
-const TOUCHES = 3 // the number of attempts to emulate a touch while other clients keep changing the key
+const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that run even if the `around` hook throws
+const TOUCHES = 3 // the number of attempts to extend a TTL by a conditional write, for nodes that ignore touches
 
 // The names and the Thrift field IDs of the calls that replace a value.
 const PUT = {
@@ -110,7 +110,7 @@ class Requests {
         return done
       })
     } catch (why) {
-      // A hook that throws first prevents the call. Once the call has started, its own result stands.
+      // If the hook throws before it has started the call, the call fails. If it throws later, the call's own result or error is returned.
       if (!done && !UNSTOPPABLE.includes(name)) throw why
       if (why !== await done?.catch(own => own)) hookFailed('around', why)
     }
@@ -125,7 +125,7 @@ class Requests {
    * @param {Partial<import('./caller.js').Request> & Pick<import('./caller.js').Request, 'fields' | 'achieved'>} more
    */
   call(call, key, options, limit, more) {
-    // The properties are named, because spreading them is slow.
+    // The properties are listed one by one, because spread syntax is slow.
     const { fields, achieved, write, overwrites, operation, settled, size = 0 } = more
     return this.caller.call({
       call,
@@ -195,8 +195,9 @@ class Requests {
   }
 
   /**
-   * A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
-   * cluster has missed is never turned into a write, because that write would survive a concurrent remove.
+   * Reads a key and extends its TTL (a touch). A cluster with a node of release 0.6 ignores a read's request to extend the TTL, so the
+   * library extends it with a conditional write. It never does so in a newer cluster, even if the TTL was not extended, because the write
+   * would survive a concurrent remove.
    * @param {Buffer} key
    * @param {number} ms
    * @param {CallOptions | undefined} options
@@ -204,7 +205,8 @@ class Requests {
    */
   async touch(key, ms, options, limit) {
     for (let tries = 1; ; ++tries) {
-      const wanted = Date.now() + ms - Math.min(ms / 10, 1000) // Allow for a little clock skew.
+      // The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
+      const wanted = Date.now() + ms - Math.min(ms / 10, 1000)
       const entry = await this.read(key, options, limit, undefined, ms)
       const { expires, found } = inside(entry)
       if (!expires || Number(expires / 1000n) >= wanted || !this.caller.mayIgnoreTouches) return entry
@@ -259,8 +261,8 @@ class Requests {
       return await replace(options)
     } catch (why) {
       if (options?.ttl !== undefined || !expires || !(why instanceof Rejected) || why.code !== CODES.INVALID_REQUEST) throw why
-      // A serial table may have rejected the request ID instead, so the remaining TTL is sent. It would not replace an expired value
-      // anyway.
+      // In a serial table, the same error can mean that the request ID was too old, so the retry keeps the remaining TTL. If the value has
+      // really expired, the conditional write fails anyway.
       return replace({ ...options, ttl: this.serial ? Number(lifetime(expires).ttl) : 1 })
     }
   }
@@ -326,7 +328,7 @@ class Requests {
     const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit, onlySerial)
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
-    else if (unsure && !this.serial) { // A serial table answers a retry with the result of the first attempt.
+    else if (unsure && !this.serial) { // Only a serial table would tell a retry whether the first attempt succeeded.
       throw new OutcomeUnknown('the write may or may not have been applied: the response to the first attempt was lost, ' +
         'and the key has changed since', CODES.CONFLICT)
     }
@@ -376,7 +378,7 @@ class Requests {
       return good[api.RemoveResponse.found] || (unsure && !this.serial)
     } catch (why) {
       if (!(why instanceof Rejected || why instanceof OutcomeUnknown) || why.code !== CODES.CONFLICT || !this.serial) throw why
-      // The version that was read is gone, perhaps because an attempt whose response was lost removed it.
+      // The version that was read is gone. An earlier attempt of this call may have removed it, if its response was lost.
       const mine = why instanceof OutcomeUnknown && await why.settle({ timeout: Math.max(limit.left, 1), signal: limit.signal })
       if (mine && entry) removed(entry, NOTHING)
       return mine
@@ -384,8 +386,8 @@ class Requests {
   }
 
   /**
-   * Rejects the call unless the table is serial. The client must check this, because an older node would accept the write and could let two
-   * clients succeed.
+   * Rejects the call unless the table is serial. The client must check this, because a node of an older release would accept the
+   * conditional write in any table, and two concurrent clients could both succeed.
    * @param {string} call
    * @param {Buffer} key
    * @param {CallOptions | undefined} options

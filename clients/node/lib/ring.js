@@ -57,9 +57,9 @@ class Ring {
    */
   serial = []
   epoch = 0n
-  /** A value from the node that changes whenever a member's address does. */
+  /** A fingerprint of the members' addresses, as reported by the node. It changes whenever an address does. */
   addresses = 0n
-  /** Whether all members and claims were usable. If not, the ring should be fetched again. */
+  /** Whether all member addresses and token ranges were valid. If not, the ring should be fetched again. */
   whole = false
 
   /**
@@ -95,7 +95,7 @@ class Ring {
     this.#longest = tokenFunction === 'key_prefix' ? Infinity : HASHED_BYTES_MAX
     /** @type {import('./wire.js').Fields[]} */
     const claimed = known ? ring[api.RingResponse.claims] : []
-    // Unusable claims are skipped, so their keys go to the previous node on the ring for now.
+    // Invalid token ranges (claims) are skipped. Until the ring is fetched again, their keys go to the previous node on the ring.
     const claims = claimed
       .map(one => ({ first: String(one[api.RingClaim.first]), owner: this.#members.indexOf(advertised[one[api.RingClaim.owner] ?? 0]) }))
       .filter(one => /^[0-9a-f]{1,16}$/i.test(one.first) && one.owner >= 0)
@@ -126,7 +126,7 @@ class Ring {
   }
 
   /**
-   * Leaves out the members of other data centres, if any address remains.
+   * Filters out the members of other data centres, unless no address would remain.
    * @param {string[]} addresses
    */
   local(addresses) {
@@ -183,7 +183,7 @@ class Ring {
   }
 
   /**
-   * Walks around the ring from this claim, and lists each member once.
+   * Walks around the ring from the token range with the index `claim`, and lists each member once.
    * @param {number} claim
    * @param {boolean} nearFirst whether the members of the client's data centre come first
    */

@@ -1,7 +1,7 @@
-// What a regenerated Express session keeps of the old one.
+// Decides which data an Express session keeps when its ID is regenerated, as at a login.
 //
-// The application does the copying, from a session that it may have loaded long ago. The store sees only the result, and so has to infer
-// which keys are copies.
+// The application copies the data itself, from a session that it may have loaded long ago. The session store sees only the result, and so
+// has to infer which keys were copied.
 
 /** @typedef {Map<string, string>} Parts the keys of a session as JSON, without the cookie */
 
@@ -20,7 +20,7 @@ function assign(data, key, json) {
   else data[key] = JSON.parse(json)
 }
 
-/** A session whose ID a request has regenerated. */
+/** The old session of a request that has called regenerate(). */
 class Predecessor {
   #values
   #loaded
@@ -28,7 +28,7 @@ class Predecessor {
   #last
   /** @type {Parts | undefined} the old session's keys as last stored; undefined if another request had ended the session */
   stored
-  /** @type {string | undefined} the ID that another request had already given the session */
+  /** @type {string | undefined} the session's new ID, if another request had already regenerated it */
   next
 
   /** @param {any} data the request's old session @param {Parts} loaded */
@@ -61,9 +61,9 @@ class Predecessor {
   }
 
   /**
-   * Applies to the new session the changes that other requests made to the old one. If another request has already replaced the old
-   * session, no data is taken from its replacement, which someone who knew the old ID must not reach. It only shows which copies are still
-   * valid.
+   * Applies to the new session the changes that other requests made to the old one. If another request has already regenerated the old
+   * session, the resulting session is used only to check which copied keys are still valid. No data is taken from it, because someone who
+   * knew the old ID must not get that data.
    * @param {any} data
    * @param {(id: string) => Promise<Parts>} successorOf
    */
@@ -85,7 +85,7 @@ class Predecessor {
   }
 
   /**
-   * Returns the part of the new session that was stored under the old ID, or undefined if there is none.
+   * Returns the keys of the new session that have the same values as under the old ID, or undefined if there are none.
    * @param {any} data
    */
   storedPartOf(data) {

@@ -1,7 +1,8 @@
 // The stored form of a session, which _session_records.py of the Python library shares.
 //
-// Each key has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones of removed keys are limited in size.
-// When some must be dropped early, `floor` records the newest timestamp among them, and a missing key then counts as removed at that time.
+// Each key of the session has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones of removed keys are
+// limited in size. When some must be dropped early, `floor` records the newest timestamp among them, and a missing key then counts as
+// removed at that time.
 
 const system = require('./system.js')
 
@@ -16,7 +17,10 @@ const system = require('./system.js')
  * @property {number} [until] when it expires, if its lifetime is too short for a TTL in whole seconds
  */
 
-/** Tombstones are dropped at this age, by which every write that read the key before its removal has ended. */
+/**
+ * The tombstones of a session's removed keys are dropped at this age. By then, every request that read the key before its removal has
+ * ended.
+ */
 const TOMBSTONE_AGE_US = 3_600_000_000
 /** The byte limit for all tombstones of a session, and the bytes of one tombstone in addition to its name. */
 const [TOMBSTONE_BYTES, TOMBSTONE_OVERHEAD] = [1024, 24]
@@ -61,7 +65,8 @@ const valuesOf = record => Object.fromEntries(Object.entries(record?.keys ?? {})
 const later = (a, b) => a[0] > b[0] || (a[0] === b[0] && JSON.stringify(a) > JSON.stringify(b))
 
 /**
- * Merges siblings. An end marker wins over everything, and that of a logout over other markers; otherwise the latest change of each key does.
+ * Merges the siblings of a session. An end marker wins over a live session, and a logout's marker over other markers. Among live sessions,
+ * the latest change of each key wins.
  * @param {SessionRecord[]} all
  * @returns {SessionRecord}
  */
@@ -78,7 +83,7 @@ function joined(all) {
     if (!other || later(item, other)) keys.set(name, item)
   }
   const floor = Math.max(0, ...sessions.map(one => one.floor ?? 0))
-  // The expiry goes with the cookie settings that have won.
+  // Take the expiry time from the siblings whose cookie settings have won the merge.
   const until = Math.max(0, ...sessions.filter(one => one.keys?.cookie?.[0] === keys.get('cookie')?.[0]).map(one => one.until ?? Infinity))
   return { life, keys: Object.fromEntries(keys), ...floor && { floor }, ...until && until < Infinity && { until } }
 }
@@ -92,7 +97,7 @@ function joined(all) {
 function changed(record, written, removed, room = TOMBSTONE_BYTES) {
   const before = new Map(Object.entries(record?.keys ?? {}))
   let floor = record?.floor ?? 0
-  // Later than everything that was read, whatever the clocks of other machines say.
+  // The timestamp must be later than all those in the record, even if other machines' clocks are ahead.
   const stamp = [...before.values()].reduce((last, item) => Math.max(last, item[0] + 1), Math.max(Date.now() * 1000, floor + 1))
   const keys = new Map([...before].filter(([, item]) => item.length > 1 || stamp - item[0] < TOMBSTONE_AGE_US))
   for (const name of removed) if ((before.get(name)?.length ?? 0) > 1) keys.set(name, [stamp])

@@ -74,8 +74,8 @@ class Store {
   }
 
   /**
-   * Refuses a new CRDT table with a TTL, which its counters would ignore. Returns false if such a table exists already, so that a deployed
-   * application that asks for it at each start keeps starting.
+   * Refuses a new CRDT table with a TTL, which its counters would ignore. Returns false if such a table exists already, so that an
+   * application that creates the table at every start still starts.
    * @param {string} name
    * @param {import('./admin.js').TableFacts} facts
    */

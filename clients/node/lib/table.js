@@ -93,7 +93,7 @@ class Table {
   }
 
   /**
-   * Returns nothing if another write came first.
+   * Makes one attempt of an update. Returns undefined if it conflicted with another write.
    * @param {Buffer} key
    * @param {(value: any) => any} change
    * @param {WriteOptions | undefined} options

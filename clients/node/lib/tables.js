@@ -3,7 +3,7 @@
 const { Contention } = require('./contention.js')
 const { NotAuthorized } = require('./errors.js')
 
-const UNREAD_MS = 60_000 // how long writes skip their initial read after the table has denied a read
+const UNREAD_MS = 60_000 // how long writes skip the read of the causal context after a read was denied for lack of permission
 
 class Tables {
   contention = new Contention()
@@ -12,7 +12,7 @@ class Tables {
    * @type {Map<string, import('./lock-queue.js').LockQueue>}
    */
   lockQueues = new Map()
-  /** @type {string | undefined} the random half of a lock's value that all holders of this store share */
+  /** @type {string | undefined} the random first half of the value of every lock that this client acquires */
   lockPrefix
   /**
    * Whether each table that has been read is a last_write_wins table.
@@ -30,14 +30,15 @@ class Tables {
    */
   made = new Map()
   /**
-   * For each table that has denied a read, the time until which writes skip their initial read.
+   * For each table that this client may not read, the time until which writes skip the read of the causal context.
    * @type {Map<string, number>}
    */
   unread = new Map()
 
   /**
-   * Runs the read that precedes a put or a remove, or returns undefined if the write should overwrite unconditionally. That is so without
-   * the read permission, and in a serial table, where overwrites are safe to retry and a context would make the write conditional.
+   * Runs the read of the causal context that a put or a remove needs. Returns undefined if the write should overwrite without a context
+   * instead. That is the case if the client lacks the read permission, and in a serial table, where a context would make the write
+   * conditional.
    * @template T
    * @param {string} table
    * @param {() => Promise<T>} read
@@ -60,7 +61,7 @@ class Tables {
    * @param {boolean | undefined} overwrites
    */
   unsafe(table, overwrites) {
-    if (this.serial.has(table)) return undefined // A serial table never applies a write twice.
+    if (this.serial.has(table)) return undefined // A retry is safe in a serial table, which never applies a write twice.
     if (this.latestWins.get(table)) return 'it was not retried, because in a last_write_wins table a retry could overwrite a newer value'
     return overwrites ? 'it was not retried, because without the read permission a retry could overwrite a newer value' : undefined
   }

@@ -1,4 +1,4 @@
-// Passes what the nodes report about the time of a request to the `around` hook of the call that sent it.
+// Passes the nodes' report on where a request spent its time to the `around` hook of the call that sent it.
 
 const api = require('./api.js')
 const system = require('./system.js')
@@ -7,7 +7,7 @@ const system = require('./system.js')
 /** @typedef {{ name: string, table: string, timing?: { duration: number, cause: string, node: string, waited: number } }} Call */
 
 /**
- * For each batch call, the ID of the response's list of items, and the ID of an item's Achieved field.
+ * For each batch call, the Thrift field IDs of the response's list of items and of an item's Achieved struct, which contains the timing.
  * @type {{ [call: string]: [number, number] | undefined }}
  */
 const ITEMS = {
@@ -16,7 +16,7 @@ const ITEMS = {
 }
 
 /**
- * Holds the current call. It is created on first use, because it slows down every promise of a program.
+ * The AsyncLocalStorage that holds the current call. It is created on first use, because it slows down every promise of a program.
  * @type {import('node:async_hooks').AsyncLocalStorage<Call> | undefined}
  */
 let observed

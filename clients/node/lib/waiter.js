@@ -4,12 +4,13 @@ const api = require('./api.js')
 const { WAIT_MS } = require('./dedicated.js')
 const { AshlarError, CODES, Unavailable } = require('./errors.js')
 
-const POLL_FOR_MS = 30_000 // How long to poll after a node did not know wait_for_write. It may have been upgraded by then.
+// How long to poll after a node has rejected wait_for_write as unsupported. The call is then tried again, in case the node was upgraded.
+const POLL_FOR_MS = 30_000
 const [OVERDUE_LEAST_MS, OVERDUE_MOST_MS] = [20, 500]
 
 /**
  * Returns the time at which to read again because the first of these versions expires, as performance.now() counts. Expiry is not a write,
- * so it ends no wait. This machine's clock may be wrong: the time is never further away than the version's TTL, and a version that
+ * so it does not end a long poll. In case this machine's clock is wrong, the delay is capped at the version's TTL, and a version that
  * should have expired already is polled.
  * @param {import('./wire.js').Fields[]} versions
  */
@@ -51,8 +52,8 @@ class Waiter {
   }
 
   /**
-   * Returns when the key may have been written since the previous call returned, and at `due` at the latest. The first call does not wait.
-   * If a wait fails or the node is too old for it, this call pauses instead, so that the caller polls.
+   * Waits until the key may have been written since the previous call returned, or until `due`. The first call returns at once. If the long
+   * poll fails or the node does not support it, this method only pauses, so that the caller polls.
    * @param {number} due
    */
   async wait(due) {

@@ -1,4 +1,4 @@
-// Watches: wait for a write, read, and report what differs from the last report.
+// Watches of a key or a key group. A watch waits for a write, reads, and reports what has changed since its last report.
 
 const api = require('./api.js')
 const { Entry } = require('./entry.js')
@@ -15,14 +15,14 @@ const [VALUE, WRITTEN, EXPIRES] = [api.VersionValue.value, api.VersionValue.writ
 const ABSENT = { versions: [], context: Buffer.alloc(0) }
 
 /**
- * Two reads show the same state if they have the same values, write times and expiry times. A missing key has the empty state.
+ * Returns a fingerprint of a key's values, write times and expiry times. It is empty for a missing key.
  * @param {Found} found
  */
 const stateOf = ({ versions }) =>
   versions.map(one => `${one[WRITTEN]} ${one[EXPIRES]} ${one[VALUE].length} ${one[VALUE].toString('latin1')}`).sort().join()
 
 /**
- * Runs the reads of one round until they succeed.
+ * Runs the reads that follow a long poll, and retries them until they succeed.
  * @template T
  * @param {Requests} requests
  * @param {Dedicated} dedicated
@@ -58,8 +58,8 @@ async function * watchKey(requests, dedicated, key) {
 }
 
 /**
- * Reads a group, including the keys that have vanished from it. A scan of a serial table may show a write that is not committed, so
- * there each key that differs is read again through the leader.
+ * Reads a group, including the keys that have vanished from it. A scan of a serial table may show a write that is not committed, so in such
+ * a table each key that has changed is read again with a get, which goes through the key's leader.
  * @param {Requests} requests
  * @param {Dedicated} dedicated
  * @param {Buffer} prefix

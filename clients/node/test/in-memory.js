@@ -13,7 +13,7 @@ async function open(resolver, options) {
   return { address, store, table: store.table('t', { values: 'json' }) }
 }
 
-/** Node.js can mock timers and dates together since version 20.11. */
+/** Declares a test that mocks timers and dates. It is skipped before Node.js 20.11, which cannot mock both together. */
 function withMockedTimers(name, work) {
   const [major, minor] = process.versions.node.split('.').map(Number)
   test(name, { skip: major < 20 || (major === 20 && minor < 11) }, async () => {
@@ -31,7 +31,7 @@ async function runUntilBlocked(table) {
   for (let turn = 0; turn < 20; ++turn) await table.get('other')
 }
 
-withMockedTimers('a TTL is exact in every write', async tick => {
+withMockedTimers('every kind of write applies its TTL to the millisecond', async tick => {
   for (const resolver of [undefined, 'serial']) {
     const { table } = await open(resolver)
     const ttl = { ttlMs: 200 }
@@ -47,33 +47,33 @@ withMockedTimers('a TTL is exact in every write', async tick => {
   }
 })
 
-withMockedTimers('the TTL of a counter or a lock is exact, and so is a touch', async tick => {
+withMockedTimers('increments, locks and reads with touchMs apply their TTL to the millisecond', async tick => {
   const [{ table }, { table: plain }] = [await open('serial'), await open()]
   assert.equal((await table.incrementWithExpiry('a', 1, { ttlMs: 199.2 })).expiresInMs, 200)
   const lock = await table.lock('b', { ttlMs: 2500 })
   assert.equal((await table.get('b')).expires - Date.now(), 2500)
   await lock.release()
   await plain.put('a', 1, { ttlMs: 10 })
-  assert.equal((await plain.get('a', { touchMs: 200 })).expires - Date.now(), 250) // A touch adds a quarter.
+  assert.equal((await plain.get('a', { touchMs: 200 })).expires - Date.now(), 250) // A touch sets 1.25 times the requested TTL.
   tick(250)
   assert.deepEqual([await table.count(), await plain.count()], [0, 0])
 })
 
-test('a negative TTL is refused, and so is a fraction of a second for a table', async () => {
+test('a negative TTL is refused, and so is a default table TTL with a fraction of a second', async () => {
   const { store, table } = await open('serial')
   for (const ttlMs of [200, 1500]) await assert.rejects(store.createTable('new', { ttlMs }), /a table must be a whole number of seconds/)
   await assert.rejects(table.put('a', 1, { ttlMs: -200 }), Rejected)
   assert.equal(await table.count(), 0)
 })
 
-withMockedTimers('updates that conflict need no timer', async () => {
+withMockedTimers('conflicting updates all succeed although no timer fires', async () => {
   const { address, table } = await open('serial')
   const tables = [table, connect(address, { timeout: 60_000 }).table('t', { values: 'json' })]
   await Promise.all(Array.from({ length: 20 }, (_, at) => tables[at % 2].update('a', old => (old ?? 0) + 1)))
   assert.equal((await table.get('a')).value, 20)
 })
 
-withMockedTimers('a watch and a feed follow mocked time', async tick => {
+withMockedTimers('with mocked timers, a watch reports an expiry and a change feed reports a write', async tick => {
   const { table } = await open()
   await table.put('a', 1, { ttlMs: 3_600_000 })
   const [watch, feed] = [table.watch('a'), table.changes({ fromNow: true })]
@@ -88,7 +88,7 @@ withMockedTimers('a watch and a feed follow mocked time', async tick => {
   await Promise.all([watch.return(), feed.return()])
 })
 
-withMockedTimers('lock waiters follow mocked time', async tick => {
+withMockedTimers('lock waiters time out or acquire an expired lock when mocked time advances', async tick => {
   const { table } = await open('serial')
   await table.put('a', 'a holder that has died', { ttlMs: 30_000 })
   const [patient, hasty] = [3_600_000, 5000].map(waitMs => table.lock('a', { ttlMs: 60_000, waitMs }))
@@ -102,7 +102,7 @@ withMockedTimers('lock waiters follow mocked time', async tick => {
   await (await next).release()
 })
 
-withMockedTimers('the session store needs no timer, and clears in batches', async () => {
+withMockedTimers('the session store works although no timer fires, and clear() uses batch requests', async () => {
   const calls = []
   const { store } = await open(undefined, { onCall: event => calls.push(event.call) })
   const sessions = sessionStore({ Store: class {} }, { store, table: 't' })
@@ -116,7 +116,7 @@ withMockedTimers('the session store needs no timer, and clears in batches', asyn
   assert.equal(await ask('length'), 0)
 })
 
-test('waiters get a lock in order, and those that give up hold nobody up', async () => {
+test('waiters acquire a lock in order even if earlier waiters give up', async () => {
   const { table } = await open('serial')
   const holder = await table.lock('a', { ttlMs: 3_600_000 })
   const [order, stop] = [[], new AbortController()]
@@ -130,7 +130,7 @@ test('waiters get a lock in order, and those that give up hold nobody up', async
   assert.deepEqual(order, [1, 4, 5])
 })
 
-test('closing a store ends all its lock waiters', async () => {
+test('closing a store rejects every call that is waiting for a lock', async () => {
   const { store, table } = await open('serial')
   await table.put('a', 'another holder')
   const waiters = Array.from({ length: 3 }, () => assert.rejects(table.lock('a', { ttlMs: 3_600_000 }), /closed/))
@@ -139,7 +139,7 @@ test('closing a store ends all its lock waiters', async () => {
   await Promise.all(waiters)
 })
 
-test('an iterator never repeats an item', async () => {
+test('an iterator is finished after break, and continues where next() left off', async () => {
   const { table } = await open()
   await table.putMany({ a: 1, b: 2, c: 3 })
   for (const items of [table.scan(), table.keys(), table.watch('a'), table.changes()]) {
@@ -152,7 +152,7 @@ test('an iterator never repeats an item', async () => {
   assert.deepEqual(found.sort(), ['a', 'b', 'c'])
 })
 
-withMockedTimers('a rate limiter admits again once the reported expiry has passed', async tick => {
+withMockedTimers('an increment that hit its maximum succeeds again after the reported expiry time', async tick => {
   const { table } = await open('serial')
   const count = () => table.incrementWithExpiry('a', 1, { max: 1, ttlMs: 60_000 })
   await table.put('a', 1)

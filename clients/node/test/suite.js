@@ -57,7 +57,7 @@ const watched = entry => ({
 const event = ({ kind, position, keyBytes, entry }) =>
   ({ kind, position: text(position) ?? null, ...keyBytes && { key: text(keyBytes), entry: entry ? watched(entry) : null } })
 
-/** Keeps an iterator, with the controller by which a `next` is cancelled. */
+/** Stores an iterator under a name, together with the AbortController that cancels its `next`. */
 function keep(name, options, show, create) {
   const controller = new AbortController()
   iterators.set(name, { controller, show, items: create({ ...options, signal: controller.signal }) })

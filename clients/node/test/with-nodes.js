@@ -11,7 +11,7 @@ function open(name, { address, ...options } = {}) {
   return { calls, store, table: store.table(name, { values: 'json' }) }
 }
 
-// A waiter that has lost the race for the lock reads the key a few times a second, so the bound grows with the elapsed time.
+// A waiter that has lost the race for the lock polls a few times a second, so the allowed number of requests grows with the elapsed time.
 test('each acquisition of a lock costs few requests, however many waiters and stores there are', async () => {
   for (const count of [1, 4, 20, 100]) {
     const [stores, began] = [Array.from({ length: count }, () => open('serial')), performance.now()]
@@ -30,14 +30,14 @@ test('each acquisition of a lock costs few requests, however many waiters and st
   }
 })
 
-test('a waiter pauses only after it has lost to another store', () => {
+test('a lock waiter polls instead of watching only after losing the lock to another client', () => {
   const crowd = new Crowd()
-  // A letter is a store, and a hyphen a write that was refused.
+  // Each letter is the client that holds the lock, and a hyphen is a refused write. In the result, p means pause and w means watch.
   const holders = [...'aa-b-bcdefghijkll--'].map((store, at) => store === '-' ? undefined : Buffer.from(`"${store.repeat(16)}${at}"`))
   assert.equal(holders.map(one => crowd.pauseAfter(one, true) ? 'p' : 'w').join(''), 'wwwppwpppppppwwpwwp')
 })
 
-test('the function of update can use a store with one connection', async () => {
+test('an update callback can make its own calls even if the store has only one connection', async () => {
   const { table } = open('serial', { connections: 1 })
   await Promise.all(Array.from({ length: 200 }, (_, at) => table.update(`node/update-${at}`, async () => (await table.get('node/none')).exists)))
 })
@@ -54,11 +54,12 @@ test("a TTL with a fraction of a second is exact, whatever this machine's clock 
     Date.now = () => now() - 200_000
     await write(key).finally(() => { Date.now = now })
     const start = (await table.get(key)).expires - 3_600_001 * spare
-    assert.ok(before - 500 <= start && start <= now() + 500, `${key}: ${start - before} ms`) // Rounding up would add a second.
+    // Rounding the TTL up to whole seconds would exceed this tolerance.
+    assert.ok(before - 500 <= start && start <= now() + 500, `${key}: ${start - before} ms`)
   }
 })
 
-test('many keys are read in batches and removed', async () => {
+test('removing many keys reads them in batches', async () => {
   for (const name of ['default', 'serial']) {
     const { calls, table } = open(name)
     const keys = Array.from({ length: 120 }, (_, at) => `node/many-${at}`)
@@ -72,7 +73,7 @@ test('many keys are read in batches and removed', async () => {
   }
 })
 
-test('an increment tells when its counter expires, in memory as on nodes', async () => {
+test('an increment returns the remaining TTL of its key, both in memory and on real nodes', async () => {
   for (const address of ['memory://', undefined]) {
     const { store, table } = open('hourly', { address })
     if (address) await store.createTable('hourly', { resolver: 'serial', ttl: 3600 })
@@ -85,7 +86,7 @@ test('an increment tells when its counter expires, in memory as on nodes', async
   }
 })
 
-test('a settled increment tells when its counter expires', async () => {
+test('after an aborted increment, settle() provides the result and the remaining TTL', async () => {
   const { table } = open('serial')
   for (;;) {
     await table.remove('node/settled')

@@ -75,8 +75,8 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
 
 
 def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout: float) -> Steps[bool]:
-    """Refuses a new CRDT table with a TTL, which its counters would ignore. Returns False if such a table exists already, so that a deployed
-    application that asks for it at each start keeps starting."""
+    """Refuses a new CRDT table with a TTL, which its counters would ignore. Returns False if such a table exists already, so that an
+    application that creates the table at every start still starts."""
     if resolver != "crdt" or not ttl or not ttl_seconds(ttl):
         return True
     calls: Calls[bytes] = Calls(core, name, None, None, timeout, None)

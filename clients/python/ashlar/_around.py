@@ -1,7 +1,7 @@
 """Runs the `around` hook of connect() for each call of the application.
 
-A hook that raises before the call starts prevents it, except for the renewal and the release of a lock. Once the call has started, its own
-result or error stands, and an exception from the hook is only logged.
+A hook that raises before the call starts prevents it, except for the renewal and the release of a lock. Once the call has started, the
+application gets the call's own result or error, and an exception from the hook is only logged.
 """
 from __future__ import annotations
 

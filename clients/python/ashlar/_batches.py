@@ -69,7 +69,7 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
         try:
             good = yield from calls.core.call(request, group, limits)
         except AshlarError as why:
-            refused = isinstance(why, NotAuthorized)  # Permissions apply to the whole table.
+            refused = isinstance(why, NotAuthorized)  # Permissions apply to the whole table, so the remaining keys would be denied too.
             if not failed and (len(part) == len(items) or refused and not found):
                 raise
             failed.update({place: why for place in part if not isinstance(failed.get(place), OutcomeUnknown)})
@@ -88,7 +88,8 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
                 again.append(place)
                 pause = max(pause, (item.get(batch.after) or 0) / 1000)
         if again:
-            progress = len(again) < len(part)  # If some items succeeded, the response may only have been full, so the rest is retried at once.
+            # If some items succeeded, the others may have failed only because the response was full, so they are retried at once.
+            progress = len(again) < len(part)
             pause = pause if progress else max(pause, 0.05)
             if limits.end - calls.core.clock() - pause > 0.01 and calls.core.budget >= 1:
                 calls.core.budget -= 0 if progress else 1
@@ -154,7 +155,7 @@ def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], 
     for place, key in enumerate(wanted):
         try:
             removed += yield from calls.remove(key, timeout, consistency)
-        except NotAuthorized as why:  # Permissions apply to the whole table.
+        except NotAuthorized as why:  # Permissions apply to the whole table, so the remaining keys would be denied too.
             failed.update(dict.fromkeys(wanted[place:], why))
             break
         except Rejected as why:
@@ -169,7 +170,7 @@ def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], 
 
 
 def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarError]:
-    """Returns whether the failure of an item is transient, and the error to report if no retry succeeds."""
+    """Returns whether the failure of a batch item is transient, and the error to report if no retry succeeds."""
     code, why = item.get(batch.code, 0), item.get(batch.detail, b"").decode(errors="replace")
     safe = item.get(batch.safe, False)
     passing = code in LATER or code in ELSEWHERE
@@ -179,7 +180,8 @@ def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarE
 
 
 def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:
-    """Combines the errors of all failed items into one, whose class is that of the error with the least certain outcome."""
+    """Combines the errors of all failed items into one, which has the class of the most serious of them; an unknown outcome ranks
+    highest."""
     worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable), isinstance(one, NotAuthorized)))
     out = type(worst)(f"{len(failed)} of {count} keys failed (see error.failed), for example: {worst.args[0]}", worst.code)
     out.failed = {key_text(key): one for key, one in failed.items()}

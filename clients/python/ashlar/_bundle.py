@@ -29,7 +29,8 @@ def without_spaces(text: str) -> str:
 
 
 def blocks_of(value: str) -> List[Tuple[str, str]]:
-    """The label and the well-formed PEM text of each block. Quotes, a byte order mark and the form of the line breaks do not matter."""
+    """Returns the label and the normalised PEM text of each block. Quotes, a byte order mark and the form of the line breaks do not
+    matter."""
     if "-----BEGIN " not in value:
         try:
             value = base64.b64decode(without_spaces(value).strip("\ufeff'\"\\=") + "==").decode("utf-8")
@@ -62,7 +63,8 @@ def nameless_file() -> IO[bytes]:
 
 @contextlib.contextmanager
 def as_file(text: str) -> Iterator[str]:
-    """The ssl module reads keys only from files. On Linux the file has no name; elsewhere it is private, and is deleted at once."""
+    """Yields the path of a temporary file with this text, because the ssl module reads keys only from files. On Linux the file has no
+    directory entry; elsewhere only its owner can read it, and it is deleted after use."""
     if os.path.isdir(DESCRIPTORS):
         with nameless_file() as nameless:
             nameless.write(text.encode())
@@ -77,7 +79,8 @@ def as_file(text: str) -> Iterator[str]:
 
 
 def load_bundle(context: ssl.SSLContext, value: str) -> None:
-    """The client's certificate is the one that matches the key. All others are trusted, and are sent as its chain."""
+    """Loads a bundle into the context. The certificate that matches the private key is the client's own. All others are trusted as CAs, and
+    are sent as the client's certificate chain."""
     blocks = list(dict.fromkeys(blocks_of(value)))
     keys = [text for label, text in blocks if label.endswith("PRIVATE KEY")]
     certificates = [text for label, text in blocks if label == "CERTIFICATE"]
@@ -87,7 +90,7 @@ def load_bundle(context: ssl.SSLContext, value: str) -> None:
         others = [one for one in certificates if one != own]
         try:
             with as_file("".join([own, *others, *keys])) as path:
-                # A context keeps a certificate whose key is of another type, so each candidate is tried in a new one.
+                # An SSLContext keeps a certificate whose key is of another type, so each candidate is tried in a new context.
                 ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(path)
                 if not others:
                     raise invalid("has no CA certificate")

@@ -26,10 +26,10 @@ COMPRESSED_FROM = 1024
 CUSTOM = b"\0"          # precedes the output of a serializer other than pickle
 # The possible first bytes of a counter. Neither a pickle nor the output of zlib.compress begins with one of them.
 DECIMAL = frozenset(b"-0123456789")
-UNSUPPORTED_FOR = 60.0  # seconds until a table that has refused an atomic increment is asked again
-TOUCHES = 5             # the number of attempts while other clients keep changing the key
-HURRIED_TIMEOUT = 0.1   # seconds for each call of a cache that carries on during an outage
-HURRIED_FOR = 10.0      # seconds until a call gets the full timeout again
+UNSUPPORTED_FOR = 60.0  # seconds until an atomic increment is tried again on a table that did not support it
+TOUCHES = 5             # the number of attempts of a conditional write while other clients keep changing the key
+HURRIED_TIMEOUT = 0.1   # the timeout of each call, in seconds, while `ignore_unavailable` is riding out an outage
+HURRIED_FOR = 10.0      # seconds after a failure until calls get the full timeout again
 Method = TypeVar("Method", bound=Callable[..., Any])
 
 
@@ -50,7 +50,8 @@ def is_too_large(why: AshlarError) -> bool:
 
 
 def in_outage(result: Callable[..., Any]) -> Callable[[Method], Method]:
-    """With `ignore_unavailable`, a method that cannot reach the nodes returns what `result` computes from its arguments."""
+    """Decorates a cache method. If the nodes are unreachable and `ignore_unavailable` is set, the method returns a fallback value, which
+    `result` computes from its arguments."""
     def decorate(method: Method) -> Method:
         @functools.wraps(method)
         def guarded(cache: Cache, *arguments: Any) -> Any:
@@ -93,7 +94,8 @@ class Cache:
         return data if len(data) < COMPRESSED_FROM else min(data, zlib.compress(data), key=len)
 
     def unpacked(self, data: bytes) -> Any:
-        """A value from another serializer reads as None. In particular, a cache that is configured to avoid pickle never unpickles."""
+        """Deserializes a stored value, or returns None if another serializer wrote it. In particular, a cache that is configured to avoid
+        pickle never unpickles."""
         if not data.startswith((pickle.PROTO, CUSTOM)):
             if data and data[0] in DECIMAL:
                 return int(data)
@@ -209,7 +211,8 @@ class Cache:
             return int(self.table._run(increment(calls, key, amount, None, None, ttl, calls.limits(None, None), only_existing=ttl is None)))
         try:
             return send()
-        except Missing:  # A TTL is sent only now, because it would also apply to a number that was stored without a timeout.
+        except Missing:
+            # The TTL is sent only for a missing key, because it would also be applied to an existing number that should never expire.
             if new_ttl is None:
                 raise
             return send(ttl_of(new_ttl))
@@ -221,7 +224,8 @@ class Cache:
     def make_counter(self, key: str) -> bool:
         """Rewrites a serialized integer as decimal text, and returns False if the key holds any other value.
 
-        This is left to the first increment because older libraries cannot read the decimal form: a value that is only set stays readable."""
+        The rewrite is left to the first increment because older libraries cannot read the decimal form. They can therefore still read any
+        integer that was never incremented."""
         entry = self.table.get(key)
         data = entry.value_or(b"")
         if not data or data[0] in DECIMAL:

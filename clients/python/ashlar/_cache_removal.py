@@ -1,7 +1,8 @@
 """Removes many entries of a cache with few requests.
 
-The API has no batch removal, so a batch write stores each value again with the shortest TTL. A marker would be smaller, but older libraries
-would mistake it for a value. The call returns when the values have expired, which takes a second on nodes before 0.13.0.
+The API has no batch removal, so a batch write stores each value again with the shortest TTL. Writing a placeholder instead would be
+smaller, but older libraries would mistake it for a cached value. The call returns when the values have expired, which takes a second on
+nodes before 0.13.0.
 """
 from __future__ import annotations
 
@@ -24,13 +25,14 @@ SHORTEST_TTL = ttl_fields(0.001, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
 
 
 class Removal:
-    """Each entry is replaced with the context of its read, so a value that is written meanwhile is not removed."""
+    """Removes cache entries. Each write carries the causal context of the entry's read, so a value that is written meanwhile survives."""
 
     def __init__(self, calls: Calls[bytes]) -> None:
         self.calls, self.gone_at = calls, 0.0
 
     def expire(self, entries: Sequence[Entry[bytes]]) -> Steps[Sequence[Entry[bytes]]]:
-        """Returns the entries that were not replaced. A table that has reached its quota refuses writes, but still accepts removals."""
+        """Rewrites the entries with the shortest TTL, and returns those for which that failed. They must be removed one by one, which works
+        even in a table that has reached its quota."""
         items = [(one.key_bytes, text(api.PUT_ITEM_KEY, one.key_bytes) + text(api.PUT_ITEM_VALUE, one.value_or(b""))
                   + text(api.PUT_ITEM_CONTEXT, one._context) + SHORTEST_TTL + b"\0") for one in entries]
         yield from self.calls.ready(entries[0].key_bytes, self.calls.limits(None, None))

@@ -1,4 +1,5 @@
-"""Implements the calls of a table as generators of steps (see _rules.py), which the blocking and the asyncio client both run."""
+"""Implements the calls of a table as generators that yield their I/O steps (see _rules.py), so that the blocking and the asyncio client can
+both run them."""
 from __future__ import annotations
 
 import math
@@ -19,9 +20,11 @@ V = TypeVar("V")
 R = TypeVar("R")
 Change = Callable[[Any], Any]
 LIMIT_MAX = 60.0
-UNREAD = 60.0  # seconds for which writes skip their initial read after the table has denied a read
-SPARE = 1.25  # Like a node, an emulated touch grants this multiple of the requested TTL.
-TOUCHES = 3  # the number of attempts to emulate a touch while other clients keep changing the key
+UNREAD = 60.0  # seconds for which writes skip the read of the causal context after a read was denied for lack of permission
+# A touch (a read that extends the TTL) sets this multiple of the requested TTL. The library uses the nodes' factor when it emulates a touch
+# for older nodes.
+SPARE = 1.25
+TOUCHES = 3  # the number of attempts to extend a TTL by a conditional write, for nodes that ignore touches
 TIME_MIN = 0.05  # The seconds that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # The table's name has this field ID in every request.
@@ -132,7 +135,8 @@ class Calls(Generic[V]):
         return None if self.serial else entry
 
     def send(self, request: Try, key: bytes, limits: Limits) -> Steps[Fields]:
-        """Sends a single-key write. In a serial table, an OutcomeUnknown that it raises can be settled."""
+        """Sends a single-key write. In a serial table, it prepares OutcomeUnknown.settle(), which finds out whether the write was
+        applied."""
         if self.serial:
             request.settle = lambda error, timeout: self.core.run(self.settle(key, request.rid, self.limits(timeout, None), error))
         try:
@@ -163,10 +167,12 @@ class Calls(Generic[V]):
         return entry
 
     def touch(self, key: bytes, seconds: float, limits: Limits) -> Steps[Entry[V]]:
-        """A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
-        cluster has missed is never turned into a write, because that write would survive a concurrent remove."""
+        """Reads a key and extends its TTL (a touch). A cluster with a node of release 0.6 ignores a read's request to extend the TTL, so
+        the library extends it with a conditional write. It never does so in a newer cluster, even if the TTL was not extended, because the
+        write would survive a concurrent remove."""
         for _ in range(TOUCHES):
-            wanted = time.time() + seconds - min(seconds / 10, 1)  # Allow for a little clock skew.
+            # The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
+            wanted = time.time() + seconds - min(seconds / 10, 1)
             entry = yield from self.read(key, limits, ttl_fields(seconds, api.GET_REQUEST_TOUCH_S, api.GET_REQUEST_TOUCH_MS))
             end = entry._end()
             if not end or end / 1e6 >= wanted:
@@ -188,8 +194,8 @@ class Calls(Generic[V]):
         except Rejected as why:
             if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:
                 raise
-            # A serial table may have rejected the request ID instead, so the remaining TTL is sent. It would not replace an expired value
-            # anyway.
+            # In a serial table, the same error can mean that the request ID was too old, so the retry keeps the remaining TTL. If the value
+            # has really expired, the conditional write fails anyway.
             return (yield from write(entry._remaining_ttl()[0] if self.serial else 1))
 
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
@@ -255,7 +261,7 @@ class Calls(Generic[V]):
         stored = bool(good.get(api.PUT_IF_RESPONSE_STORED))
         if stored:
             entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl, good.get(api.PUT_IF_RESPONSE_WRITTEN_US))
-        elif request.landed and not self.serial:  # A serial table answers a retry with the result of the first attempt.
+        elif request.landed and not self.serial:  # Only a serial table would tell a retry whether the first attempt succeeded.
             raise OutcomeUnknown("the write may or may not have been applied: the response to the first attempt was lost, and the key has changed since")
         return stored
 
@@ -278,7 +284,7 @@ class Calls(Generic[V]):
                           "try again later, or use a longer timeout", CONFLICT)
 
     def update_once(self, key: Key, change: Change, ttl: Optional[Ttl], limits: Limits) -> Steps[Optional[Entry[V]]]:
-        """Returns None if another write came first."""
+        """Makes one attempt of an update. Returns None if it conflicted with another write."""
         entry = yield from self.read(key_bytes(key), limits)
         value = change(self.resolved_value(entry, latest=True))
         if value is None:
@@ -293,8 +299,8 @@ class Calls(Generic[V]):
         return entry
 
     def only_serial(self, call: str, key: bytes, limits: Limits) -> Steps[None]:
-        """Rejects the call unless the table is serial. The client must check this, because an older node would accept the write and could
-        let two clients succeed."""
+        """Rejects the call unless the table is serial. The client must check this, because a node of an older release would accept the
+        conditional write in any table, and two concurrent clients could both succeed."""
         if not self.serial:
             yield from self.read_context(key, limits)
         if not self.serial:
@@ -331,7 +337,7 @@ class Calls(Generic[V]):
         except (Rejected, OutcomeUnknown) as why:
             if why.code != CONFLICT or not self.serial:
                 raise
-            # The version that was read is gone, perhaps because an attempt whose response was lost removed it.
+            # The version that was read is gone. An earlier attempt of this call may have removed it, if its response was lost.
             if not (request.landed and (yield from self.settle(entry.key_bytes, request.rid, limits))):
                 return False
             good = {api.REMOVE_RESPONSE_FOUND: True}
@@ -385,7 +391,8 @@ class Calls(Generic[V]):
 
 
 def is_crowded(why: AshlarError) -> bool:
-    """Whether a write that had read nothing was refused because others have since filled the key with siblings. Another read resolves that."""
+    """Whether a write that had read nothing was refused because others have since filled the key with siblings. The write can succeed after
+    a new read, whose causal context covers those siblings."""
     return isinstance(why, Rejected) and why.code == INVALID_REQUEST and " siblings" in str(why)
 
 

@@ -1,4 +1,5 @@
-"""The separate connections of watches, followers and lock waiters. A long poll would hold up any call that shared its connection."""
+"""Connections outside the pool, for the long polls of watches, change feeds and lock waiters. A long poll would hold up any call that
+shared its connection."""
 from __future__ import annotations
 
 import asyncio
@@ -17,7 +18,8 @@ from .errors import Rejected
 
 
 class Channel(Pool):
-    """Runs steps on a connection of its own. With `only_long_polls`, all other requests use the store's connections.
+    """Runs calls on a connection of its own. With `only_long_polls`, only long polls use that connection, and all other requests use the
+    store's pool.
 
     close() may be called from any thread, and makes run() return None.
     """
@@ -74,7 +76,7 @@ class TaskChannel(Streams):
         self.streams, self.only_long_polls, self.node, self.stopped = streams, only_long_polls, "", False
 
     def __del__(self) -> None:
-        """The event loop refers to the connections, so they would outlive an iterator that was left with `break`."""
+        """Closes the connections. The event loop refers to them, so they would otherwise outlive an iterator that was left with `break`."""
         with contextlib.suppress(Exception):  # While the interpreter exits, modules and event loops may already be gone.
             for one in self.alive():
                 one.loop.call_soon_threadsafe(one.end)
@@ -106,7 +108,7 @@ class TaskChannel(Streams):
             if not (self.stopped or self.core.closed):
                 return await super().ask(request)
         except BaseException as why:
-            self.disconnect()  # The node may still hold the request.
+            self.disconnect()  # The node may still be holding the long poll, so the connection cannot be reused.
             if not (isinstance(why, Lost) and (self.stopped or self.core.closed)):
                 raise
         raise Stopped

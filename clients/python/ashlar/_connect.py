@@ -41,7 +41,7 @@ def lenient(context: ssl.SSLContext) -> ssl.SSLContext:
 class Keys:
     """The TLS certificates in a directory. They are reloaded when the files change, because they may be renewed while the program runs."""
 
-    # The second set of names is the one that cert-manager uses.
+    # The file names that `ashlar cert client` writes, and those that cert-manager writes.
     FILES = (("authority.crt", "client.crt", "client.key"), ("ca.crt", "tls.crt", "tls.key"))
 
     def __init__(self, folder: str) -> None:

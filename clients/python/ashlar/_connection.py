@@ -64,8 +64,8 @@ def ready(plug: socket.socket, writing: bool, seconds: float) -> bool:
 
 
 class Connection:
-    """Calls `on_close` when it is closed. The pool holds only a weak reference to a connection that is in use, so if an exception makes a
-    call lose its connection, the garbage collector closes it."""
+    """A connection to a node, which calls `on_close` when it is closed. The pool holds only a weak reference to a connection that is in
+    use, so if an exception makes a call lose its connection, the garbage collector closes it."""
 
     __slots__ = ("on_close", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "since", "left", "__weakref__")
 
@@ -170,7 +170,7 @@ class Connection:
 
     def late(self, why: OSError, until: float, midway: bool = False) -> NoReturn:
         """Raises Late for a timeout, or BadFrame if it came `midway` through a frame, which leaves the connection unusable. A TimeoutError
-        from a signal handler is passed on; it has no errno and comes before the deadline."""
+        from the application's signal handler is re-raised. It is recognised by having no errno and arriving before the deadline."""
         if why.errno is None and (self.system or time.monotonic() < until - 0.01):
             raise why
         raise (codec.BadFrame("timed out waiting for a response") if midway else Late()) from None

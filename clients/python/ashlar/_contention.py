@@ -1,8 +1,8 @@
 """Keeps update() fair when many callers change one key of a serial table.
 
-The callers of one store queue up, so only one of them competes with other processes. After a conflict a caller pauses for a random time
-within a window that doubles. The pauses shrink as the call gets older, and a store that has just won pauses before its next update of the
-key, so the calls that have waited longest are the most likely to win.
+Updates of one key through the same client queue up, so only one of them competes with other processes. After a conflict, an update backs
+off for a random time whose upper bound, the backoff window, doubles. The pauses shrink as the call gets older, and a client whose update
+has just succeeded pauses before its next update of the key. The calls that have waited longest are therefore the most likely to succeed.
 """
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ import threading
 from concurrent.futures import Future
 from typing import Callable, Deque, Dict, Generator, Hashable, NamedTuple, Tuple, Union
 
-Subject = Tuple[Hashable, ...]  # a table and a key, and for a lock also an event loop
+Subject = Tuple[Hashable, ...]  # identifies a queue: the table, the key and, for a lock, the event loop
 WINDOW_MIN, WINDOW_MAX = 0.005, 0.25  # seconds
-AGEING, SHRINK_MAX = 0.25, 5  # a pause is divided by 1 + age / AGEING, and by SHRINK_MAX at most
+AGEING, SHRINK_MAX = 0.25, 5  # a pause is divided by 1 + (age of the call) / AGEING, but by no more than SHRINK_MAX
 STALL = 0.25  # seconds after which the caller at the head of a queue is skipped
 FORGET = 1.0  # seconds without an update after which a key no longer counts as contended
-REMEMBERED_MAX = 1024  # contended keys
+REMEMBERED_MAX = 1024  # the maximum number of keys whose backoff window is remembered
 
 
 class Wait(NamedTuple):
@@ -34,7 +34,7 @@ class Queue:
 
 
 class Contention:
-    """The per-key queues of a store's updates or of its lock waiters. All threads and event loops share them."""
+    """The queues, one for each key, in which a client's updates or lock waiters take turns. All threads and event loops share them."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         # The lock is reentrant, because the garbage collector may finalise an abandoned update at any time.

@@ -34,7 +34,7 @@ class Tracked(Dict[str, Any]):
         if self._load:
             loaded, self._load = self._load(), None
             dict.pop(self, PLACEHOLDER, None)
-            if loaded:  # An ID that the browser has made up is never adopted.
+            if loaded:  # Only the ID of a stored session is reused, never an ID that the browser has made up.
                 self.before, self.found = loaded
                 for key, value in self.found.values.items():
                     dict.__setitem__(self, key, value)
@@ -82,8 +82,8 @@ for one in USES:
 class Outcome(NamedTuple):
     """What became of a session at the end of a request."""
 
-    name: str              # empty if the browser's cookie must not be set
-    values: Values         # including the changes of other requests
+    name: str              # the session ID for the cookie, or empty if the cookie must not be set
+    values: Values         # the stored values, including the changes of concurrent requests
     written: bool = False  # The session was stored or extended.
     ended: bool = False    # The browser's cookie must be deleted.
 

@@ -17,7 +17,7 @@ V = TypeVar("V")
 Kind = Literal["change", "snapshot_begin", "snapshot_end", "progress"]
 Share = Optional[Tuple[int, int]]
 SHARES_MAX = 65536
-LACKING_MAX = 10.0  # seconds for which a follower stays with a node that delivers changes but cannot read all change logs
+LACKING_MAX = 10.0  # seconds for which a feed is read from a node that delivers changes but cannot reach the change logs of all other nodes
 QUORUM, LOCAL_QUORUM = level("quorum"), level("local_quorum")
 
 
@@ -59,7 +59,8 @@ def share_fields(share: Share) -> bytes:
 
 
 class Feed(Generic[V]):
-    """A follower. Each run of advance() requests one page and appends its events to `ready`. A run may be abandoned at any step."""
+    """The state of an iteration over a change feed. Each run of advance() requests one page and appends its events to `ready`. The state
+    stays valid if a run is interrupted at any step."""
 
     def __init__(self, calls: Calls[V], since: Optional[bytes], share: Share, from_now: bool, follow: bool, timeout: Optional[float],
                  consistency: Optional[Consistency]) -> None:
@@ -67,16 +68,18 @@ class Feed(Generic[V]):
             raise Rejected("since must be the non-empty bytes of an event's position, or None to begin with a snapshot")
         self.calls, self.share, self.from_now, self.follow = calls, share_fields(share), from_now, follow
         self.position = None if since is None else bytes(since)
-        inherited = calls._level if calls._level in (QUORUM, LOCAL_QUORUM) else b""  # A feed refuses all other levels.
+        inherited = calls._level if calls._level in (QUORUM, LOCAL_QUORUM) else b""  # A change feed supports only these two consistency levels.
         self.level = inherited if consistency is None else level(consistency)
-        # Unless the level is explicitly quorum, it may be local_quorum, whose positions other data centres reject.
+        # Unless the level is explicitly quorum, the table's default may be local_quorum. Other data centres reject a feed position that was
+        # issued at that level, so the requests stay in this data centre.
         self.polls, self.backoff = LongPolls(calls, timeout, None, stays_local=self.level != QUORUM), Backoff()
         self.ready: Deque[Change[V]] = collections.deque()
         self.ended = False
         self.lacking_since: Optional[float] = None
 
     def request(self) -> Try:
-        # A request without a position does not wait, because the retry of a failed from_now request would begin later and miss changes.
+        # A request without a feed position is never a long poll. If a from_now request failed after waiting, its retry would start later
+        # and miss changes.
         wait = WAIT if self.follow and self.position else 0.0
         fields = b"".join((self.calls._name, text(api.CHANGES_REQUEST_POSITION, self.position) if self.position else b"",
                            i32(api.CHANGES_REQUEST_LIMIT, 0), self.share, i32(api.CHANGES_REQUEST_WAIT_MS, int(wait * 1000)),
@@ -103,13 +106,14 @@ class Feed(Generic[V]):
         self.judge_node(page)
         if self.ready or self.ended or clock() - began > PAUSE_MAX:
             self.backoff.reset()
-        else:  # The feed is stalled, as during rebalancing, and the node did not wait.
+        else:  # The feed is stalled, as during rebalancing, and the node responded at once. Pause to avoid a busy loop.
             yield self.backoff.pause()
 
     advance = changes  # The `around` hook reports the generator's name, so the method is defined as `changes`.
 
     def judge_node(self, page: Fields) -> None:
-        """Switches to another node if this one cannot catch up because it cannot reach some change logs."""
+        """Switches to another node if the feed cannot catch up because the current node cannot reach the change logs of some other
+        nodes."""
         if page.get(api.CHANGES_RESPONSE_CAUGHT_UP) or not page.get(api.CHANGES_RESPONSE_UNREACHABLE):
             self.lacking_since = None
             return

@@ -14,8 +14,8 @@ INT64 = range(-2**63, 2**63)
 
 
 class Count(int):
-    """The result of an increment. `expires_in` is the number of seconds that the key had left, or None if it has no expiry time or its
-    leader runs a release before 0.13.0."""
+    """The result of an increment. `expires_in` is the key's remaining TTL in seconds, or None if it has no expiry time or its leader runs a
+    release before 0.13.0."""
 
     expires_in: Optional[float] = None
 
@@ -27,7 +27,7 @@ def count_of(value: int, expires_in: Optional[float]) -> Count:
 
 
 class Missing(Rejected):
-    """The key of an increment with `only_existing` does not exist. Only the cache backends ask for that."""
+    """Raised by an increment with `only_existing` if the key does not exist. Only the cache backends use that option."""
 
 
 def is_int64(number: object) -> bool:
@@ -58,7 +58,8 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
     except OutcomeUnknown as unknown:
         if unknown.code != UNSUPPORTED:
             raise
-        # One attempt was lost, and the retry reached a node too old for increments. Such a node can still settle the first attempt.
+        # One attempt was lost, and the retry reached a node too old for increments. Such a node can still report whether the first attempt
+        # was applied.
         if not (yield from calls.settle(raw, request.rid, limits, unknown)):
             raise Rejected("the increment was not applied, because a node does not support it", UNSUPPORTED, unknown.tries) from None
         if unknown.value is None:

@@ -23,9 +23,9 @@ from ._waits import PAUSE_MAX, WAIT, Backoff, LockWaiter, until_expiry
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
 BACKGROUND: Set["asyncio.Task[None]"] = set()  # Keeps the tasks alive, because an event loop holds only weak references to them.
-RELEASES = 3  # the number of attempts to release a lock, since renewals still in flight can change the key
+RELEASES = 3  # the number of attempts to release a lock; one may conflict with a renewal that is still in flight
 SALT = os.urandom(8)
-RIVAL = 17  # the length of the prefix of a lock's value that identifies the holder's queue
+RIVAL = 17  # the number of leading bytes of a lock's value that identify the holder's client and event loop
 
 
 def running_loop() -> int:
@@ -36,7 +36,7 @@ def running_loop() -> int:
 
 
 class Lease:
-    """The lock protocol, written as steps that the blocking and the asyncio client both run."""
+    """The state of one lock. Its methods yield their I/O steps (see _rules.py), so that the blocking and the asyncio client share them."""
 
     def __init__(self, calls: Calls[Any], key: Key, ttl: Ttl, timeout: Optional[float]) -> None:
         self.calls, self.key, self.ttl, self.clock = calls, key_bytes(key), duration("ttl", ttl), calls.core.clock
@@ -45,7 +45,8 @@ class Lease:
         queue = hash((SALT, os.getpid(), id(calls.core), self.loop)) % 2**64
         self.holder = b'"%016x%s"' % (queue, os.urandom(8).hex().encode())  # The quotes make the value readable both as text and as JSON.
         self.context, self.token, self.released = b"", 0, False
-        self.until = 0.0  # When the lock expires. It is counted from before the write was sent, so it is never later than on the nodes.
+        # When the lock expires. The TTL is counted from before the write was sent, so the lock never expires later here than on the nodes.
+        self.until = 0.0
         self.why = ""  # why the last renewal failed, or empty if it succeeded
         self.unknown: Optional[OutcomeUnknown] = None  # The last attempt to acquire the lock that may have been applied.
         self.process = os.getpid()
@@ -85,7 +86,7 @@ class Lease:
         core, subject, end = self.calls.core, (self.calls.table, self.key, self.loop), self.clock() + seconds
         waiter, waiters = LockWaiter(self.calls, self.key, self.timeout), core.lock_waiters
         turn: "Future[None]" = Future()
-        turn.set_running_or_notify_cancel()  # Cancelling an asyncio wait must not cancel the turn.
+        turn.set_running_or_notify_cancel()  # Mark the future as running, so that cancelling an asyncio wait for it does not cancel it.
         try:
             queue = waiters.join(subject, turn)
             # The first waiter is passed over if it makes no progress, as when a hook blocks its thread.
@@ -131,16 +132,17 @@ class Lease:
             looks = True
 
     def look(self, waiter: LockWaiter, limits: Limits) -> Steps[Entry[Any]]:
-        """Reads the lock. While the waiter polls, only this read can reveal a node that hangs, so the read fails over early."""
+        """Reads the lock. A waiter that polls makes no long poll that could reveal a node that hangs, so its read uses a short timeout to
+        fail over early."""
         if waiter.is_polling:
             grace = min(waiter.polls.grace, self.timeout)
-            with contextlib.suppress(Unavailable):  # The nodes may only be slow or far away.
+            with contextlib.suppress(Unavailable):  # The nodes may only be slow or distant, so fall back to the full timeout.
                 return (yield from self.calls.read(self.key, limits._replace(end=min(limits.end, self.clock() + 3 * grace), share=max(grace - TAIL, TAIL))))
             limits = self.limits()._replace(first=waiter.responsive_node())
         return (yield from self.calls.read(self.key, limits))
 
     def left_behind(self, failure: BaseException) -> Optional[OutcomeUnknown]:
-        """The write that may still hold the lock after lock() has failed or was cancelled."""
+        """Returns the error of a write that may have acquired the lock although lock() has failed or was cancelled, or None."""
         return failure.__cause__ if isinstance(failure.__cause__, OutcomeUnknown) else self.unknown
 
     def abandon(self) -> Steps[None]:

@@ -27,7 +27,7 @@ from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, Rejected
 ADDRESS = "memory://"
 RESOLVERS = ("", "dotted_version_vector", "vector_clock", "last_write_wins", "crdt", "serial")
 ONE_VALUE = ("last_write_wins", "serial")
-PAGE = b"\xa5page"  # precedes the last key in a page token
+PAGE = b"\xa5page"  # the prefix of a scan's page token, which continues with the last key returned
 
 # The default limits of a node.
 ENTRY_BYTES, ENTRY_BYTES_RANGE = 10 * 1024, range(64, (4 << 20) + 1)
@@ -57,7 +57,7 @@ class Table:
         return self.cells.get(key) or self.cells.setdefault(key, Cell())
 
     def is_unchanged(self, cell: Cell, context: bytes) -> bool:
-        """The condition of a put_if. In a serial table the expiry of a value counts as a change."""
+        """Checks the condition of a put_if: the key is unchanged since `context` was read. In a serial table, expiry counts as a change."""
         if saw_nothing(context):
             return not cell.alive()
         return cell.is_seen_by(context) and (self.resolver != "serial" or bool(cell.alive()))
@@ -225,7 +225,7 @@ class Place:
                 api.PUT_IF_RESPONSE_WRITTEN_US: self.written if table.resolver == "serial" else None}
 
     def increment(self, wanted: Fields) -> Fields:
-        """The library sends this to serial tables only."""
+        """Applies an increment. The table's type is not checked, because the library sends increments only to serial tables."""
         def response(outcome: int, value: int = 0) -> Fields:
             left = [max(math.ceil(one.expires / 1000 - time.time() * 1000), 1) for one in table.cell(key).alive() if one.expires]
             return {api.INCREMENT_RESPONSE_OUTCOME: outcome, api.INCREMENT_RESPONSE_VALUE: value,
@@ -239,7 +239,8 @@ class Place:
         if not re.fullmatch(rb"0|-?[1-9][0-9]{0,18}", digits) or int(digits) not in INT64:
             return response(api.INCREMENT_NOT_A_NUMBER)
         value = int(digits)
-        if held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S):  # This applies even if the increment is refused.
+        # An existing counter gets the TTL even if the increment is then refused.
+        if held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S):
             self.write(table, key, digits, b"", end)
             held = table.cell(key).alive()
         total = value + wanted[api.INCREMENT_REQUEST_AMOUNT]
@@ -274,7 +275,8 @@ class Place:
         return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}
 
     def scan(self, wanted: Fields) -> Fields:
-        """The page token contains the last key returned. Range bounds are ignored here, because the library filters by them itself."""
+        """Returns one page of a scan. The page token contains the last key returned. Range bounds are ignored here, because the library
+        filters by them itself."""
         table, prefix, last = self.table(wanted), wanted.get(api.SCAN_REQUEST_PREFIX, b""), wanted.get(api.SCAN_REQUEST_PAGE)
         if last and not last.startswith(PAGE):
             raise Refused(INVALID_REQUEST, "the page token is not one that a scan returned")

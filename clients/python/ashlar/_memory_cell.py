@@ -11,7 +11,8 @@ from ._memory_merging import Leaves, kind_of, shown
 
 
 class Version:
-    """A value, a CRDT (`leaves`), or a tombstone (neither). `number` counts the changes of the key."""
+    """One version of a key: a plain value, a CRDT (in `leaves`), or a tombstone, which has neither. `number` is the key's change counter at
+    the time of the write."""
 
     __slots__ = ("number", "value", "written", "expires", "leaves")
 
@@ -19,7 +20,7 @@ class Version:
         self.number, self.value, self.written, self.expires, self.leaves = number, value, written, expires, leaves
 
     def numbers(self) -> List[int]:
-        """Returns the numbers of the changes that this version consists of."""
+        """Returns the change numbers in this version: one for a plain value, or one for each field or element of a CRDT."""
         return [leaf[0] for leaf in self.leaves.values()] if self.leaves else [self.number]
 
     def fields(self, with_value: bool) -> Fields:
@@ -53,7 +54,7 @@ class Cell:
         return [one for one in self.versions if one.leaves or one.value is not None and not 0 < one.expires <= now]
 
     def context(self) -> bytes:
-        """The context of a read."""
+        """Returns the causal context for a read, which covers all changes so far."""
         return struct.pack(">Q", self.last)
 
     def is_seen_by(self, context: bytes) -> bool:

@@ -24,7 +24,7 @@ class Position(NamedTuple):
     share: int
     shares: int
     level: int
-    number: int  # of the last write that was delivered
+    number: int  # the number of the last write that was delivered
     in_snapshot: bool
 
     def encoded(self) -> bytes:
@@ -86,7 +86,7 @@ class ChangeLog:
         return found._replace(share=share, shares=shares)
 
     def page(self, begin: Position) -> Tuple[List[bytes], Position]:
-        """The next keys of the position's share, and the position after them."""
+        """Returns the next changed keys in the part of the table that the position follows, and the position after them."""
         newer = list(itertools.takewhile(lambda key: self.keys[key] > begin.number, reversed(self.keys)))
         some = newer[:-PAGE_MAX - 1:-1]
         number = self.keys[some[-1]] if some else begin.number

@@ -11,9 +11,9 @@ from .errors import INVALID_REQUEST
 VERBS = {1: "counter", 2: "set", 3: "set", 4: "register", 5: ""}
 Path = Tuple[bytes, ...]
 Leaf = Tuple[Path, str, bytes]                # the path of a field, its type, and for a set one element
-Leaves = Dict[Leaf, Tuple[int, Any]]          # the number of the last change, and the value
+Leaves = Dict[Leaf, Tuple[int, Any]]          # maps each leaf to the number of its last change and to its value
 MOST = 2**63 - 1
-VALUE_BYTES_MAX, LEAF_BYTES = 1 << 20, 8  # a node's default limit for a CRDT, and what each element or field adds
+VALUE_BYTES_MAX, LEAF_BYTES = 1 << 20, 8  # a node's default size limit for a CRDT, and the overhead of each element or field, in bytes
 
 
 class Refused(Exception):

@@ -8,11 +8,11 @@ from typing import Callable, Dict, List, Optional, Sequence, Set
 from ._ring import Ring, readable
 
 REST, REST_MAX = 1.0, 30.0  # the first and the longest pause after a failure, in seconds
-# The pauses, in seconds, after a timeout at an address that has never responded. Behind published ports, no advertised address is
-# reachable.
+# The shortest and longest backoff, in seconds, after a timeout at an address that has never responded. Such an address may never be
+# reachable, as when the nodes run in containers and advertise their internal addresses.
 FAR, FAR_MAX = 30.0, 600.0
-# Once an address that has never responded has timed out, calls wait only this many seconds to connect to any such address. The wait grows
-# with each failure.
+# The seconds that a call waits to connect to an address that has never responded, after one such address has timed out. The time is short
+# because the others are probably unreachable too. The wait grows with each failure.
 FAR_OPENING = 0.1
 PATIENCE = 0.25             # the shortest timeout of an attempt, in seconds
 NEVER = float("inf")
@@ -38,11 +38,14 @@ class Nodes:
         self.ring = Ring(seeds)
         self.again = NEVER  # when to fetch the ring again even if its epoch has not changed
         self.known: Set[str] = set()  # the addresses that have ever responded
-        self.far = False  # Whether an address that has never responded has timed out. If so, perhaps only the `known` addresses are reachable.
+        # Set after a timeout at an address that has never responded. The client may be outside the cluster's network, and able to reach
+        # only the `known` addresses.
+        self.far = False
         self.resting: Dict[str, Rest] = {}
         self.quiet_until: Dict[str, float] = {}  # for each node, the time until which further failures are not logged
         self.logged_as_failing: Set[str] = set()  # the nodes that were logged as failing and have not recovered
-        # For each node, since when calls to it have ended without a response, each too early to show that the node hangs.
+        # For each node, when calls first began to give up on it without a response. Each call alone was too short to show that the node
+        # hangs.
         self.silent: Dict[str, float] = {}
         self.names: Dict[str, str] = {}  # the host name that each address was resolved from, which its certificate must match
         self.looked = -NEVER
@@ -89,7 +92,7 @@ class Nodes:
         return well + others
 
     def try_again(self, rest: Rest, now: float) -> bool:
-        """Returns True for one call after each pause, which then probes the node."""
+        """Returns True for only one call after each backoff. That call probes whether the failed node has recovered."""
         if now < rest.until:
             return False
         with self.lock:
@@ -130,8 +133,8 @@ class Nodes:
         return FAR_OPENING * max(rest.pause / FAR if rest else 1.0, 1.0)
 
     def unanswered(self, node: str) -> None:
-        """Records a call that ended without a response, but too early to blame the node. If that goes on, the node counts as failed,
-        because otherwise an application that uses only short timeouts would never detect a node that hangs."""
+        """Records a call that ended without a response, but too soon to show that the node hangs. If such calls continue, the node counts
+        as failed, because otherwise an application that uses only short timeouts would never detect a node that hangs."""
         now = self.clock()
         if now - self.silent.setdefault(node, now) >= PATIENCE:
             self.failed(node, "timed out waiting for a response", silent=True)

@@ -28,7 +28,7 @@ def text(data: object) -> str:
 class Ring:
     """An immutable snapshot of the ring. Without a node's response, it contains only the seeds.
 
-    Malformed members and claims are skipped. The ring is then not `whole`, and should be fetched again.
+    Malformed members and token ranges (claims) are skipped. The ring is then not `whole`, and should be fetched again.
     """
 
     def __init__(self, seeds: Sequence[str], answer: Optional[Fields] = None, centre: str = "", reached: Optional[Mapping[str, str]] = None) -> None:
@@ -45,7 +45,7 @@ class Ring:
         self.nodes: List[str] = list(dict.fromkeys(advertised[at] for at in usable))
         near = {advertised[at] for at in usable if text(members[at].get(api.RING_MEMBER_DATACENTRE)) == centre}
         self._near = near if len(near) < len(self.nodes) else set()
-        # Any seed may be a member of another data centre whose address is missing.
+        # If a member of another data centre has no address in the ring, any seed could be that member.
         self._seeds_are_remote = bool(near) and any(
             not readable(address) and text(one.get(api.RING_MEMBER_DATACENTRE)) != centre for address, one in zip(advertised, members))
         self._firsts: List[int] = []

@@ -1,7 +1,7 @@
 """The rules for routing, retries and timeouts. This module does no I/O, so the blocking and the asyncio client share it.
 
-A call is a generator of steps. It yields a Try, and then receives the node's response or has Lost thrown into it. It can also yield a Wait,
-or a number of seconds to sleep.
+A call is a generator that yields its I/O as steps, which the client then performs. After it yields a Try, which is a request, it receives
+the node's response or has Lost thrown into it. It can also yield a Wait for a future, or a number of seconds to sleep.
 """
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ T = TypeVar("T")
 # has no causal context, so its retry could replace what others have written since the first attempt.
 READ, WRITE, OPERATION, OVERWRITE = 0, 1, 2, 3
 LATER, ELSEWHERE = (UNAVAILABLE, TIMED_OUT, OVERLOADED), (IO, CORRUPT, CLOSED)
-RETRY_BUDGET = 1000.0      # The store's retry budget. Each retry costs 1, and each success refunds 0.1.
+RETRY_BUDGET = 1000.0      # The number of retries that all calls of a store share. Each successful call adds 0.1 back.
 LATER_MIN, LATER_MAX = 1.0, 60.0  # the first and the longest delay, in seconds, before an incomplete ring is fetched again
 TOO_LATE = "the timeout expired before the request could be sent"
 TAIL = 0.1            # seconds that the client waits beyond the timeout that it sends to the node, so that the response can arrive
-TOUCH_SINCE = 7       # the first API version with touches
+TOUCH_SINCE = 7       # the first API version in which a read can extend the TTL (a touch)
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
@@ -68,7 +68,7 @@ class Elsewhere(Lost):
 
 
 class Stopped(Exception):
-    """The program has closed the watch, the feed or the store whose steps were running."""
+    """Raised in a call when the application has closed its watch, its change feed or the store."""
 
 
 def given_up(request: Optional[Try], why: BaseException) -> None:
@@ -79,8 +79,8 @@ def given_up(request: Optional[Try], why: BaseException) -> None:
 
 
 def new_id() -> bytes:
-    """Returns an encoded request ID field. The ID begins with the time, from which a serial table can tell whether it still remembers the
-    write."""
+    """Returns an encoded request ID field. The ID begins with the current time, so that a serial table can tell a new write from the retry
+    of a write that it has forgotten."""
     return codec.text(api.REQUEST_OPTIONS_REQUEST_ID, (time.time_ns() // 10**6).to_bytes(6, "big") + b"ms" + os.urandom(8))
 
 
@@ -105,7 +105,7 @@ class Try:
         self.kind, self.rid, self.after, self.trace = kind, rid, after, b""
         self.landed = ""  # the first node that may have applied the write without confirming it
         self.repeated = False  # whether an earlier call with the same request ID may have applied part of this batch
-        # Settles the write. It is set only for a single-key write to a serial table.
+        # Finds out whether the write was applied. It is set only for a single-key write to a serial table.
         self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
         self.opening = NEVER  # the longest wait for a connection, in seconds
@@ -135,8 +135,8 @@ class Core(Nodes):
         super().__init__(nodes, timeout, clock)
         self.centre, self.on_call, self.trace, self.reached = centre, on_call, trace, reached
         self.mapped = False
-        self.asking = 0.0  # Until this time, some call is fetching the first ring.
-        self.learning = 0.0  # Until this time, some call is refreshing the ring.
+        self.asking = 0.0  # While another call is fetching the ring for the first time, the deadline of that call.
+        self.learning = 0.0  # While another call is refreshing the ring, the deadline of that refresh.
         self.later = LATER_MIN
         self.budget, self.numbers = RETRY_BUDGET, itertools.count(1)
         self.closed = False
@@ -146,17 +146,18 @@ class Core(Nodes):
         self.batch_max, self.frame_max, self.first = 1000, 1 << 20, b""
         self.latest_wins: Dict[str, bool] = {}  # whether each table that has been read is a last_write_wins table
         self.serial: Set[str] = set()  # the tables that a read or the ring has reported as serial
-        self.run: Callable[[Steps[Any]], Any]  # runs steps with the blocking or the asyncio client
-        self.unread: Dict[str, float] = {}  # for each table that has denied a read, the time until which writes skip their initial read
-        self.without_touch: Set[str] = set()  # nodes whose last hello had an API version before TOUCH_SINCE
-        self.polls_until = 0.0  # a node did not know wait_for_write, so watches and lock waiters poll until then
+        self.run: Callable[[Steps[Any]], Any]  # runs a call's generator with the blocking or the asyncio client
+        # For each table that this client may not read, the time until which writes skip the read of the causal context.
+        self.unread: Dict[str, float] = {}
+        self.without_touch: Set[str] = set()  # the nodes whose last `hello` reported an API version in which a read cannot extend the TTL
+        self.polls_until = 0.0  # after a node has rejected wait_for_write as unsupported, watches and lock waiters poll until this time
         self.contention, self.lock_waiters = Contention(clock), Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
         # For each table that this store has created, the time until which some nodes may not know it yet.
         self.new_tables: Dict[str, float] = {}
 
     def after_fork(self) -> None:
-        # A thread that does not exist in the child may have held the lock or been fetching the ring.
+        # Reset this state, because a thread that does not exist in the child may have held the lock or been fetching the ring.
         self.lock, self.learning, self.asking = threading.Lock(), 0.0, 0.0
         self.contention, self.lock_waiters = Contention(self.clock), Contention(self.clock)
 
@@ -186,7 +187,7 @@ class Core(Nodes):
         self.first = self.first or good.get(api.HELLO_RESPONSE_NODE, b"")
 
     def may_ignore_touches(self) -> bool:
-        """Whether a member is too old for touches. No node of the cluster applies them then."""
+        """Whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then ignore touches."""
         return not self.without_touch.isdisjoint(self.ring.nodes or self.ring.seeds)
 
     # Calls.
@@ -269,7 +270,8 @@ class Core(Nodes):
             retry_after = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0
             left = end - self.clock()
             limited = code == OVERLOADED and retry_after > 0 and not unanswered  # The node is healthy, and has said when to retry.
-            # Stay with this node for a quarter of the remaining time, because a table's rate limit is the same on all nodes.
+            # Keep retrying at this node for a quarter of the remaining time, because a table's rate limit would also apply at any other
+            # node.
             stay = (stay or 0.75 * left) if limited else 0.0
             if not limited or left < stay:
                 turn, stay = turn + 1, 0.0
@@ -282,8 +284,8 @@ class Core(Nodes):
             wait = max(retry_after, wait)
             why = self.reason_to_stop(code, left - wait, request, key) or ("" if limited else self.spend_retry())
             if why:
-                # A client whose overwrite is denied can neither read nor write. It may be granted both, so its next write should try to
-                # read again.
+                # This write skipped its read for lack of the read permission, and was denied too. The client may be granted both
+                # permissions later, so its next write should try the read again.
                 if code == NOT_AUTHORIZED and request.kind == OVERWRITE:
                     self.unread.pop(request.table, None)
                 raise self.failure(why, code, request.landed, tries) from None
@@ -291,7 +293,8 @@ class Core(Nodes):
                 yield wait
                 if self.closed:
                     raise self.failure("the store was closed during the call", code, request.landed, tries) from None
-            # If no attempt was applied, use a new ID, because a busy key rejects IDs that are too old.
+            # If no attempt was applied, retry with a new request ID, because a serial table rejects old IDs for a key that is written
+            # often.
             if request.settle and not request.landed:
                 request.rid = new_id()
 
@@ -310,7 +313,7 @@ class Core(Nodes):
             return "the node rejected the request"
         if request.landed and request.kind == OPERATION and (key is None or self.ring.place(key) is None):
             return "the response was lost, and no node is certain to recognise a retry of this CRDT operation"
-        unsafe = request.landed and request.table not in self.serial  # A serial table never applies a write twice.
+        unsafe = request.landed and request.table not in self.serial  # A retry is safe in a serial table, which never applies a write twice.
         if unsafe and request.kind == WRITE and self.latest_wins.get(request.table):
             return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
         if unsafe and request.kind == OVERWRITE:
@@ -369,8 +372,8 @@ class Core(Nodes):
             self.asking = 0.0
 
     def turn(self, what: str, end: float) -> bool:
-        """Returns True if this call is the one to fetch the ring. `what` names the attribute that holds the claim. The claim lapses at
-        `end`, because an exception may keep the call from releasing it."""
+        """Returns True if this call should fetch the ring, because no other call is doing so. The attribute named `what` then reserves the
+        fetch until `end`. The reservation expires by itself, because an exception may keep the call from clearing it."""
         with self.lock:
             if getattr(self, what) > self.clock():
                 return False
@@ -405,7 +408,7 @@ class Core(Nodes):
             if not self.centre:
                 self.centre = next((text(one.get(api.RING_MEMBER_DATACENTRE)) for one in members if one.get(api.RING_MEMBER_NODE) == self.first), "")
             before, self.ring = self.ring, Ring(self.seeds, answer, self.centre, self.reached)
-            # Keep tables that only a read has reported, since they may be newer than the ring.
+            # Keep the serial tables that are known only from a read, because they may be newer than this ring.
             self.serial = self.serial - before.serial | self.ring.serial
             self.left(set(before.nodes) - set(self.ring.nodes))
             if before.epoch and before.epoch != self.ring.epoch:

@@ -1,7 +1,8 @@
-"""Moves a session to a new ID, and decides which changes survive of the requests that had loaded it under the old ID.
+"""Moves a session to a new ID, as at a login, and decides what becomes of the changes of concurrent requests that use the old ID.
 
-The end marker of the old ID names the new ID. Only requests that were already in progress follow it, and they learn neither the new ID nor
-anything that was stored after the move. Someone who knows the old ID therefore cannot read a later login.
+The old ID's record is replaced by an end marker that names the new ID. Only requests that were already in progress follow that reference,
+and they learn neither the new ID nor anything that was stored after the move. Someone who knows the old ID therefore cannot read a later
+login.
 """
 from __future__ import annotations
 
@@ -13,17 +14,17 @@ from ._session_records import Record, is_session, joined, values_of
 from ._sessions import Found, Lifetime, Sessions, Values
 
 INHERITED = 1  # the timestamp of a key that was taken over from the old ID, and has not been written since
-READS_MAX = 8  # the limit on reads when following the moves of one session
+READS_MAX = 8  # the maximum number of records to read when following a session through its new IDs
 
 
 class Successor(NamedTuple):
     entry: Entry[Record]
     record: Record
-    is_open: bool  # No login lies between the old ID and this one.
+    is_open: bool  # whether every move since the old ID was caused by emptying the session, and none by a login
 
 
 def successors(sessions: Sessions, marker: Record) -> Steps[List[Successor]]:
-    """The live sessions that continue an ended one. There are several if requests moved it at the same moment."""
+    """Returns the live sessions to which an ended session has moved. There are several if requests moved it at the same moment."""
     found, names = [], [(name, bool(marker.get("emptied"))) for name in marker.get("next", ())]
     for _ in range(READS_MAX):
         if not names:
@@ -50,8 +51,9 @@ class Request:
         return key in self.was and key in values and self.was[key] == self.sessions.snapshot(values[key])
 
     def move(self, name: str, emptied: bool = False) -> Steps[Optional[Found]]:
-        """Stores the session under the new ID, with what other requests have changed, and only then ends the old one. Returns None if the
-        old one had ended and there is nothing to store. After a logout, only the request's own new keys remain."""
+        """Stores the session under the new ID `name`, including the changes of concurrent requests, and only then ends the old ID. Returns
+        None if the old session had already ended and there is nothing to store. If another request has logged out, only the keys that this
+        request has added are kept."""
         sessions = self.sessions
         old = yield from sessions.read(self.name)
         record = old.value or {}
@@ -88,8 +90,8 @@ class Request:
         return {}, {}
 
     def forward(self, marker: Record) -> Steps[None]:
-        """Applies the request's changes to a session that has moved meanwhile. They never replace what was stored after the move, and only
-        removals follow the session through a login."""
+        """Applies the request's changes to a session that another request has moved to a new ID meanwhile. The changes never replace what
+        was stored after the move. If the move was a login, only the removals of keys are applied."""
         for entry, record, is_open in (yield from successors(self.sessions, marker)):
             values = values_of(record)
             written = {key: value for key, value in self.sessions.changes(self.was, self.now, values).items()

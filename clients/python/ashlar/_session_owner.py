@@ -1,6 +1,7 @@
 """Binds sessions to the secret key and the cookie path of the application that created them, so that applications can share a table.
 
-A new ID ends with its owner's mark, where no older library can remove it. The record's "owner" overrides that after a change of the key.
+A new session ID ends with a mark, an HMAC that identifies the application. The mark is part of the ID so that older libraries cannot drop
+it when they rewrite the record. After the secret key has changed, the record's "owner" field overrides the mark in the ID.
 """
 from __future__ import annotations
 
@@ -8,8 +9,8 @@ import hmac
 from secrets import token_urlsafe
 from typing import Iterable, List, Sequence
 
-RANDOM, MARK = 43, 32  # characters in the two parts of an ID
-CANDIDATES_MAX = 3     # cookies with the same name that are looked up
+RANDOM, MARK = 43, 32  # the lengths of the two parts of a session ID: the random part and the application's HMAC
+CANDIDATES_MAX = 3     # the maximum number of session cookies of one request that are looked up
 
 
 def mark_in(name: str) -> str:
@@ -21,14 +22,14 @@ def mark_by(secret: bytes, name: str) -> str:
 
 
 class Owner:
-    """Computes and checks the marks of one application. The first of `secrets` marks new sessions, and the others are still accepted.
-    Sessions without a mark are accepted if `adopts` is set or the application has no secret key."""
+    """Computes and checks the marks (HMACs) that bind sessions to one application. The first of `secrets` marks new sessions, and the
+    others are still accepted. Sessions without a mark are accepted if `adopts` is set or the application has no secret key."""
 
     def __init__(self, secrets: Iterable[object] = (), adopts: bool = False, path: str = "/") -> None:
         # Starlette's Secret reveals its value to str().
         keys = [one if isinstance(one, bytes) else str(one).encode() for one in secrets if one]
         self.has_key, self.adopts, self.path = bool(keys), adopts or not keys, path.rstrip("/").encode()
-        if self.path:  # Without a key, the path alone makes the mark.
+        if self.path:  # The mark also depends on the cookie path, even if there is no secret key.
             keys = [one + b"\0" + self.path for one in keys + [b""] * self.adopts]
         self.secrets = keys
 
@@ -37,7 +38,7 @@ class Owner:
         return name + mark_by(self.secrets[0], name) if self.secrets else name
 
     def mark(self, name: str) -> str:
-        """The "owner" of the records that this application writes."""
+        """Returns the mark to store in the "owner" field of the session `name`, or an empty string if there is no secret key."""
         return mark_by(self.secrets[0], name) if self.has_key else ""
 
     def accepts(self, name: str, mark: str) -> bool:

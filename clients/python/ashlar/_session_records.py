@@ -5,9 +5,9 @@
 
 If the session has moved to new IDs, its marker lists them in "next", and has "emptied" if that was because its last key was removed.
 
-Each key has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones are limited in size. When some must be
-dropped early, "floor" records the newest timestamp among them, and a missing key then counts as removed at that time. The session of a Flask
-or Starlette application with a secret key also has an "owner", which _session_owner.py computes.
+Each key of the session has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones are limited in size.
+When some must be dropped early, "floor" records the newest timestamp among them, and a missing key then counts as removed at that time. The
+session of a Flask or Starlette application with a secret key also has an "owner", which _session_owner.py computes.
 """
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ from typing import Any, Callable, Dict, Iterable, List, Tuple
 Record = Dict[str, Any]
 Keys = Dict[str, List[Any]]
 Codec = Tuple[Callable[[Record], bytes], Callable[[bytes], Record]]
-TOMBSTONE_AGE = 3600 * 10**6  # microseconds; every write that read the key before its removal has ended by then
-TOMBSTONE_BYTES = 1024        # for all tombstones of a session
+TOMBSTONE_AGE = 3600 * 10**6  # microseconds for which a removed key's tombstone is kept; no request that read the key lasts that long
+TOMBSTONE_BYTES = 1024        # the size limit for all tombstones of a session together
 TOMBSTONE_OVERHEAD = 24       # the bytes of a tombstone in addition to its name
-COMPRESSED = b"\0z"           # no serializer's output starts with this
+COMPRESSED = b"\0z"           # the prefix of a compressed record, with which no serializer's output starts
 EXPANDED_MAX = 16 << 20
 
 
@@ -58,14 +58,14 @@ def record_of(life: float, keys: Keys, floor: int, owner: str) -> Record:
 
 
 def joined_moves(markers: List[Record]) -> Record:
-    """Merges the moves of concurrent end markers. A logout wins over a move."""
+    """Merges the new IDs that concurrent end markers name. If any marker comes from a logout, the result names no new ID."""
     if not all(one.get("next") for one in markers):
         return {}
     return {"next": sorted({name for one in markers for name in one["next"]}), "emptied": all(one.get("emptied") for one in markers)}
 
 
 def joined(records: List[Record]) -> Record:
-    """Merges siblings. An end marker wins over everything; otherwise the latest change of each key does."""
+    """Merges the siblings of a session. An end marker wins over a live session. Among live sessions, the latest change of each key wins."""
     life = max(one.get("life", 0) for one in records)
     if any(one.get("ended") for one in records):
         return {"life": life, "ended": True, **joined_moves([one for one in records if one.get("ended")])}
@@ -87,7 +87,7 @@ def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], own
     """Applies the changes of one request, and keeps the newest tombstones that fit into `room` bytes."""
     before: Keys = record["keys"]
     floor = record.get("floor", 0)
-    # Later than everything that was read, whatever the clocks of other machines say.
+    # The timestamp must be later than all those in the record, even if other machines' clocks are ahead.
     stamp = max([int(time.time() * 1e6), floor + 1, *(item[0] + 1 for item in before.values())])
     keys = {name: item for name, item in before.items() if len(item) > 1 or stamp - item[0] < TOMBSTONE_AGE}
     keys.update({name: [stamp] for name in removed if len(before.get(name, ())) > 1})

@@ -1,7 +1,8 @@
 """The session storage that `ashlar.django`, `ashlar.flask` and `ashlar.starlette` share.
 
-The operations are written as steps, so that both blocking and asyncio adapters can run them. A session that has ended leaves a marker,
-which wins over any write from a request that is still in progress, so the session never comes back.
+The operations yield their I/O steps (see _rules.py), so that both blocking and asyncio adapters can run them. A session that has ended is
+replaced by an end marker. When siblings are merged, the marker wins over any write from a request that was still in progress, so the
+session never comes back.
 """
 from __future__ import annotations
 
@@ -17,13 +18,14 @@ from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_s
 from .errors import INVALID_REQUEST, AshlarError, Rejected
 
 Values = Dict[str, Any]
-MARGIN = 120    # seconds that an end marker outlives the session, for a write that is in progress
-NAME_MAX = 250  # characters; a longer cookie is not looked up
-ADOPTED = "owner of "  # precedes the ID in the key that records who has adopted a session
+MARGIN = 120    # seconds by which an end marker outlives its session, so that it outlasts the write of a request in progress
+NAME_MAX = 250  # the longest session ID that is looked up, in characters
+ADOPTED = "owner of "  # the prefix of the key that records which application has adopted a session without an owner
 
 
 class Life(NamedTuple):
-    """The lifetime of a session. A sliding session is stored with a TTL that is 25% longer, so that most requests need not extend it."""
+    """The lifetime of a session. A sliding session, whose lifetime restarts with each request, is stored with a TTL that is 25% longer, so
+    that most requests need not extend it."""
 
     seconds: float
     slides: bool
@@ -59,8 +61,8 @@ class Sessions:
         return {name: self.snapshot(value) for name, value in values.items()}
 
     def changes(self, was: Values, now: Mapping[str, Any], current: Values) -> Values:
-        """The keys that a request has set since it loaded the parts `was`. A key that another request has removed from `current` stays
-        removed, because that may have been a logout."""
+        """Returns the session keys that a request has set, by comparing `now` with the snapshot `was`. A key that another request has
+        removed from `current` stays removed, because that may have been a logout."""
         return {key: value for key, value in now.items() if key not in was or key in current and was[key] != self.snapshot(value)}
 
     def found(self, entry: Entry[Record]) -> Optional[Found]:
@@ -78,7 +80,8 @@ class Sessions:
     def merge_marker_siblings(self, entry: Entry[Record]) -> Steps[None]:
         if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
             with contextlib.suppress(AshlarError):  # The next reader tries again.
-                yield from self.calls.save(entry, None, None, None)  # The marker must live as long as its siblings.
+                # Write the merged end marker back, so that no sibling of the session outlives it.
+                yield from self.calls.save(entry, None, None, None)
 
     def exists(self, name: str) -> Steps[bool]:
         return len(name) <= NAME_MAX and is_session((yield from self.read(name)).value)
@@ -102,8 +105,8 @@ class Sessions:
         return found if found and lifetime(found.values).seconds > 0 else None
 
     def adopter(self, name: str, record: Record) -> Steps[str]:
-        """Returns the owner's mark for a session whose ID contains none. The mark is kept under a separate key, because libraries before
-        0.13.0 drop the record's "owner" when they write."""
+        """Returns the mark (see _session_owner.py) of the application that has adopted a session whose ID contains no mark. It is stored
+        under a separate key, because libraries before 0.13.0 drop the record's "owner" when they write."""
         if not self.owner.has_key:
             return ""
         entry = yield from self.calls.get(ADOPTED + name, None, None, None)
@@ -115,7 +118,8 @@ class Sessions:
         return max((str(one.get("owner", "")) for one in entry.siblings), default="")
 
     def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime) -> Steps[None]:
-        """Stores the changes in the first form that the nodes accept: with or without tombstones, and plain or compressed."""
+        """Stores the changes. If the nodes reject the record as too large, it is tried without the tombstones of removed keys, and then
+        compressed."""
         there = entry.value or {"life": 0, "keys": {}}
         records = [changed(there, written, removed, self.owner.mark(entry.key), room) for room in (TOMBSTONE_BYTES, 0)]
         life = lifetime(values_of(records[0]))
@@ -136,8 +140,9 @@ class Sessions:
 
     def save(self, name: str, was: Optional[Values], now: Mapping[str, Any], lifetime: Lifetime, new: bool = False,
              entry: Optional[Entry[Record]] = None) -> Steps[Optional[Found]]:
-        """Writes what differs from `was`, the parts that the request has loaded; None replaces all keys. `entry` may be a read that was
-        just made. Returns None if the session has ended in the meantime, or if a `new` one exists already."""
+        """Writes the differences between `now` and `was`, the snapshot that the request has loaded. If `was` is None, all keys are
+        replaced. Passing an `entry` that was just read saves a read. Returns None if the session has ended in the meantime, or if `new` is
+        set and the session exists already."""
         if entry is None:
             entry = yield from self.read(name)
         there = entry.value or {"life": 0, "keys": {}}
@@ -157,12 +162,15 @@ class Sessions:
         """Restarts the lifetime of a sliding session that the request has not changed. Returns `found` itself if nothing had to be done."""
         life = lifetime(found.values)
         entry = None
-        if life.ttl == found.given:  # Otherwise the record must be written, because the TTL of an end marker is taken from it.
+        # If the lifetime has changed, extending the TTL is not enough. The record must be rewritten, because an end marker takes its TTL
+        # from the lifetime in the record.
+        if life.ttl == found.given:
             if found.left >= life.seconds:
                 return found
             entry = yield from self.read(name, touch=life.seconds)
             touched = self.found(entry)
-            if not touched or touched.given >= found.given:  # Otherwise the touch has extended a session that was just shortened.
+            # If another request has just shortened the lifetime, the write below must undo the read's extension of the TTL.
+            if not touched or touched.given >= found.given:
                 return touched
         return (yield from self.save(name, {}, {}, lifetime, entry=entry))
 

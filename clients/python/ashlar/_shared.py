@@ -1,4 +1,5 @@
-"""Django creates its backends again for each request, thread or task. Those with equal settings share one store through this registry."""
+"""Django creates its backends again for each request, thread or task. Backends with equal settings share one store through this
+registry."""
 from __future__ import annotations
 
 import threading
@@ -8,7 +9,8 @@ T = TypeVar("T")
 
 
 class Shared(Generic[T]):
-    """Settings are compared by value, since they need not be hashable and tests override them."""
+    """A registry of opened objects by their settings. Settings are compared by value, because they need not be hashable and tests override
+    them."""
 
     def __init__(self) -> None:
         self._opened: List[Tuple[Any, T]] = []

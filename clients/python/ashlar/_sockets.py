@@ -76,7 +76,7 @@ class Peer:
         while True:
             try:
                 return list(self.all)
-            except RuntimeError:  # Another thread has opened or closed one meanwhile.
+            except RuntimeError:  # Another thread has opened or closed a connection meanwhile.
                 pass
 
     def serve(self) -> None:
@@ -127,7 +127,7 @@ class Peer:
         self.parked += opening
 
     def unparked(self) -> Optional[Connection]:
-        """Returns a parked connection that can be used again, if there is one."""
+        """Returns a connection that a timed-out call has abandoned and that can now be used again, or None."""
         now = time.monotonic()
         for _ in range(len(self.parked)):
             try:

@@ -25,7 +25,7 @@ class Connection(asyncio.Protocol):
         self.waiting: Dict[int, "asyncio.Future[bytes]"] = {}
         self.given_up: Set[int] = set()  # the sequence numbers of abandoned calls whose responses are outstanding
         self.load, self.closed, self.heard = 0, False, 0.0
-        self.asked = 0.0  # when the first request was sent since data was last received
+        self.asked = 0.0  # when the first request was sent after the last data arrived from the node
         self.transport: Optional[asyncio.Transport] = None
         self.plug: Optional[socket.socket] = None
         self.ready: Optional["asyncio.Task[Optional[Exception]]"] = None  # the task that opens the connection, until it has succeeded
@@ -144,7 +144,7 @@ class Loop:
 
     def __init__(self, loop: asyncio.AbstractEventLoop, parent: Optional[Loop] = None) -> None:
         self.loop, self.process, self.parent = loop, os.getpid(), parent
-        self.children: Set[Loop] = set()  # the Loop objects of the store's channels, which are closed with this one
+        self.children: Set[Loop] = set()  # the Loop objects of the store's long-poll connections, which are closed with this one
         if parent:
             parent.children.add(self)
         self.peers: Dict[str, Peer] = {}
@@ -296,7 +296,7 @@ class Streams:
             try:
                 await place
             except asyncio.CancelledError:
-                self.give_place(peer)  # This call may just have been given a slot, so pass it on.
+                self.give_place(peer)  # This call may just have been given room on a connection, so pass that on to the next waiting call.
                 raise
             finally:
                 timer.cancel()

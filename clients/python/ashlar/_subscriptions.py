@@ -83,7 +83,7 @@ class TaskSubscription(Generic[T]):
         """Ends the iteration, even if another task is waiting in it."""
         await self._channel.close()
 
-    aclose = close  # the name that asynchronous generators use
+    aclose = close  # an alias, for code that expects an asynchronous generator
 
     async def __aenter__(self) -> TaskSubscription[T]:
         return self

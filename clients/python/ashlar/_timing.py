@@ -1,4 +1,4 @@
-"""Passes what the nodes report about the time of a request to the `around` hook of the call that sent it."""
+"""Passes the nodes' report on where a request spent its time to the `around` hook of the call that sent it."""
 from __future__ import annotations
 
 import contextvars
@@ -7,7 +7,7 @@ from typing import NamedTuple, Optional
 from . import _api as api
 from ._codec import Fields
 
-# For each batch call, the ID of the response's list of items, and the ID of an item's Achieved field.
+# For each batch call, the Thrift field IDs of the response's list of items and of an item's Achieved struct, which contains the timing.
 ITEMS = {b"multi_get": (api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_ACHIEVED),
          b"multi_put": (api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_ACHIEVED)}
 
@@ -18,7 +18,7 @@ class Timing(NamedTuple):
     seconds: float  # from the request's arrival at the node until the response
     # The cause of the longest wait: queue, disk, stall, network, silent, ring or unknown. It is empty if no wait exceeded a millisecond.
     cause: str
-    node: str       # the name of the node at which, or for which, the request waited
+    node: str       # the name of the node where the request waited, or whose response it waited for
     waited: float   # the length of that wait in seconds
 
 
@@ -49,7 +49,7 @@ def note_timing(call: Call, achieved: Optional[Fields]) -> None:
 
 
 def note_response(call: Call, name: bytes, good: Fields, place: int) -> None:
-    """Records the timing in a response. `place` is the ID of the response's own Achieved field, if it has one."""
+    """Records the timing in a response. `place` is the field ID of the response's Achieved struct, which contains the timing."""
     if name not in ITEMS:
         return note_timing(call, good.get(place))
     items, achieved = ITEMS[name]

@@ -49,7 +49,7 @@ def ttl_seconds(ttl: Ttl) -> float:
 
 
 def in_milliseconds(seconds: float) -> float:
-    """Rounds up to a millisecond, but ignores the error of a binary fraction such as 1.1."""
+    """Rounds up to a millisecond, but ignores floating-point error, so that 1.1 stays 1.1."""
     return max(math.ceil(round(seconds * 1000, 3)), 1) / 1000 if seconds % 1 else seconds
 
 
@@ -69,7 +69,7 @@ def table_ttl(ttl: Ttl) -> int:
 
 
 def duration(name: str, given: Ttl) -> float:
-    """The seconds of a duration that, unlike a TTL, cannot be 0."""
+    """Validates a duration that, unlike a TTL, cannot be 0, and returns it in seconds."""
     seconds = seconds_of(given)
     if not 0 < seconds < 1 << 40:
         raise Rejected(f"{name} must be a positive number of seconds, not {given}")

@@ -1,4 +1,4 @@
-"""Long polls, which are calls that a node holds until something is written. Watches, followers and lock waiters use them."""
+"""Long polls, which are calls that a node holds until something is written. Watches, change feeds and lock waiters use them."""
 from __future__ import annotations
 
 import math
@@ -17,16 +17,16 @@ from ._rules import READ, TAIL, Elsewhere, Lost, Steps, Try
 from .errors import NOT_AUTHORIZED, NOT_FOUND, UNAVAILABLE, UNSUPPORTED, Rejected, Unavailable
 
 LONG_POLLS = (b"wait_for_write", b"changes")
-WAIT = 10.0  # seconds that one call waits at a node. A node that hangs goes unnoticed for this long.
-LOCK_WAIT = 0.5  # seconds that a lock waiter's call waits, so that it notices a node that hangs within a second
+WAIT = 10.0  # the length of a long poll in seconds; a node that hangs goes unnoticed for this long
+LOCK_WAIT = 0.5  # the length of a lock waiter's long poll in seconds, short enough to notice a node that hangs within a second
 PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds; the limits of the random pause between polls or retries
-POLLING = 30.0  # seconds for which a store polls after a node did not know wait_for_write
-RING_AGE = 60.0  # seconds until the ring is checked, since the response to a long poll has no epoch
+POLLING = 30.0  # seconds for which a client polls after a node has rejected wait_for_write as unsupported
+RING_AGE = 60.0  # seconds between checks for a new ring, because the response to a long poll does not report the epoch
 OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that has expired by this machine's clock but not by the node's
 # The longest pause of a lock waiter, in seconds, after it has lost the race for the lock once, twice, and more often.
 CROWD_PAUSES = (0.05, 0.3, 0.65)
-WATCH_EVERY = 12  # A polling waiter watches again after every so many lost races, so that waiters that always watch cannot starve it.
-NEXT_WRITE = -1  # The in-memory store cannot hold a call, so it responds with a future in this field, which no node can send.
+WATCH_EVERY = 12  # After this many lost races, a polling lock waiter watches the key once, so that waiters that watch cannot starve it.
+NEXT_WRITE = -1  # The in-memory store cannot hold a long poll, so it returns a future under this field ID, which no real node can send.
 
 
 class Backoff:
@@ -44,8 +44,9 @@ class Backoff:
 
 
 class LongPolls:
-    """Sends the long polls of one watch, follower or lock waiter. They go to the same node until it fails, because a mark is valid only
-    at the node that issued it. They do not use the store's retry budget, which endless retries would exhaust."""
+    """Sends the long polls of one watch, change feed or lock waiter. They go to the same node until it fails, because the mark from which a
+    long poll continues is valid only at the node that issued it. They do not use the store's retry budget, which endless retries would
+    exhaust."""
 
     def __init__(self, calls: Calls[Any], timeout: Optional[float], key: Optional[bytes], stays_local: bool = False) -> None:
         self.calls, self.core, self.key, self.stays_local = calls, calls.core, key, stays_local
@@ -54,7 +55,7 @@ class LongPolls:
         self.node, self.failures, self.retry_after, self.quiet_until = "", 0, 0.0, 0.0
         self.tried: Set[str] = set()
         self.left: Set[str] = set()
-        # A call is abandoned this many seconds after its wait should have ended, if that is sooner than the timeout.
+        # A long poll is abandoned if its response is this many seconds overdue, or at the timeout if that comes first.
         self.grace = self.least_grace = math.inf
 
     def attempt(self, request: Try) -> Steps[Optional[Fields]]:
@@ -85,7 +86,8 @@ class LongPolls:
         return good
 
     def move_on(self) -> None:
-        """Switches away from a node that responds but makes no progress. It is not used again until all other nodes have been left too."""
+        """Switches away from a node that responds but makes no progress. That node is avoided until all other nodes have also failed to
+        make progress."""
         self.left.add(self.node)
         self.node = ""
 
@@ -128,7 +130,7 @@ class LongPolls:
             bad, sentence = lost.failure, str(lost)
             code = bad[api.STORE_ERROR_ERROR_CODE] if bad else -1
             if self.grace < self.timeout and core.clock() - request.began > 0.9 * request.span:
-                self.grace *= 2  # The node may only be slow or far away.
+                self.grace *= 2  # The node may only be slow or distant, so allow it more time in future.
                 core.unanswered(node)
             elif not lost.busy and code != NOT_AUTHORIZED:
                 core.failed(node, sentence, silent=core.clock() - request.began > 0.9 * min(request.span, request.opening))
@@ -173,17 +175,17 @@ class Waiter:
             yield min(max(self.backoff.pause(), polls.retry_after), seconds)
             return True
         has_waited = self.marked_at == request.node
-        if has_waited:  # A node that refuses to wait still issues marks, so only a second response from the same node shows that waiting works.
+        if has_waited:  # Only a second response from the same node shows that long polls work, because the first request never waits.
             self.backoff.reset()
         self.mark, self.marked_at = good.get(api.WAIT_RESPONSE_MARK, b""), request.node
         return bool(good.get(api.WAIT_RESPONSE_CHANGED)) or not has_waited
 
 
 class LockWaiter(Waiter):
-    """Waits in short calls, each of which shows that the node still responds.
+    """Waits for a lock's release with short long polls, so that a node that hangs is noticed quickly.
 
-    A release wakes every store that watches, and only one of them can win. So a waiter that sees the lock pass from one store to another
-    polls instead, at growing intervals. It watches again when the same store holds the lock twice in a row.
+    A release wakes every client that watches the key, but only one of them gets the lock. A waiter that sees the lock pass between other
+    clients therefore polls instead, at growing intervals. It watches again when it finds the same holder twice in a row.
     """
 
     def __init__(self, calls: Calls[Any], key: bytes, timeout: Optional[float]) -> None:
@@ -192,14 +194,15 @@ class LockWaiter(Waiter):
         self.rival, self.losses, self.is_polling = b"", 0, False
 
     def observe(self, rival: Optional[bytes]) -> None:
-        """Records the result of an attempt, and decides whether to poll or to watch. `rival` identifies the store that holds the lock, and
+        """Records the result of an attempt, and decides whether to poll or to watch. `rival` identifies the client that holds the lock, and
         is None if the lock was free."""
         has_lost = self.is_polling if rival is None else self.rival not in (b"", rival)
         self.rival, self.losses = rival or self.rival, self.losses + has_lost
         self.is_polling = has_lost and self.losses % WATCH_EVERY != 0
 
     def responsive_node(self) -> str:
-        """The node that the next read and write should try first. The key's leader may be the one that the waiter has just left."""
+        """Returns the node that the next read and write should try first, or "" for the usual order. The usual first choice, the key's
+        leader, may be the node that has just failed to respond."""
         return self.polls.choose_node() if self.mark or self.polls.failures else ""
 
     def released(self, seconds: float) -> Steps[None]:

@@ -22,7 +22,8 @@ def state_of(entry: Entry[Any]) -> State:
 
 
 class Watch(Generic[V, T]):
-    """Each run of advance() waits once, reads if it has to, and leaves any new state in `ready`. It may be abandoned at any step."""
+    """The state of a watch. Each run of advance() makes one long poll, reads if something may have changed, and appends any new state to
+    `ready`. The state stays valid if a run is interrupted at any step."""
 
     ended = False
 
@@ -45,7 +46,7 @@ class Watch(Generic[V, T]):
     def watch(self) -> Steps[None]:
         clock = self.calls.core.clock
         if not self.must_read:
-            self.must_read = True  # If the wait is interrupted after it has received a new mark, the next run must still read.
+            self.must_read = True  # If the long poll is interrupted after it has seen a write, the next run must still read.
             self.must_read = (yield from self.waiter.wait(max(self.expires_at - clock(), 0.0))) or clock() >= self.expires_at
             if not self.must_read:
                 return
@@ -91,7 +92,8 @@ class GroupWatch(Watch[V, List[Entry[V]]]):
         return (yield from self.committed(entries)) if self.calls.serial else entries
 
     def committed(self, scanned: List[Entry[V]]) -> Steps[List[Entry[V]]]:
-        """A scan of a serial table may show a write or a removal that is not committed, so each key that differs is read through its leader."""
+        """Returns the committed entries of a key group in a serial table. A scan may show a write or a removal that is not committed, so
+        each key that has changed is read again with a get, which goes through the key's leader."""
         known, found = self.states or {}, {one.key_bytes: one for one in scanned}
         for key in sorted({*known, *found}):
             if key not in found or state_of(found[key]) != known.get(key):

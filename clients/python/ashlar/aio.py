@@ -239,8 +239,8 @@ class Table(Generic[V]):
     def changes(self, since: Optional[bytes] = None, *, share: Share = None, from_now: bool = False, follow: bool = True,
                 timeout: Seconds = None, consistency: Level = None) -> Subscription[Change[V]]:
         """Iterates over the table's change feed. `since` is the `position` of the last event that was processed. Without it, the feed
-        begins with a snapshot of the table, or at the present if `from_now` is set. `share=(3, 8)` follows the third of eight shares of the
-        keys. With `follow=False`, the iteration ends once it has caught up. Transient failures are retried indefinitely."""
+        begins with a snapshot of the table, or at the present if `from_now` is set. `share=(3, 8)` splits the keys into eight parts and
+        follows the third. With `follow=False`, the iteration ends once it has caught up. Transient failures are retried indefinitely."""
         return self._subscribe(Feed(self._calls, since, share, from_now, follow, timeout, consistency))
 
     def _subscribe(self, source: Source[W]) -> Subscription[W]:

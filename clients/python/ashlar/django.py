@@ -23,8 +23,8 @@ from ._shared import Shared
 from .blocking import connect
 
 EXPIRY = "_session_expiry"
-SLOW = 0.25   # seconds after which a request that has changed nothing checks whether another one has changed the expiry
-FRESH = 0.05  # seconds for which a save reuses the read of that check
+SLOW = 0.25   # a request that runs longer than this many seconds checks whether another request has changed the session's expiry
+FRESH = 0.05  # seconds for which a save may reuse the read that checked the session's expiry
 OPENED: Shared[Tuple[Run, Sessions]] = Shared()
 
 
@@ -65,8 +65,9 @@ class SessionStore(SessionBase):  # type: ignore
         return self._found.values
 
     def get_expire_at_browser_close(self) -> bool:
-        """The middleware calls this first when it computes the cookie's expiry, before it saves. So this is the moment to adopt an expiry
-        that another request has set, such as "remember me", which the cookie of this response would otherwise undo."""
+        """Also adopts an expiry that a concurrent request has set, such as "remember me", which this response's cookie would otherwise
+        undo. This is done here because Django's middleware calls this method before it computes the cookie's expiry and saves the
+        session."""
         values = self._get_session()
         found, (run, sessions) = self._found, self._opened()
         if (found and self.session_key and (self.modified or time.monotonic() - self._loaded_at > SLOW)
@@ -128,7 +129,7 @@ class SessionStore(SessionBase):  # type: ignore
             values.clear()
             self.create()
             return
-        parts = sessions.parts(values)  # The application may still refer to the objects of the values that are unchanged.
+        parts = sessions.parts(values)  # Keep the existing objects for unchanged values, because the application may still refer to them.
         moved = {key: values[key] if parts.get(key) == stored.parts[key] else value for key, value in stored.values.items()}
         values.clear()
         values.update(moved)

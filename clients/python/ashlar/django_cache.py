@@ -87,7 +87,8 @@ class Cache(BaseCache):  # type: ignore
         common = os.path.commonprefix([self.make_key(key, version=version) for key, version in (("a", 1), ("b", 2), ("0", 30), ("~", 456))])
         self._cache.clear(common if self.key_prefix in common and (self.key_prefix or common == ":") else "")
 
-    # BaseCache implements these methods with single gets and sets, which would lose increments, TTLs and batching.
+    # The async methods are overridden because BaseCache builds them from single gets and sets, which would lose increments, TTLs and
+    # batching.
 
     async def aincr(self, key: Any, delta: int = 1, version: Version = None) -> Any:
         return await sync_to_async(self.incr)(key, delta, version)

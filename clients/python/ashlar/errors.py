@@ -57,7 +57,7 @@ class KeyTaken(Rejected):
 
 class OutOfBounds(Rejected):
     """The result of an increment would be below `min` or above `max`, so nothing changed. `value` is the key's current value, and
-    `expires_in` the number of seconds that it has left, as in ashlar.Count."""
+    `expires_in` its remaining TTL in seconds, as in ashlar.Count."""
 
     value = 0
     expires_in: Optional[float] = None
@@ -84,7 +84,7 @@ class OutcomeUnknown(AshlarError):
     """The write may have been applied, or may still be. In a serial table, call settle(); otherwise read the key or write it again."""
 
     value: Optional[int] = None  # the result of an increment, once settle() has returned True
-    expires_in: Optional[float] = None  # with `value`: the seconds that the key had left, as in ashlar.Count
+    expires_in: Optional[float] = None  # set together with `value`: the key's remaining TTL in seconds, as in ashlar.Count
     _settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
 
     def settle(self, *, timeout: Optional[float] = None) -> Any:

@@ -30,7 +30,8 @@ class Session(_cookie_sessions.Tracked, SecureCookieSession):  # type: ignore
 
 
 class Sessions(SessionInterface):  # type: ignore
-    """An application accepts only sessions that were created under its SECRET_KEY or one of its SECRET_KEY_FALLBACKS.
+    """A Flask session interface that uses an Ashlar table. An application accepts only sessions that were created under its SECRET_KEY or
+    one of its SECRET_KEY_FALLBACKS.
 
     store          defaults to that of `ashlar.connect()`
     adopt_unbound  also accepts sessions that belong to no key, such as those from before 0.13.0, and binds them to SECRET_KEY

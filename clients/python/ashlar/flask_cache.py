@@ -69,7 +69,7 @@ class Cache(BaseCache):  # type: ignore
         return self._cache.add(key, value, self._life(timeout))
 
     def inc(self, key: str, delta: int = 1) -> Optional[int]:
-        """A missing key counts as 0, and is created with the default timeout."""
+        """Increments a number. A missing key counts as 0, and is created with the default timeout."""
         life = self._life(None)
         for _ in range(_cache.TOUCHES):  # If several callers find no value, one add() succeeds and the others increment again.
             total = self._cache.increase(key, delta, None if _cache.is_over(life) else life or 0)

@@ -94,7 +94,8 @@ class SessionMiddleware:
                             + ("; Secure" if https_only or partitioned else "") + ("; Partitioned" if partitioned else ""))
 
     def _names_in(self, scope: Message) -> List[str]:
-        """The values of the session's cookies, except for an ID without an owner's mark that an enclosing application has taken."""
+        """Returns the session IDs in the request's cookies. If this application is mounted in another, the outer application's session ID
+        is left out, unless it has a mark that identifies its application (see _session_owner.py)."""
         pairs = (pair.partition("=") for header, value in scope["headers"] if header == b"cookie" for pair in value.decode("latin-1").split(";"))
         outer = scope.get("session")
         taken = outer.before if isinstance(outer, Session) and self._sessions.owner.path and not mark_in(outer.before) else ""
@@ -110,11 +111,12 @@ class SessionMiddleware:
         return self._has_static and leads_to_static(app, scope)
 
     async def _open(self, scope: Message) -> Session:
-        """`request.session` cannot be awaited, so the session is read in advance. An error is raised only if the request uses it."""
+        """Reads the session before the application runs, because `request.session` cannot be awaited. If the read fails, the error is
+        raised only when the request uses the session."""
         names = self._names_in(scope)
         if not names:
             return Session()
-        if self._is_excluded(scope):  # An error page may still use the session, and must not find it empty.
+        if self._is_excluded(scope):  # Load the session lazily, because an error page for an excluded path may still use it.
             return Session(lambda: self._blocking.run(_cookie_sessions.load(self._sessions, names, self._life)))
         try:
             loaded = await self._run(_cookie_sessions.load(self._sessions, names, self._life))
@@ -149,7 +151,7 @@ class SessionMiddleware:
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
         if scope["type"] not in ("http", "websocket"):
             return await self.app(scope, receive, send)
-        if "session" in scope:  # This application is mounted in one whose middleware must find its own session there afterwards.
+        if "session" in scope:  # This application is mounted in another. Copy the scope, so that the outer middleware keeps its own session.
             scope = dict(scope)
         session = scope["session"] = await self._open(scope)
 

@@ -96,7 +96,8 @@ def raw(made, value):
 
 
 def changing(made, c, later):
-    """Returns the value for a put. With `then` and JSON values, it is a list that is mutated while the call is in progress."""
+    """Returns the value for a put. If the command has `then` and the table stores JSON, the value is a list that is mutated while the call
+    is in progress."""
     if "then" not in c or made["values"] != "json":
         return raw(made, c["value"])
     value = [c["value"]]

@@ -22,7 +22,8 @@ scaling:
   # New pods join the cluster, and nodes are decommissioned before a lower value of `replicas` deletes their pods. With false, you plan
   # these changes yourself, and the chart only refuses to delete a pod that holds data.
   automatic: true
-  # For the jobs that run when `replicas` is lowered, and before every rollback. They also get the nodes' podLabels.
+  # Annotations and resources for the jobs that run when `replicas` is lowered, and before every rollback. The jobs also get the nodes'
+  # podLabels.
   podAnnotations: {}
   resources:
     requests: {cpu: 50m, memory: 64Mi}

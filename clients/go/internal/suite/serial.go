@@ -14,7 +14,7 @@ import (
 var (
 	locks   = map[string]*ashlar.Lock{}
 	unknown error // the most recent ErrOutcomeUnknown, for the command `settle`
-	counted bool  // the program has made an increment, so `settle` asks for a result
+	counted bool  // whether an increment was made, in which case `settle` also reports its result
 )
 
 func serial(ctx context.Context, t *ashlar.Table[string], c command, ttl []ashlar.TTL) (any, error) {

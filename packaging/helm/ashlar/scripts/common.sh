@@ -1,14 +1,14 @@
-# Functions for the other scripts in this directory. The chart puts them into the pod's specification, so a pod keeps its own version of them.
-# They use only the programs of a minimal Debian system, and commands that the image of 0.12.0 already has.
+# Functions for the other scripts in this directory. The chart embeds the scripts in the pod's specification, so an upgrade does not change
+# them in a running pod. They use only the programs of a minimal Debian system, and `ashlar` commands that exist in 0.12.0.
 #
 # POD is the name of the pod, DOMAIN the host name of the nodes' service, and SCRATCH a directory that lasts as long as the pod. RECORD is
-# the release's ConfigMap, whose files follow each upgrade within about a minute.
+# the directory where the release's ConfigMap is mounted. Its files are updated within about a minute of an upgrade.
 release=${DOMAIN%%.*}
 data=${ASHLAR_NODE_DATA_DIRECTORY:-/var/lib/ashlar}
 
 now() { date +%s; }
 
-# Writes to the container's log, which a hook's own output does not reach. A message is not repeated.
+# Writes a message to the container's log, unless it repeats the previous one. The output of a lifecycle hook would not reach that log.
 say() {
     [ "$1" = "${said:-}" ] || printf 'chart: %s\n' "$1" >>/proc/1/fd/1 || true
     said=$1
@@ -51,7 +51,7 @@ is_forming() { contains "$1" '"state":"forming"'; }
 
 has_left() { contains "$1" "has been removed from the cluster"; }
 
-# Sets `peer` to one of the first three pods that is a member and responds, and `view` to its status.
+# Sets `peer` to one of the first three pods that is a member and responds, and `view` to the output of `ashlar status` there.
 find_peer() {
     for peer in "$release-0" "$release-1" "$release-2"; do
         [ "$peer" != "${POD:-}" ] || continue

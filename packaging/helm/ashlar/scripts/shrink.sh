@@ -1,19 +1,19 @@
-# Runs before an upgrade or a rollback, and succeeds once the pods that it will delete hold no data. The first argument is the new number of
-# pods, and the second says whether this script may decommission nodes. The third is the revision, if any, in which the first pod still had its
-# original volume.
+# Runs before an upgrade or a rollback, and succeeds once the pods that Helm will delete hold no data. The first argument is the new number
+# of pods, and the second says whether this script may decommission nodes. The third is the Helm revision in which the first pod was known
+# to have its original volume, or empty.
 replicas=$1
 may_decommission=$2
 original_in=$3
 surplus="ordinal >= $replicas"
 
-# Helm deletes this job when another operation begins. The first process of a container ignores signals for which it has no handler.
+# Helm deletes this job when another operation begins. The trap is needed because a container's first process ignores SIGTERM without one.
 trap 'exit 1' TERM
 
 # The chart of 0.12.0 records only the initial size, and omits it for a single node.
 installed=$(recorded replicas || recorded ASHLAR_CLUSTER_INITIAL_SIZE || echo 1)
 revision=$(recorded revision)
 
-# Reports an obstacle, and gives up once obstacles have lasted for two minutes, which is enough for a pod to restart.
+# Logs why the job cannot proceed, and fails if there has been no progress for two minutes, which is enough for a pod to restart.
 blocked() {
     say "$1"
     [ $(($(now) - progress_at)) -lt 120 ] || refuse
@@ -30,11 +30,12 @@ refuse() {
     exit 1
 }
 
-# Succeeds if no pod that will be deleted has joined a ring. This needs no member, so that a cluster that is down can be rolled back.
+# Succeeds if none of the pods that will be deleted has joined a ring. It works without any running member, so that a cluster that is down
+# can be rolled back.
 no_surplus_pod_has_data() {
-    # The first ring includes the first pod, so no pod has data while that pod, on its original volume, is still waiting for the ring.
+    # The cluster cannot form without the first pod. If that pod has its original volume and is still waiting, no pod has any data yet.
     [ "$original_in" ] && [ "$original_in" = "$revision" ] && is_forming "$(ask "$release-0" status --json)" && return 0
-    # A pod without an address may still have a volume, so each one that the release has must answer.
+    # A pod that is not running may still have data on its volume, so every pod that will be deleted must respond.
     number=$replicas
     while [ "$number" -lt "$installed" ] || ! has_no_address "$release-$number.$DOMAIN"; do
         is_forming "$(ask "$release-$number" status --json)" || return 1
@@ -61,7 +62,7 @@ while true; do
         elif [ -z "$running" ] || [ $confirmed = yes ]; then
             exit 0
         else
-            # A pod may be just about to join.
+            # Check once more after a pause, because a pod that will be deleted may be just about to join.
             confirmed=yes
             sleep 4
         fi

@@ -12,7 +12,7 @@ if [ "${ZONE_FROM:-}" ]; then
     export ASHLAR_NODE_RACK="$ZONE"
 fi
 
-# These files are written by adopt_placement.
+# Apply the rack and the replicator that adopt_placement (below) saved before it restarted the container.
 [ ! -e "$SCRATCH/rack" ] || export ASHLAR_NODE_RACK="$(cat "$SCRATCH/rack")"
 [ ! -e "$SCRATCH/replicator" ] || export ASHLAR_REPLICATOR_USE="$(cat "$SCRATCH/replicator")"
 
@@ -21,7 +21,8 @@ if [ "${REPLICAS:-}" = 1 ] && [ "$POD" != "$release-0" ]; then
     export ASHLAR_CLUSTER_SEEDS="$release-0.$DOMAIN:7314" ASHLAR_CLUSTER_INITIAL_SIZE=2
 fi
 
-# A node that has left can return only without its data, which is moved into the directory that handle_removal has prepared.
+# A node that has left the cluster can rejoin only with an empty data directory. Move its old data into the directory that handle_removal
+# created before the restart.
 for aside in "$data"/removed-*.next; do
     [ -d "$aside" ] || continue
     find "$data" -mindepth 1 -maxdepth 1 ! -name 'removed-*' ! -name lost+found -exec mv -t "$aside" {} + &&
@@ -35,7 +36,7 @@ in_status() { printf '%s\n' "$status" | sed -n "s|.*$1.*|\\1|p"; }
 
 admit() { touch "$SCRATCH/admitted" "$SCRATCH/was-admitted"; }
 
-# Stops the node, which has the script's process ID. Kubernetes then starts the container again.
+# Restarts the node by stopping it; Kubernetes then starts the container again. The node runs under this script's process ID, through exec.
 restart() {
     say "restarting: $1"
     rm -f "$SCRATCH/admitted"
@@ -59,7 +60,7 @@ handle_removal() {
     fi
 }
 
-# Succeeds unless the node may have left while it was down, and has not heard of that yet.
+# Succeeds if this node's view of the membership is probably current. A node that was removed while it was down may not know that yet.
 is_up_to_date() {
     [ "$(nodes_where "$status" member)" = "$POD" ] || [ "$(in_status '"uptime_s":\([0-9]*\)')" -ge 20 ] || {
         [ "$(nodes_where "$status" "!down && has_joined && name != \"$POD\"")" ] &&
@@ -67,10 +68,11 @@ is_up_to_date() {
     }
 }
 
-# Succeeds if the rack is the default, or that of all members.
+# Succeeds if the rack appears to date from before zones were enabled: it is the default rack, or all members are in one rack.
 is_former_rack() { [ "$1" = rack1 ] || [ "$(printf '%s\n' "$view" | grep -o '"rack":"[^"]*","capacity"' | sort -u | wc -l)" = 1 ]; }
 
-# The ring keeps its replicator and its racks until a plan changes them, whatever `zones` says by now, and an empty node must match them.
+# Restarts a new node with the replicator that the cluster uses, or with the rack of the node that it replaces. The node cannot join unless
+# they match, and the ring keeps both until a plan changes them, even if the chart's `zones` value has changed.
 adopt_placement() {
     used=$(in_status 'replicator is [^"]* on this node and \([a-z0-9_]*\) [^ ]* on the other')
     if [ "$used" ] && [ "$used" != "${ASHLAR_REPLICATOR_USE:-simple}" ]; then
@@ -78,7 +80,7 @@ adopt_placement() {
         restart "the cluster uses the replicator $used"
     fi
     rack=$(in_status ', rack \([^ ]*\): to replace it')
-    # With zones, a node stays in its zone. Only a rack from the time before them is adopted.
+    # If zones are enabled, the node keeps its zone as its rack, unless the old rack dates from before zones were enabled.
     if [ "$rack" ] && [ "$rack" != "${ASHLAR_NODE_RACK:-}" ] && { [ -z "${ZONE_FROM:-}" ] || is_former_rack "$rack"; }; then
         echo "$rack" >"$SCRATCH/rack"
         restart "the node that this one replaces is in the rack $rack"
@@ -126,7 +128,7 @@ supervise() {
         elif has_left "$status"; then
             handle_removal
         elif is_forming "$status"; then
-            # The readiness probe fails until the node is a member.
+            # The startup probe may pass already, because the readiness probe fails until the node is a member.
             admit
             await_ring
         elif [ -e "$SCRATCH/admitted" ]; then

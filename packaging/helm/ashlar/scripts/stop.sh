@@ -1,4 +1,4 @@
-# The stop hook. It returns when the node can stop, or after the number of seconds in its argument.
+# The preStop hook. It returns when the node can safely stop, or after the number of seconds in its argument.
 #
 # Kubernetes cannot cancel a termination, and begins one for a rollout even while another pod is down. The node keeps serving for as long
 # as this script runs.
@@ -9,8 +9,8 @@ stop() {
     exit 0
 }
 
-# Each pod checks at its own moment in a cycle of ten seconds, so that pods which terminate together see each other stop. Steps of the golden
-# ratio keep these moments apart for any number of pods.
+# Sleeps until this pod's own moment in a ten-second cycle, so that pods that terminate together do not all find it safe to stop at once.
+# The moments are multiples of the golden ratio, which keeps them apart for any number of pods.
 await_turn() {
     ms=$((10000 - ($(date +%s%3N) - ${POD##*-} * 6180) % 10000))
     [ $(($(now) + ms / 1000)) -lt $deadline ] || ms=1000
@@ -20,13 +20,13 @@ await_turn() {
 # Sets `answer` to the result of the safe-to-stop check, and exits if the node may stop.
 check() {
     if has_left "$status"; then
-        # The check of the CLI considers only members, but a node that has left may still hold hints.
+        # `ashlar node safe-to-stop` considers only members, but a node that has left may still hold hints.
         answer="it is not safe to stop $POD: it has not delivered its hints"
         [ -z "$(nodes_where "$status" "name == \"$POD\" && hints")" ] || return 0
         stop "this node has left the cluster"
     fi
     answer=$(ashlar node safe-to-stop "$POD" 2>&1) && stop "it is safe"
-    # A table with too few replicas is unavailable during every restart.
+    # Stop without waiting if a table has so few replicas that every restart makes it unavailable.
     ! contains "$answer" "Waiting will not help" || stop "$answer"
 }
 
@@ -40,7 +40,8 @@ ask_peer() {
 is_cut_off() { [ "$(nodes_where "$status" 'member && !down')" = "$POD" ]; }
 
 # Succeeds if every pod is terminating and those that have stopped are not replaced, as when the namespace is deleted or the StatefulSet is
-# scaled to zero. If a node was down to begin with, this may instead be a rollout that has reached the last pod that runs.
+# scaled to zero. It fails if a node was already down when this hook began, because this could then be a rollout that has reached the last
+# running pod.
 is_dismantled() {
     gone=$(nodes_where "$status" 'member && down')
     [ "$gone" ] && [ -z "$down_at_first" ] && has_no_address "$CLIENT_SERVICE" || return 1
@@ -63,7 +64,7 @@ while [ "$(now)" -lt $deadline ]; do
     if contains "$answer" "it is not safe to stop"; then running_at=$(now); else ask_peer; fi
     [ $(($(now) - running_at)) -lt 120 ] || stop "the node has not responded for two minutes"
 
-    # When all pods terminate, the last ones would wait for nodes that never return.
+    # Stop if the release has been uninstalled, because the last pods would otherwise wait for nodes that never return.
     has_no_address "$DOMAIN" || installed_at=$(now)
     [ $(($(now) - installed_at)) -lt 15 ] || stop "the release has been uninstalled"
 
@@ -79,9 +80,9 @@ while [ "$(now)" -lt $deadline ]; do
         is_cut_off || connected_at=$(now)
     fi
     [ $(($(now) - replaced_at)) -lt $grace ] || stop "all pods have been deleted, and none has been replaced"
-    # A node that a bad release has cut off belongs to no quorum, although it believes that the others are down.
+    # Stop if this node alone is cut off, for example by a bad release. It sees the others as down, but no quorum depends on it.
     [ $(($(now) - connected_at)) -lt 30 ] || stop "the node is cut off, and the cluster is serving without it"
-    # This is longer than a restarted node may wait for its hints.
+    # Stop if no pod has been ready for six minutes, which is longer than a restarted node may wait for its hints.
     [ $(($(now) - serving_at)) -lt 360 ] || stop "no pod has been ready for six minutes"
 done
 say "stopping although it is not safe, because rollout.safeStopWaitSeconds has passed"

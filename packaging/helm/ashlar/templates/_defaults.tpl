@@ -12,7 +12,7 @@ earlier lacks the newer values. Their defaults are repeated here, and a test com
 {{- $_ := set $.Values $section $given -}}
 {{- end -}}
 {{- $_ := set .Values "sidecars" (.Values.sidecars | default list) -}}
-{{- /* The former default would let a rollout cost the quorum. */ -}}
+{{- /* Replace the former default of 120 s, after which a pod would stop even if that lost the quorum. */ -}}
 {{- if eq (int .Values.rollout.safeStopWaitSeconds) 120 }}{{ $_ := set .Values.rollout "safeStopWaitSeconds" 2592000 }}{{ end -}}
 {{- end -}}
 {{- if ne (toString .Values.enabled) "false" }}yes{{ end -}}

@@ -4,7 +4,7 @@ and therefore checks nothing.
 */}}
 {{- define "ashlar.guards" -}}
 {{- $name := include "ashlar.name" . -}}
-{{- /* All charts of a release share .Release, which lets them see each other's names. */ -}}
+{{- /* Detect two instances of this chart with the same name. All charts of a release share .Release, so each records its name there. */ -}}
 {{- $key := printf "ashlar/%s" $name -}}
 {{- if ne (get .Release $key | default .Template.BasePath) .Template.BasePath -}}
 {{- fail (printf "the release contains this chart twice with the name %s: give each its own fullnameOverride" $name) -}}
@@ -45,7 +45,7 @@ and therefore checks nothing.
 {{- end -}}
 {{- end -}}
 
-{{/* The API server refuses every change of a StatefulSet's claims. */}}
+{{/* Fails if the storage size or class has changed, because Kubernetes refuses any change to a StatefulSet's volume claim templates. */}}
 {{- define "ashlar.guardStorage" -}}
 {{- $root := first . -}}
 {{- $installed := last . -}}
@@ -65,7 +65,7 @@ and therefore checks nothing.
 {{- end -}}
 {{- end -}}
 
-{{/* A Kubernetes quantity in bytes. The API server rewrites 1024Mi as 1Gi, so the texts cannot be compared. */}}
+{{/* Converts a Kubernetes quantity to bytes. The API server rewrites 1024Mi as 1Gi, so the texts cannot be compared. */}}
 {{- define "ashlar.bytes" -}}
 {{- $unit := regexFind "[kKMGTPE]i?$" . -}}
 {{- $bytes := trimSuffix $unit . | float64 -}}

@@ -55,7 +55,7 @@ yes
 {{- end }}
 {{- end -}}
 
-{{/* The settings that depend on the number of pods. A single node that is its own seed listens for others, so it need not restart when they come. */}}
+{{/* The settings that depend on the number of pods. A single node is made its own seed, so that it need not restart when others join. */}}
 {{- define "ashlar.sizeSettings" -}}
 {{- $own := (include "ashlar.settings" . | fromYaml).ASHLAR_LISTEN_BACKGROUND | default "[::]:7314" -}}
 ASHLAR_CLUSTER_SEEDS: {{ ternary (include "ashlar.addresses" (list . 7314)) $own (gt (int .Values.replicas) 1) | quote }}
@@ -115,7 +115,7 @@ app.kubernetes.io/component: node
 {{- .Values.serviceAccount.name | default (ternary "default" (include "ashlar.name" .) (empty (include "ashlar.createsAccount" .))) -}}
 {{- end -}}
 
-{{/* The API server copies each of these fields into the other, so an account that is set in only one of them could never be removed. */}}
+{{/* Sets both service account fields. The API server copies each into the other, so an account that was set in only one could never be removed. */}}
 {{- define "ashlar.accountFields" -}}
 serviceAccountName: {{ quote . }}
 serviceAccount: {{ quote . }}

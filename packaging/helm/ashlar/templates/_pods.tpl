@@ -88,10 +88,10 @@ name. In a container's command, the caller must double each $ for Kubernetes.
 {{- end }}
 {{- end -}}
 
-{{/* The argument is a list of the root context and the number of pods whose certificates are needed. */}}
+{{/* The volumes that the scripts use. The argument is a list of the root context and the number of pods whose certificates are needed. */}}
 {{- define "ashlar.scriptVolumes" -}}
 {{- $root := first . -}}
-{{- /* The cluster autoscaler does not move a pod whose emptyDir is on a disk. */ -}}
+{{- /* The emptyDir is in memory, because the cluster autoscaler does not evict a pod whose emptyDir is on a disk. */ -}}
 - {name: chart, emptyDir: {medium: Memory, sizeLimit: 4Mi}}
 - {name: record, configMap: {name: {{ include "ashlar.name" $root }}, optional: true}}
 {{- if $root.Values.tls.secretName }}
@@ -105,7 +105,7 @@ name. In a container's command, the caller must double each $ for Kubernetes.
       - configMap: {name: {{ quote $root.Values.tls.caConfigMap }}, items: [{key: ca.crt, path: ca.crt}]}
       {{- range until (int (last .)) }}
       {{- $pod := printf "%s-%d" (include "ashlar.name" $root) . }}
-      # A missing secret must keep only its own pod from starting.
+      # The secret is optional, because all pods mount all secrets, and a missing one must keep only its own pod from starting.
       - secret:
           name: {{ $pod }}-tls
           optional: true
@@ -131,7 +131,7 @@ name. In a container's command, the caller must double each $ for Kubernetes.
     - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
     - {name: ACCOUNT, value: /account}
     - {name: SCRATCH, value: /chart}
-  # Smaller resources would save nothing, and could change the pod's quality of service class.
+  # This init container has the node's resources. Less would save nothing, and could change the pod's quality of service class.
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:
     - {name: account, mountPath: /account, readOnly: true}

@@ -5,7 +5,7 @@ metadata:
   name: {{ include "ashlar.name" . }}
   labels: {{- include "ashlar.labels" . | nindent 4 }}
 spec:
-  # Any two nodes may share a partition.
+  # Only one pod may be down at a time, because any two nodes may be replicas of the same partition.
   maxUnavailable: 1
   selector:
     matchLabels: {{- include "ashlar.nodeLabels" . | nindent 6 }}

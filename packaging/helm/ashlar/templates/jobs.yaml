@@ -4,7 +4,7 @@
 {{- $installed := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
 {{- $record := dig "data" dict (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
 
-{{- /* The claims of pods that the release no longer has may hold members' data. If the first pod's claim is younger than another claim, it
+{{- /* Look for volume claims beyond the new number of pods, which may hold members' data. If the first pod's claim is younger than another, it
        was replaced. */}}
 {{- $hasSurplus := false }}
 {{- $first := dig "metadata" "creationTimestamp" "" (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name)) }}
@@ -17,21 +17,21 @@
 {{- end }}
 {{- end }}
 
-{{- /* A job outlives a Helm command that is interrupted or runs out of time. Helm deletes it in order to run its successor. */}}
+{{- /* Look for the job of an earlier Helm command that was interrupted or timed out. Helm deletes such a job before it runs the new one. */}}
 {{- $earlier := lookup "batch/v1" "Job" .Release.Namespace (printf "%s-shrink" $name) }}
 {{- $mayShrink := or (eq $installed 0) (gt $installed $replicas) (gt (get $record "replicas" | atoi) $replicas) (not (empty $earlier)) }}
 {{- $mayBeLeaving := not (empty (or (dig "status" "active" 0 $earlier) (lookup "batch/v1" "Job" .Release.Namespace (printf "%s-check" $name)))) }}
 
-{{- /* Helm runs the hooks of the revision that it goes to, so the job knows the new number of pods in a rollback too. */}}
+{{- /* Helm runs the hooks of the target revision, so the job knows the new number of pods in a rollback too. */}}
 {{- include "ashlar.job" (list . "shrink" (ternary "pre-upgrade,pre-rollback" "pre-rollback" $mayShrink) (list $replicas .Values.scaling.automatic $originalIn)) }}
-{{- /* Without an installed StatefulSet, this may be `helm template`, which sees no claims. */}}
+{{- /* Without an installed StatefulSet, this may be `helm template`, which cannot see volume claims, so the check is included. */}}
 {{- if or $hasSurplus $mayBeLeaving (eq $installed 0) }}
 ---
 {{- include "ashlar.job" (list . "check" (ternary "post-install,post-upgrade" "post-upgrade" $hasSurplus) (list $replicas $mayBeLeaving)) }}
 {{- end }}
 {{- end }}
 
-{{- /* The argument is a list of the root context, the name of the script, the events that run it, and its arguments. */}}
+{{- /* A hook job. The argument is a list of the root context, the name of the script, the events that run it, and its arguments. */}}
 {{- define "ashlar.job" }}
 {{- $script := index . 1 }}
 {{- $events := index . 2 }}

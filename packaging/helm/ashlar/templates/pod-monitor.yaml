@@ -16,7 +16,7 @@ spec:
       interval: {{ quote $monitor.interval }}
       relabelings:
         - {action: replace, targetLabel: job, replacement: ashlar}
-        # A pod's address changes at every restart.
+        # Label the instance with the pod's host name, because its IP address changes at every restart.
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name], replacement: "$1.{{ include "ashlar.domain" . }}:7315"}
       {{- with $monitor.tlsSecretName }}
       scheme: https

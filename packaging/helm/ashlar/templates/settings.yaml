@@ -12,8 +12,9 @@
 {{- end }}
 {{- end }}
 {{- $data = merge (dict "replicas" (toString (int .Values.replicas)) "revision" (toString .Release.Revision)) $size $data -}}
-# The record of the release, with which the next upgrade is compared. The pods take only what depends on `replicas` from here, so that a change
-# of it restarts none of them. All other settings are in the pod template, so that a bad one reaches only the pods that a rollout replaces.
+# This ConfigMap records the release's settings, so that the next upgrade can be compared with them. The pods read only the settings that
+# depend on `replicas` from it, so that scaling restarts no pod. All other settings are in the pod template, so that a bad setting reaches
+# only the pods that a rollout has replaced.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -14,7 +14,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: {{ int .Values.replicas }}
-  # No pod is ready until all of them have formed the first ring.
+  # The pods must start in parallel, because none is ready until all of them have formed the first ring.
   podManagementPolicy: Parallel
   updateStrategy:
     type: {{ .Values.rollout.strategy }}

@@ -39,7 +39,7 @@ let turn = 0; // numbers the refreshes, so that responses to an earlier one are 
 /** @type {any} */
 let view = {};
 /** @type {any} */
-let last = {}; // the shape and the routes that the page was last drawn from
+let last = {}; // the layout and the API routes of the last drawing for which all data was available
 
 /** @type {(part: string) => string} */
 function decoded(part) {

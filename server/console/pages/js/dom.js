@@ -2,7 +2,7 @@
 // becomes text nodes and nothing is parsed as markup, so a key called <b> is shown as <b>.
 
 const SVG = 'http://www.w3.org/2000/svg';
-// These are symbols, because a form exposes its fields as properties, so that form.key may be an input.
+// These properties of DOM nodes are symbols, because a form exposes its inputs as properties, and `form.key` could be an input.
 const KEY = Symbol('key'),
   KNOWN = Symbol('known'),
   CHOSEN = Symbol('chosen');

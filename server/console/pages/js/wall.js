@@ -1,4 +1,4 @@
-// The capacity of the nodes and the load, on one scale: each row of blocks is the capacity of one node, the line is the load.
+// A chart of the cluster's capacity and load over time. Each row of blocks is the capacity of one node, and the line is the load.
 import {h} from './dom.js';
 import {count, many, span} from './words.js';
 

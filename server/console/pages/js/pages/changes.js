@@ -38,7 +38,8 @@ const survives = may =>
 const names = (word, node) => word === node.name || (!!node.machine && word === `machine:${node.machine}`);
 
 /**
- * Returns the names that a plan can use: first the machines whose nodes all satisfy `fit`, and then the nodes that do.
+ * Returns the names that can be selected for a plan: first the machines whose nodes all satisfy `fit`, and then each node that satisfies
+ * it.
  * @type {(members: Change['members'], fit: (node: Change['members'][0]) => boolean) => string[]}
  */
 function choices(members, fit) {

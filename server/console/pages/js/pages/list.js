@@ -23,7 +23,7 @@ export function keyList(view, tables, look) {
     view.draw();
   };
   /**
-   * Fetches page after page and passes each to `onPage`, until that returns false, the list ends or the user starts another query.
+   * Fetches page after page and passes each to `onPage`, until `onPage` returns false, the list ends or the user starts another query.
    * @type {(how: object, onPage: (page: ListPage) => boolean | Promise<boolean>, end: () => string) => Promise<void>}
    */
   const walk = async (how, onPage, end) => {

@@ -8,7 +8,7 @@ import {wall} from '../wall.js';
 import {count, many, took} from '../words.js';
 
 /**
- * Sends an action to the playground. The page shows it at once as `wanted`, until the playground confirms it or 10 s have passed.
+ * Sends an action to the playground. The page shows the requested state at once, until the playground confirms it or 10 s have passed.
  * @type {(view: View, order: {kill?: string, start?: string, load?: number, wave?: boolean}) => Promise<void>}
  */
 const sendAction = async (view, order) => {

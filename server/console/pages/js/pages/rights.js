@@ -146,7 +146,7 @@ function changed(all) {
 /** @type {Page} */
 export const rights = {
   title: 'Permissions',
-  every: 10000, // Each refresh makes the node ask all the others.
+  every: 10000, // The interval is long, because each refresh queries every node.
   asks: () => ['rights', 'unnamed'],
   draw(answers) {
     /** @type {Rights} */

@@ -83,7 +83,7 @@ const choice = (label, name, chosen, options, view) =>
 /** @type {Page} */
 export const slow = {
   title: 'Slow requests',
-  every: 10000, // Each refresh makes the node ask all the others.
+  every: 10000, // The interval is long, because each refresh queries every node.
   asks: ({params}) => [
     `slow?${query({since: params.since, table: params.table, trace: isTraceId(params.trace) ? params.trace : ''})}`,
     'tables?limit=500',

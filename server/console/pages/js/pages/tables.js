@@ -28,7 +28,8 @@ const rules = {
 };
 
 /**
- * Renders settings as the options of `ashlar table alter`, one per line. Users are only counted, with a link to the Permissions page.
+ * Renders settings as the options of `ashlar table alter`, one per line. Readers and writers are shown as counts that link to the
+ * Permissions page.
  * @type {(texts: Record<string, string>) => Kid}
  */
 function settings(texts) {
