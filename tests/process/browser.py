@@ -16,8 +16,8 @@ ENTER, RIGHT = "\ue007", "\ue014"
 # The errors for an element that the page is redrawing or moving at that moment. The action is retried after them.
 MOVED = ("stale element reference", "no such element", "element click intercepted", "element not interactable")
 
-# The page retries its polls, but reports the failure of a request that a click started, and a node gives such a request only a
-# few seconds. This script retries those requests, as a user would on a busy machine.
+# The console retries its periodic polls, but not a request that a click started, and a node allows such a request only a few
+# seconds. This script is injected into the page and retries those requests, as a user would on a busy machine.
 PATIENT_CLICKS = """{
   const ask = window.fetch;
   window.fetch = async (url, asked) => {
@@ -36,7 +36,7 @@ def is_installed():
 
 
 class Browser:
-    """`inside` is a prefix for the driver's command line, for example to enter a network namespace."""
+    """A headless Chromium. `inside` is a prefix for the driver's command line, for example to enter a network namespace."""
 
     def __init__(self, width=1280, height=900, phone=False, inside=()):
         self.driver = subprocess.Popen([*inside, "chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
@@ -111,14 +111,14 @@ class Browser:
         self.expect(script, lambda: self.run("return Boolean(%s)" % script))
 
     def expect(self, what, condition, css="main", patience_s=PATIENCE_S):
-        """Waits for the condition. If it never holds, the failure has the text of the page and the browser's errors."""
+        """Waits for the condition. If it never holds, the failure message includes the text of the page and the browser's errors."""
         try:
             wait_until(what, condition, patience_s)
         except AssertionError as vain:
             raise AssertionError("%s\nthe page shows: %r\nthe browser logged: %s" % (vain, self.text(css)[:500], self.errors())) from None
 
     def needed_width(self):
-        """Returns the width of the page, including the content that the element `main` clips."""
+        """Returns the width that the page needs, including any content that overflows the element `main`."""
         return self.run("""
             const main = document.querySelector('main');
             main.style.overflowX = 'visible';

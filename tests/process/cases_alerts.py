@@ -60,7 +60,7 @@ class Failing(unittest.TestCase):
 
 
 class OfClusters(Failing):
-    def test_alerts_of_a_cluster_that_loses_two_of_three_nodes(self):
+    def test_the_cluster_alerts_fire_as_two_of_three_nodes_fail(self):
         cluster = Cluster(self.workspace, 3, limits__hint_bytes="1 MiB", repair__convergence_target="20 s",
                           partitioner__equal_partitions__partitions=16, **QUICK).start()
         prometheus = self.watch(*cluster.daemons)
@@ -75,8 +75,8 @@ class OfClusters(Failing):
                     wait_until("a value for the panel %s: %s" % (title, expression), lambda: prometheus.value(expression) is not None)
 
             def hang():
-                """The node is paused repeatedly, because requests fail at once rather than slowly while it is known to be
-                down."""
+                """Pauses a node briefly, so that requests become slow. A longer pause would mark the node as down, and requests
+                would then fail at once."""
                 cluster.pause(2)
                 time.sleep(5)
                 cluster.resume(2)
@@ -94,7 +94,7 @@ class OfClusters(Failing):
 
 
 class OfNodes(Failing):
-    def test_alerts_of_single_nodes(self):
+    def test_the_node_alerts_fire_for_nodes_with_the_matching_faults(self):
         waiting = self.workspace.daemon("waiting", cluster__initial_size=3, listen__peers="127.0.0.1:0",
                                         listen__background="127.0.0.1:0", listen__http="127.0.0.1:0").start()
         crowded = self.workspace.daemon("crowded", limits__connections=1, listen__http="127.0.0.1:0").start()
@@ -148,7 +148,7 @@ class OfNodes(Failing):
 
 
 class OfDisks(Failing):
-    def test_alerts_of_a_disk_that_fills_up(self):
+    def test_the_disk_alerts_fire_when_the_disk_fills_up(self):
         disk = mount(48)
         self.addCleanup(unmount, disk)
         daemon = self.workspace.daemon(storage_engine__lsm__disk_reserve_bytes="8 MiB", listen__http="127.0.0.1:0")
@@ -188,8 +188,8 @@ class Rules(unittest.TestCase):
         with open(RULES, encoding="utf-8") as rules:
             expected = re.search(r"AshlarDiskNearlyFull.*?summary: (\".*?\").*?action: (\".*?\")\n", rules.read(), re.DOTALL)
         alert = "{exp_labels: {severity: warning, job: ashlar, instance: n1}, exp_annotations: {summary: %s, action: %s}}" % expected.groups()
-        # The first disk loses 60 of its 1,000 bytes an hour and has 270 left after two hours. The second loses nothing, and the
-        # third still has plenty of space.
+        # The first disk loses 60 of its 1,000 bytes an hour and has 270 left after two hours, so the alert fires. The second does
+        # not fill at all, and the third still has plenty of space.
         for free, change, fires in ((390, -1, True), (390, 0, False), (990, -3, False)):
             with self.subTest(free=free, change=change), Workspace() as workspace:
                 text = FORECAST % (RULES, "n1", free, change, "n1", "n1", "n1",
@@ -197,7 +197,7 @@ class Rules(unittest.TestCase):
                 done = subprocess.run(["promtool", "test", "rules", workspace.file("test.yaml", text)], capture_output=True, text=True)
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_an_alert_fires_when_all_targets_vanish_or_the_job_has_another_name(self):
+    def test_an_alert_fires_when_prometheus_has_no_targets_in_the_ashlar_job(self):
         need_prometheus()
         for job, values, fires in (("ashlar", "1x10 stale", True), ("shop", "1x30", True), ("ashlar", "1x30", False), ("ashlar", "0x30", False)):
             with self.subTest(job=job, values=values), Workspace() as workspace:

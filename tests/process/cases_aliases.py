@@ -44,7 +44,8 @@ def printed(*words):
 
 class Comparing:
     def same(self, released, code=0, before=None, after=None):
-        """Runs both spellings, with and without --json, between `before` and `after`. Returns the JSON."""
+        """Asserts that a command line has the same result with the old names as with the current ones, with and without --json.
+        `before` and `after` are called around each run. Returns the JSON output."""
         for more in [], ["--json"]:
             results = []
             for words in spellings(released):
@@ -72,7 +73,7 @@ class Hidden(unittest.TestCase):
             if re.search(r"^  %s  " % re.escape(name), printed(*above, "--help"), re.M):
                 yield from self.commands(*above, name)
 
-    def test_this_file_lists_every_alias(self):
+    def test_the_aliases_tested_here_are_exactly_those_that_the_cli_defines(self):
         with open(os.path.join(ROOT, "clients", "cli", "arguments", "aliases.h"), encoding="utf-8") as source:
             self.assertEqual(dict(re.findall(r'^    \{"(.+?)", "(.+?)"\},', source.read(), re.M)), RENAMED)
 
@@ -97,7 +98,7 @@ class WithoutTls(Comparing, OneNode):
     def test_errand_is_an_alias_of_job(self):
         self.same("errand list")
 
-    def test_rate_limit(self):
+    def test_requests_a_second_is_an_alias_of_rate_limit(self):
         self.ok("table create limited")
         for option in "--requests-a-second 500", "--requests-a-second=500":
             table = self.same("table alter limited " + option, before=lambda: self.ok("table alter limited --rate-limit 0"))
@@ -106,11 +107,11 @@ class WithoutTls(Comparing, OneNode):
         self.assertEqual(json.loads(self.ok("table create slow --requests-a-second 7 --json"))["requests_a_second"], 7)
         self.assertIn("--rate-limit many is not", self.same("table alter limited --requests-a-second many", 2)["error"]["detail"])
 
-    def test_both_spellings_are_one_option(self):
+    def test_giving_an_option_by_its_old_and_its_new_name_is_rejected_as_a_duplicate(self):
         done = self.cli("table", "alter", "default", "--requests-a-second", "1", "--rate-limit", "2")
         self.assertEqual((done.returncode, done.stderr), (2, b"ashlar: --rate-limit was given twice\n"))
 
-    def test_scaling_rules(self):
+    def test_the_old_names_of_the_scaling_options_behave_like_the_new_ones(self):
         for words in spellings("cluster advice --least 5 --short-for 47s --ample-for=1h --machine-time 0s"):
             wait_until("advice by these rules", lambda: re.search(rb"from 1 to 5 nodes: .* advised after 47 s", self.cli(*words).stdout))
         for command in "advice", "autoscale --most 3":
@@ -118,14 +119,14 @@ class WithoutTls(Comparing, OneNode):
             self.assertIn("at most 48 hours", self.same("cluster %s --ample-for 49h" % command, 2)["error"]["detail"])
         self.assertIn("must not exceed", self.same("cluster autoscale --most 3 --least 4", 2)["error"]["detail"])
 
-    def test_autoscale(self):
+    def test_autoscale_accepts_the_old_option_names(self):
         for words in spellings("cluster autoscale --most 7 --least 2 --short-for 5s --ample-for 1h --dry-run"):
             with subprocess.Popen([ASHLAR, *words], stdout=subprocess.PIPE, env=self.cli.environment) as process:
                 first = process.stdout.readline()
                 process.terminate()
             self.assertIn(b"started with --max-nodes 7 ", first)
 
-    def test_keys_and_values_are_not_rewritten(self):
+    def test_keys_and_values_that_look_like_an_alias_are_stored_unchanged(self):
         for word in RENAMED:
             self.ok("put -- %s %s" % (word, word))
             self.assertIn("%s\t%s\n" % (word, word), self.ok("scan --prefix=" + word))
@@ -134,7 +135,7 @@ class WithoutTls(Comparing, OneNode):
         self.ok("put keys rights")
         self.assertEqual(self.ok("get keys"), "rights")
 
-    def test_an_alias_is_unknown_where_its_option_is(self):
+    def test_an_alias_is_rejected_by_a_command_that_lacks_the_option(self):
         done = self.cli("get", "k", "--anyway")
         self.assertEqual(done.returncode, 2)
         self.assertIn(b"ashlar get has no option --anyway", done.stderr)
@@ -164,12 +165,12 @@ class WithTls(Comparing, WithUsers):
         self.assertEqual(user("acl", ASHLAR_KEYS=self.web, ASHLAR_TLS_DIR=""), "web")
         self.assertEqual(user("acl", "--tls-dir", self.admin, ASHLAR_KEYS=self.web), "admin")
 
-    def test_keys_after_bench_is_a_count(self):
+    def test_the_keys_option_of_bench_is_a_key_count_and_not_an_alias(self):
         done = self.bare("--keys", self.admin, "bench", "--keys", "7", "--workload", "c", "--for", "1s", "--rate", "20", "-c", "1")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.ok("scan -t bench --count").strip(), "7")
 
-    def test_certificate_commands(self):
+    def test_keys_is_an_alias_of_the_cert_command(self):
         other = self.workspace.file("other")
         self.ok("keys init --dir " + other)
         self.assertTrue(os.path.exists(other + "/authority.key"))
@@ -182,7 +183,7 @@ class WithTls(Comparing, WithUsers):
         revoked = self.same("keys revoke --name web --anyway", before=lambda: self.ok("cluster alter --no-revoked"))
         self.assertEqual(revoked["revoked"], ["name:web"])
 
-    def test_aliases_of_the_restricted_options(self):
+    def test_named_only_options_are_aliases_of_the_restricted_options(self):
         self.ok("cluster grant admin admin")
         self.assertEqual(self.same("rights")["cluster"]["administrators"], ["admin"])
         self.assertEqual(self.same("rights --unnamed")["uses"], [])
@@ -196,7 +197,7 @@ class WithTls(Comparing, WithUsers):
                           after=lambda: self.assertEqual(setting(self.cli.json("acl")[1]), wanted, (command, option)))
         self.assertTrue(json.loads(self.ok("table create closed --named-only --json"))["named_only"])
 
-    def test_anyway_overrides_a_refusal(self):
+    def test_anyway_overrides_a_safety_check_like_force(self):
         self.ok("cluster grant admin admin")
         self.assertEqual(self.bare("put", "k", "v", "--tls-dir", self.web).returncode, 0)
         saved = self.cli.json("acl")[1]

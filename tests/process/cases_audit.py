@@ -102,7 +102,7 @@ class Warnings(WithAuditFiles):
 
 
 class TableNames(WithUsers):
-    def test_the_ring_lists_only_the_tables_that_the_user_may_see(self):
+    def test_the_ring_response_lists_only_the_tables_that_the_user_may_see(self):
         self.one_node("shop", "stats", "auditor", "nobody")
         for line in ("table create carts --group-by / --readers shop", "table create seats --resolver serial --writers stats",
                      "cluster grant admin admin", "cluster grant auditor status", "cluster alter --restricted --tables-restricted"):
@@ -123,7 +123,7 @@ class TableNames(WithUsers):
 
 
 class RightsFiles(WithUsers):
-    def test_an_acl_file_may_have_any_common_encoding_and_errors_give_their_position(self):
+    def test_acl_apply_accepts_utf_8_and_utf_16_and_reports_the_position_of_errors(self):
         self.one_node()
         good = '{\n  "cluster": {},\n  "tables": {\n    "default": {"readers": ["J\u00f6rg"]}\n  }\n}\n'
         for wrong, words in [(good.replace("]}\n", "]},\n"), "line 4, column 37: JSON does not allow a comma before }"),

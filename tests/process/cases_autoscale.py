@@ -29,7 +29,8 @@ class ScalingCluster(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
-        # The nodes that autoscale starts have the default capacity of 1, but must still count as whole nodes.
+        # The initial nodes have capacity 2, whereas those that autoscale starts have the default of 1. Autoscale must still count
+        # each new node as one whole node.
         self.cluster = Cluster(self.workspace, self.nodes, dcs=self.dcs, node__capacity="2",
                                **{"partitioner__equal_partitions__partitions": "256", **QUICK})
         self.cluster.start()
@@ -79,7 +80,8 @@ class Advice(ScalingCluster):
         wait_until("one advice, and nothing to do", lambda: told() == (1, []))
         for daemon in self.cluster.daemons:
             wait_until("advice in the log", lambda daemon=daemon: " info " + enough in daemon.log())
-            # The advice may be logged again only after different advice, for example because a disk was briefly slow.
+            # The same advice must not be logged twice in a row. Other advice may come in between, for example if a disk was briefly
+            # slow.
             advised = [enough in line for line in daemon.log().splitlines() if re.search("enough: |scale (up|down) from|% busy", line)]
             self.assertNotIn((True, True), list(zip(advised, advised[1:])), daemon.log())
             wait_until("advice in the metrics", lambda daemon=daemon: metrics_have(
@@ -118,7 +120,8 @@ class Autoscale(ScalingCluster):
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
 
 
-# Makes the clock of autoscale run 60 times faster, because its time limits are minutes long and no option shortens them.
+# A preloaded library that makes the clock of autoscale run 60 times faster, because its time limits are minutes long and no option
+# shortens them.
 QUICK_CLOCK = """
 #define _GNU_SOURCE
 #include <sys/syscall.h>
@@ -136,7 +139,8 @@ int clock_gettime(clockid_t which, struct timespec* time) {
 
 
 class AutoscaleWithZonesThatFail(ScalingCluster):
-    """Each node is in a rack of its own. The add command fails in the first rack, and new machines never join in the second."""
+    """Each of the three nodes is in its own rack, which stands for a cloud zone. The add command fails in the first rack, and
+    succeeds in the second without ever starting a node."""
 
     def setUp(self):
         super().setUp()
@@ -177,13 +181,13 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.assertIn(sentence + "\n", self.ashlar("status"))
         self.assertEqual(json.loads(self.ashlar("cluster", "status", "--json"))["autoscale"], [{"datacentre": "", "sentence": sentence}])
 
-        # A restart makes the first node that autoscale contacts forget the failures.
+        # Restart the first node that autoscale contacts, so that this node forgets which racks failed.
         self.cluster.terminate(0)
         self.cluster.restart(0)
         said = self.start("4")
         wait_until("a fourth member", lambda: self.members() == ["n1", "n2", "n3", "node-2"], 3 * PATIENCE_S)
-        # The fast clock dated both failures in the future. This run treats both as current, so it may report either as the
-        # latest.
+        # The fast clock dated the failures of both racks in the future. The second run treats both as happening now, so the reason
+        # in parentheses may be that of either rack.
         remembered = sentence.partition("(")[0]
         self.assertIn(remembered, said())
         wait_until("it is told again", lambda: remembered in self.ashlar("status"))
@@ -210,7 +214,7 @@ class AutoscaleOfFourNodes(ScalingCluster):
 
     def test_a_dead_node_is_replaced_during_rebalancing(self):
         planned = json.loads(self.ashlar("--json", "cluster", "plan", "--leave", "n4"))
-        self.cluster.daemons[2].kill()  # Kill it before the commit, or rebalancing might finish first.
+        self.cluster.daemons[2].kill()  # Kill n3 before the commit, or rebalancing might finish first.
         self.ashlar("cluster", "commit", planned["plan"])
         self.ashlar("cluster", "pause")
         script = shlex.quote(SCRIPT)
@@ -237,7 +241,7 @@ class AutoscaleOfFourNodes(ScalingCluster):
 
 
 class AutoscaleInTwoDatacentres(ScalingCluster):
-    """Each data centre has its own advice, node names and scaling steps, and their plans run one after the other."""
+    """Autoscale treats each data centre separately, with its own advice and node names, and runs their ring changes one at a time."""
 
     nodes, dcs = 1, 2
 

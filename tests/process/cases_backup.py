@@ -117,7 +117,7 @@ class Disaster(Cases):
                 wait_until("no checkpoint is left", lambda daemon=daemon: not [
                     name for name in os.listdir(daemon.data + "/engine") if name.startswith("backup-")])
 
-            # One disk is lost. The other replicas still have all the data, and so does a new backup.
+            # Lose one disk. The other replicas still have all the data, and so does a new backup.
             cluster.kill(2)
             shutil.rmtree(cluster.daemons[2].data)
             with cluster.store(0) as store:
@@ -135,7 +135,7 @@ class Disaster(Cases):
             dry = self.json(cli, "backup", "restore", "--from", place, "--dry-run", "-t", "default", "--overwrite")
             self.assertEqual(dry["tables"][0]["failed"]["count"], 0)
 
-            # All disks are lost.
+            # Lose all disks, and restore the backup into the empty cluster.
             for number in range(3):
                 cluster.kill(number)
                 shutil.rmtree(cluster.daemons[number].data, ignore_errors=True)
@@ -146,7 +146,7 @@ class Disaster(Cases):
                 again = {version.dot for item in store.multi_get(MultiGetRequest(table="default", keys=sorted(acknowledged))).items
                          for version in item.values}
                 self.assertTrue(dots and again and not dots & again, "a number of a write was given out twice")
-                # A causal context from before the restore must not supersede a restored value.
+                # A write with a causal context from before the restore must not supersede a restored value.
                 try:
                     store.put(PutRequest(table="cart", key=b"cart250", value=b"late", context=old.context))
                 except StoreError as refusal:
@@ -175,7 +175,7 @@ class Disaster(Cases):
             self.assertIn("ledger", said)
             self.assertNotIn(b"facts", self.ok(other, "table", "list").stdout)
 
-            # If the files of one node are damaged, the other replicas make up for them.
+            # Damage the backup files of one node. The restore must take the data from the files of the other replicas.
             for file in manifest(place)["nodes"][1]["files"]:
                 if file["name"].startswith("table-"):
                     with open(place + "/" + file["object"], "r+b") as out:
@@ -209,7 +209,7 @@ class OneNode(Cases):
         return path
 
     def write_large(self):
-        """Writes more than a small disk can hold, as fast as the small memtables allow."""
+        """Writes 1.6 MB, which is more than the small test disks hold, and retries writes that the node rejects while it flushes."""
         with Store(self.daemon.client_port) as store:
             def written(i):
                 try:
@@ -219,7 +219,7 @@ class OneNode(Cases):
             for i in range(200):
                 wait_until("a write", lambda i=i: written(i))
 
-    def test_overwriting_a_table_in_use_reports_what_changes(self):
+    def test_overwriting_a_table_in_use_needs_an_option_and_reports_the_changed_keys(self):
         with Store(self.daemon.client_port) as store:
             self.ok(self.cli, "backup", "restore", "--from", self.place, "-t", "cart", "--into", "used")
             store.put(PutRequest(table="used", key=b"cart7", value=b"newer", overwrite=True))
@@ -239,7 +239,7 @@ class OneNode(Cases):
         for key, value in {"cart7": b"v7", "cart8": b"v8", "later": b"stays"}.items():
             self.assertIn(value, self.ok(self.cli, "get", "-t", "used", key).stdout)
 
-    def test_damaged_files_are_reported_and_a_restore_changes_nothing(self):
+    def test_damaged_files_fail_verify_and_missing_files_stop_a_restore_before_any_change(self):
         place = self.copy_of_backup("damaged")
         largest = max((name for name in os.listdir(place) if "-table-" in name), key=lambda name: os.path.getsize(place + "/" + name))
         with open(place + "/" + largest, "r+b") as file:
@@ -302,7 +302,7 @@ class OneNode(Cases):
         self.assertRegex(refused.stderr, rb"nothing was changed: at least .* of disk space is needed in the cluster")
         self.assertNotIn(b"cart", self.ok(full, "table", "list").stdout)
 
-    def test_commands_can_store_backups_and_a_deletion_keeps_shared_files(self):
+    def test_commands_of_the_user_can_store_backups_and_deleting_one_keeps_the_files_of_others(self):
         bucket = self.workspace.file("bucket")
         os.mkdir(bucket)
         commands = {"ASHLAR_BACKUP_TO_COMMAND": "cat > %s/$ASHLAR_BACKUP_FILE" % bucket,
@@ -345,8 +345,8 @@ class OneNode(Cases):
             self.assertIn(b"run the same command again", said)
 
         wait_for_lasting_files(self.daemon, self.workspace.file("scratch"))
-        # Four files are copied at a time, and three files are new in every backup. So when the eighth copy begins, at least one
-        # file that the next backup can reuse is complete. From then on, every copy hangs.
+        # Four files are copied at a time, and every backup has three files that the next one cannot reuse. When the eighth copy
+        # begins, at least one reusable file is therefore complete. The command makes that copy and all later ones hang.
         stuck = "; [ $(ls %s | grep -c [.]data) -lt 8 ] || case $ASHLAR_BACKUP_FILE in *.data) sleep 600;; esac" % bucket
         interrupted(lambda: sum(name.endswith(".data") for name in os.listdir(bucket)) >= 8, "backup", "create",
                     **{**commands, "ASHLAR_BACKUP_TO_COMMAND": commands["ASHLAR_BACKUP_TO_COMMAND"] + stuck})
@@ -357,7 +357,7 @@ class OneNode(Cases):
         self.assertLess(done["bytes_copied"], done["bytes"])
         self.ok(self.cli, "backup", "verify", **commands)
 
-        # The process that reads the backup stalls midway until the restore is interrupted.
+        # Now interrupt a restore. A wrapper stalls the process that reads the backup midway, until the file `go-on` exists.
         place = self.copy_of_backup("resumed")
         with Store(self.daemon.client_port) as store:
             for at in range(0, 40000, 500):

@@ -1,4 +1,4 @@
-"""Clusters with the same name can share a backup location, and retention never deletes a complete backup for a partial one."""
+"""Clusters with the same name can share a backup location, and retention never deletes a complete backup in favour of a partial one."""
 
 import json
 import os
@@ -65,7 +65,7 @@ class TwoClusters(Shared):
         self.assertEqual(self.ok(self.orders, "backup", "get", "invoice", "--from", self.place).stdout, b"of the orders")
         self.ok(self.orders, "backup", "get", "page", "--from", self.place, code=5)
         self.assertEqual(self.ok(self.orders, "backup", "get", "page", others[1], "--from", self.place).stdout, b"of the wiki")
-        # Without a reachable cluster, it is unclear whose backups the retention rule applies to.
+        # If the CLI cannot reach a cluster, it cannot tell whose backups to prune, and must refuse.
         nobody = Cli(endpoints="127.0.0.1:1", admin="127.0.0.1:1")
         refused = self.ok(nobody, "backup", "prune", "--from", self.place, "--keep-last", "1", code=2)
         self.assertRegex(refused.stderr, rb"nothing was deleted: .* contains backups of .* on wiki.* on orders.*--cluster")
@@ -83,7 +83,7 @@ class TwoClusters(Shared):
         self.assertRegex(done.stdout.decode().splitlines()[0], "backup %s of cluster ashlar, 1 node, taken from another cluster .%s" % (mine, old))
         self.assertEqual(self.ok(orders, "get", "invoice").stdout, b"of the orders")
         self.ok(orders, "get", "page", code=5)
-        # On other machines, the user must choose a backup.
+        # A cluster on different machines matches neither backup, so the user must choose one.
         third = Cli(self.workspace.daemon("third").start())
         asked = self.ok(third, "backup", "restore", "--from", self.place, code=2)
         self.assertRegex(asked.stderr, rb"specify which backup to use: .*" + old.encode() + rb" \(ashlar on orders\).*--cluster")
@@ -92,7 +92,7 @@ class TwoClusters(Shared):
         self.ok(third, "backup", "restore", others, "--from", self.place)
         self.assertEqual(self.ok(third, "get", "page").stdout, b"of the wiki")
 
-    def test_a_running_cluster_does_not_restore_the_backup_of_another_unless_it_is_named(self):
+    def test_a_cluster_with_data_restores_the_backup_of_another_cluster_only_if_it_is_named(self):
         mine = self.back_up(self.orders)
         refused = self.ok(self.wiki, "backup", "restore", "--from", self.place, code=1)
         self.assertRegex(refused.stderr, rb"nothing was changed: backup .* was taken from another cluster.*default already has entries here")
@@ -128,14 +128,14 @@ class TwoClusters(Shared):
         self.assertEqual([name for name in os.listdir(self.place) if name.endswith(".unfinished")], [])
 
     def test_prune_applies_to_the_cluster_at_the_given_admin_port(self):
-        """As with `backup create`, the local node on the default client port may belong to another cluster."""
+        """A node on the default client port belongs to another cluster, and must not be mistaken for the cluster to prune."""
         mine = [self.back_up(self.orders), self.back_up(self.orders)]
         self.workspace.daemon("here", listen__clients="127.0.0.1:7311").start()
         self.orders.environment.pop("ASHLAR_ENDPOINTS")
         pruned = self.json(self.orders, "backup", "prune", "--from", self.place, "--keep-last", "1")
         self.assertEqual((pruned["kept"], pruned["deleted"]), (mine[1:], mine[:1]))
 
-    def test_admin_endpoints_of_two_clusters_are_refused(self):
+    def test_a_backup_is_refused_if_the_admin_endpoints_belong_to_different_clusters(self):
         both = Cli(endpoints=self.daemons["orders"].endpoint, admin=",".join(daemon.admin_endpoint for daemon in self.daemons.values()))
         refused = self.ok(both, "backup", "create", "--to", self.place, code=2)
         self.assertRegex(refused.stderr, rb"--admin lists nodes of two different clusters, ashlar \([0-9a-f]{16}\) and ashlar \([0-9a-f]{16}\)")
@@ -191,7 +191,7 @@ class IncompleteBackups(Shared):
         cli = Cli(daemon)
         self.ok(cli, "put", "k", "v")
         self.place = small_disk(self, self.workspace.file("disk"), 600)
-        share = as_on_a_share(self.workspace)  # A share does not report its free space, so the backup is not refused in advance.
+        share = as_on_a_share(self.workspace)  # A network share does not report its free space, so the backup is not refused in advance.
         first = self.back_up(cli)
         with Store(daemon.client_port) as store:
             for i in range(300):

@@ -1,4 +1,4 @@
-"""Backups and restores after a loss of data: none of them reports success while data is missing."""
+"""Backup, verify and restore never report success while data is missing."""
 
 import ctypes
 import json
@@ -16,7 +16,7 @@ from harness import ASHLAR, ROOT, UNHURRIED, Cli, Workspace, wait_until
 
 
 def rewrite(place, change):
-    """Changes the manifest of the newest backup and recomputes its checksum."""
+    """Applies `change` to the manifest of the newest backup and recomputes the manifest's checksum."""
     listed = manifest(place)
     change(listed)
     body = (json.dumps(listed, separators=(",", ":")) + "\n").encode()
@@ -52,8 +52,8 @@ class Losses(unittest.TestCase):
 
 
 class Counts(Losses):
-    def test_every_entry_is_counted_once(self):
-        """More entries than the node counts in one slice, in files and in memory, with a tombstone among them."""
+    def test_a_backup_counts_every_entry_exactly_once(self):
+        """The node holds more entries than it counts in one batch, including a tombstone."""
         for engine in ("lsm", "memory"):
             self.place = self.workspace.file(engine + "-backups")
             daemon = self.workspace.daemon(engine, storage_engine__use=engine, **UNHURRIED).start()
@@ -104,7 +104,7 @@ class Counts(Losses):
 
 
 class Engines(Losses):
-    def test_each_node_is_read_with_its_own_engine(self):
+    def test_a_backup_of_nodes_with_different_engines_can_be_verified_and_restored(self):
         cluster = Cluster(self.workspace, 2, "shop", storage_engine__use="memory", **UNHURRIED)
         with open(cluster.daemons[1].config, "r+", encoding="utf-8") as config:
             text = config.read()
@@ -124,7 +124,7 @@ class Engines(Losses):
 
 
 class WhichBackup(Losses):
-    def test_a_nightly_backup_after_the_loss_of_all_disks_does_not_displace_the_good_one(self):
+    def test_a_backup_taken_after_all_disks_were_lost_does_not_replace_the_last_good_backup(self):
         daemon = self.workspace.daemon().start()
         self.fill(daemon, 5)
         good = self.back_up(Cli(daemon))
@@ -141,7 +141,7 @@ class WhichBackup(Losses):
         self.ok(cli, "backup", "restore", good[:len("20260131-235959")])
         self.assertEqual(self.ok(cli, "get", "k3"), "v")
 
-    def test_empty_backups_of_a_restarted_memory_cluster_do_not_displace_the_good_one(self):
+    def test_empty_backups_after_a_memory_node_restarts_do_not_replace_the_last_good_backup(self):
         daemon = self.workspace.daemon(storage_engine__use="memory").start()
         self.fill(daemon, 5)
         good = self.back_up(Cli(daemon))
@@ -157,7 +157,7 @@ class WhichBackup(Losses):
         arrived = self.workspace.file("arrived")
         os.mkdir(arrived)
         at = '"%s/$ASHLAR_BACKUP_FILE"' % self.place
-        # Neither stores anything before both have chosen their names.
+        # The upload commands wait for each other, so that both backups choose their names before either stores a file.
         meet = "touch %s/$WHO; until [ $(ls %s | wc -l) = 2 ]; do sleep 0.02; done; " % (arrived, arrived)
         commands = {"ASHLAR_BACKUP_TO_COMMAND": meet + "cat > " + at, "ASHLAR_BACKUP_FROM_COMMAND": "cat " + at,
                     "ASHLAR_BACKUP_LIST_COMMAND": "ls " + self.place, "ASHLAR_BACKUP_DELETE_COMMAND": "rm " + at}
@@ -170,7 +170,7 @@ class WhichBackup(Losses):
         for name, cli in clis.items():
             self.assertTrue(self.ok(cli, "backup", "get", "owner").startswith(name))
 
-    def test_the_nightly_prune_has_no_time_limit(self):
+    def test_the_nightly_backup_unit_sets_no_time_limit_for_pruning(self):
         with open(os.path.join(ROOT, "packaging/systemd/ashlar-backup.service"), encoding="utf-8") as unit:
             self.assertIn("TimeoutStopSec=infinity", unit.read().splitlines())
 
@@ -219,7 +219,7 @@ class TwoBackups(Losses):
         self.assertEqual(self.values("seats", "changed"), ["yesterday"], "a fencing token does not tell the age of its value")
         self.assertNotIn("wrote or removed later", kept + said)
 
-    def test_an_older_backup_replaces_nothing_restored_from_a_newer_one(self):
+    def test_restoring_an_older_backup_keeps_the_values_restored_from_a_newer_one(self):
         for backup in reversed(self.backups):
             self.ok(self.cli, "backup", "restore", backup)
         self.assert_today(self.TABLES)
@@ -259,7 +259,7 @@ class Access(WithUsers):
         shutil.rmtree(self.daemon.data)
         self.daemon.start()
 
-    def test_another_administrator_sees_every_change_first_and_is_not_locked_out(self):
+    def test_restoring_permissions_lists_the_changes_first_and_keeps_the_restoring_user_an_administrator(self):
         self.lose_disk()
         before = self.does("on-duty", "rights --json")
         shown = [self.does("on-duty", "backup restore --rights --dry-run", **self.environment)]
@@ -275,7 +275,7 @@ class Access(WithUsers):
         self.does("on-duty", "table create probe")
         self.assertIn('"ttl_s":3600', self.does("on-duty", "table describe default --json"))
 
-    def test_a_node_certificate_needs_no_grant_and_a_cluster_without_tls_is_refused(self):
+    def test_a_node_certificate_may_restore_permissions_and_a_plaintext_restore_must_skip_revocations(self):
         self.lose_disk()
         self.assertIn("cluster: administrators: add admin\n", self.does("node-node1.pem", "backup restore --rights", **self.environment))
         plain = Cli(self.workspace.daemon("plain").start())
@@ -288,7 +288,7 @@ class Access(WithUsers):
         self.assertIn(b"skips 1 revocation", done.stderr)
         self.assertEqual(plain("get", "-t", "carts", "ann").stdout, b"cup")
 
-    def test_revocations_are_always_restored_and_never_withdrawn(self):
+    def test_a_restore_adds_the_revocations_of_the_backup_and_keeps_existing_ones(self):
         self.does("admin", "cert revoke later")
         self.does("admin", "backup create", **self.environment)
         self.lose_disk()

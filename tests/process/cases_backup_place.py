@@ -61,13 +61,13 @@ class Places(unittest.TestCase):
 class Verification(Places):
     def test_an_interrupted_upload_leaves_earlier_backups_intact(self):
         first = self.json("backup", "create", **self.commands)["backup"]
-        # Like rclone, this command outlives its shell and stores whatever it has received when its input ends. No file is
-        # complete before the signal.
+        # Like rclone, this upload command outlives its shell and stores whatever it has received when its input ends. It stalls
+        # within each data file until the test has sent the signal.
         told = self.workspace.file("told")
         wait = 'case $f in *.data) until [ -e "%s" ]; do sleep 0.05; done;; esac' % told
         slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND":
                 'f="%s/$ASHLAR_BACKUP_FILE"; (head -c 5000; %s; cat) > "$f.part"; mv "$f.part" "$f"' % (self.bucket, wait)}
-        # Earlier backups cannot be read, so every file is uploaded again.
+        # Make earlier backups unreadable, so that every file is uploaded again.
         unread = {**slow, "ASHLAR_BACKUP_FROM_COMMAND": "false"}
         for number, end in enumerate((signal.SIGTERM, signal.SIGINT, signal.SIGKILL)):
             self.write(300 + 100 * number, 400 + 100 * number)
@@ -87,7 +87,7 @@ class Verification(Places):
         self.ok("backup", "verify", **self.commands)
         self.ok("backup", "verify", first, **self.commands)
 
-    def test_damaged_truncated_and_empty_files_are_not_reused(self):
+    def test_a_new_backup_does_not_reuse_damaged_truncated_or_empty_files(self):
         damages = {"damaged": lambda file: file.seek(3000) and file.write(b"damage"), "cut": lambda file: file.truncate(2000),
                    "emptied": lambda file: file.truncate(0)}
         for place in ({"ASHLAR_BACKUP_DIRECTORY": self.place}, self.commands):
@@ -104,7 +104,7 @@ class Verification(Places):
                 self.assertNotIn(largest, [file["object"] for file in manifest(folder)["nodes"][0]["files"]], name)
                 self.assertEqual(self.json("backup", "verify", again["backup"], **place)["bad"], [], name)
 
-    def test_blocks_that_were_damaged_on_the_node_are_found(self):
+    def test_create_and_verify_report_blocks_that_were_already_damaged_on_the_node(self):
         self.daemon.terminate()
         engine = os.path.join(self.daemon.data, "engine")
         path = max((os.path.join(engine, name) for name in os.listdir(engine) if name.startswith("table-")), key=os.path.getsize)
@@ -124,7 +124,7 @@ class Verification(Places):
             self.assertRegex(said, rb"damaged  [0-9]+ blocks of node node1 \(already damaged before the backup\)")
         self.assertIn(b"The blocks in the files were not checked", self.ok("backup", "verify", **self.commands).stdout)
 
-    def test_a_command_that_hides_its_failure_is_detected(self):
+    def test_an_upload_command_that_fails_but_reports_success_fails_the_backup(self):
         store = self.commands["ASHLAR_BACKUP_TO_COMMAND"]
         unlisted = {name: text for name, text in self.commands.items() if "LIST" not in name}
         for hides, place, words in (
@@ -139,7 +139,7 @@ class Verification(Places):
         self.assertEqual([name for name in os.listdir(self.bucket) if name.endswith(".backup")], [])
 
     def test_failed_transfers_are_retried(self):
-        # Every third run of a command fails.
+        # Make every third run of a transfer command fail.
         count = self.workspace.file("count", "0")
         fail = 'n=$(($(flock %s.lock sh -c "n=\\$((\\$(cat %s) + 1)); echo \\$n > %s; echo \\$n") %% 3)); [ $n != 0 ] || exit 9; ' % ((count,) * 3)
         flaky = {**self.commands, **{name: fail + text for name, text in self.commands.items() if name.endswith(("TO_COMMAND", "FROM_COMMAND"))}}
@@ -161,7 +161,7 @@ class Restoring(Places):
         with open(reader, "w") as script:
             script.write('#!/bin/sh\nls -ld "$2" > %s\nexec %s "$@"\n' % (seen, self.daemon.command[0]))
         os.chmod(reader, 0o755)
-        # A symbolic link with the directory's default name must not be followed.
+        # Plant a symbolic link at the default path of the work directory. The restore must not follow it.
         taken = os.path.join(temporary, "ashlar-%d-%s" % (os.geteuid(), manifest(self.bucket)["id"]))
         os.symlink(self.workspace.file("elsewhere"), taken)
         words = ["backup", "restore", "-t", "cart", "--into", "fetched", "--ashlard", reader]
@@ -239,10 +239,10 @@ class Retention(Places):
         self.assertNotIn(newest + ".backup", os.listdir(self.place))
         self.ok("backup", "verify", "--from", self.place)
 
-    def test_killed_backups_do_not_block_the_next(self):
+    def test_killed_backups_do_not_block_the_next_backup(self):
         for number in range(4):
-            # The backup has a checkpoint once it uploads a file. Counting checkpoints would be unreliable, because the node may
-            # have removed one.
+            # An upload proves that the backup has created a checkpoint on the node. Counting checkpoints would be unreliable,
+            # because the node may have removed an earlier one.
             began = self.workspace.file("began-%d" % number)
             slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "touch '%s'; sleep 30" % began}
             with subprocess.Popen([ASHLAR, "backup", "create"], env={**self.cli.environment, **PLUGINS, **slow}, stderr=subprocess.DEVNULL) as process:
@@ -251,7 +251,7 @@ class Retention(Places):
                 process.kill()
         self.ok("backup", "create", "--to", self.place)
 
-    def test_nodes_that_are_not_in_the_ring_are_left_out(self):
+    def test_a_backup_skips_nodes_that_have_not_joined_the_ring(self):
         waiting = self.workspace.daemon("waiting", cluster__initial_size=3, listen__peers="127.0.0.1:0",
                                         listen__background="127.0.0.1:0").start()
         both = Cli(endpoints=self.daemon.endpoint, admin=self.daemon.admin_endpoint + "," + waiting.admin_endpoint)
@@ -260,7 +260,7 @@ class Retention(Places):
 
 
 class Disks(Places):
-    def test_backup_to_a_share_without_permissions_or_free_space_reporting(self):
+    def test_backups_work_on_a_network_share_without_file_modes_or_free_space_reporting(self):
         share = as_on_a_share(self.workspace)
         for _ in range(2):
             self.ok("backup", "create", "--to", self.place, **share)
@@ -268,7 +268,7 @@ class Disks(Places):
         self.ok("backup", "restore", "--from", self.place, "-t", "cart", "--into", "again", **share)
 
     def test_a_full_backup_disk_leaves_no_damaged_backup_and_the_backup_resumes_later(self):
-        share = as_on_a_share(self.workspace)  # A share does not report its free space, so the backup is not refused in advance.
+        share = as_on_a_share(self.workspace)  # A network share does not report its free space, so the backup is not refused in advance.
         disk = small_disk(self, self.workspace.file("disk"), 600)
         done = self.ok("backup", "create", "--to", disk, "--transfers", "1", code=1, **share)
         self.assertRegex(done.stderr, rb"cannot write .*: No space left on device. Free up disk space and run the same command again")
@@ -293,8 +293,8 @@ class Disks(Places):
         resize(disk, 20_000)
         self.assertIn(b"Every key was read back", self.ok(*words, **self.commands).stdout)
 
-    def test_a_backup_waits_for_a_stalled_command(self):
-        """The stall lasts longer than the node keeps idle connections and unused checkpoints."""
+    def test_a_backup_survives_a_stalled_upload_command(self):
+        """The stall outlasts the node's timeouts for idle connections and unused checkpoints."""
         self.daemon.terminate()
         self.daemon.settings.update({"storage_engine.lsm.memtable_bytes": "64 MiB", "storage_engine.lsm.table_bytes": "64 MiB"})
         self.daemon.start()

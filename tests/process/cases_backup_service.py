@@ -42,7 +42,7 @@ class EachNight(unittest.TestCase):
     def backups(self):
         return [one["backup"] for one in json.loads(self.ok("ashlar", "backup", "list", "--from", PLACE, "--json"))["backups"]]
 
-    def test_the_units_are_valid_and_disabled(self):
+    def test_the_backup_units_are_valid_and_the_timer_is_disabled_by_default(self):
         done = self.machine("systemd-analyze", "verify", "--man=no", UNITS + "service", UNITS + "timer")
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         self.assertEqual(self.machine("systemctl", "is-enabled", "ashlar-backup.timer").stdout, "disabled\n")
@@ -56,7 +56,7 @@ class EachNight(unittest.TestCase):
         self.machine.write("/etc/systemd/system/ashlar-backup.service.d/override.conf", "[Service]\n" + lines)
         self.ok("systemctl", "daemon-reload")
 
-    def test_commands_can_replace_the_backup_directory(self):
+    def test_the_backup_unit_accepts_storage_commands_instead_of_a_directory(self):
         self.serve()
         self.ok("mkdir", "-p", "/srv/store")
         at = '"/srv/store/$ASHLAR_BACKUP_FILE"'
@@ -67,7 +67,7 @@ class EachNight(unittest.TestCase):
         self.ok("systemctl", "start", "ashlar-backup")
         self.assertEqual(len([name for name in self.ok("ls", "/srv/store").split() if name.endswith(".backup")]), 1)
 
-    def test_it_backs_up_the_local_node_and_prunes_old_backups(self):
+    def test_the_backup_unit_backs_up_the_local_node_and_prunes_old_backups(self):
         self.serve()
         self.edit('Environment="BACKUP_KEEP=--keep-last 1"\n')
         self.ok("systemctl", "start", "ashlar-backup")

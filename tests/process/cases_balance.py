@@ -33,7 +33,7 @@ class Balance(unittest.TestCase):
         return json.loads(self.ashlar("--json", "cluster", "plan", "balance"))
 
     def keys_without(self, name, count):
-        """Returns keys of which this node is not a replica."""
+        """Returns `count` keys of which the node `name` is not a replica."""
         found = []
         with self.nodes.operator(0) as operator:
             for number in range(100 * count):
@@ -45,7 +45,7 @@ class Balance(unittest.TestCase):
                     return found
         raise AssertionError("%s owns everything" % name)
 
-    def test_load_moves_to_an_idle_node_and_stays_there(self):
+    def test_a_balance_plan_moves_load_to_an_idle_node_and_then_needs_no_further_moves(self):
         self.cluster(4)
         keys = self.keys_without("n4", 60)
 
@@ -72,7 +72,7 @@ class Balance(unittest.TestCase):
         self.assertLess(planned["load_busiest_then_milli"], 1100)
         self.ashlar("cluster", "commit", planned["plan"])
         wait_until("nothing moves", lambda: "no rebalancing in progress" in self.ashlar("cluster", "status"), 4 * PATIENCE_S)
-        # The request counts decay by half every minute.
+        # The request counts from before the move decay by half every minute, so this can take a while.
         wait_until("it has helped", lambda: "its fair share of requests" in self.planned()["no_gain"], 4 * PATIENCE_S)
         wait_until("words for it", lambda: "rebalancing would not help" in self.ashlar("cluster", "plan", "balance"))
         traffic.join()
@@ -89,12 +89,13 @@ class Balance(unittest.TestCase):
         def shares():
             planned = json.loads(self.ashlar("--json", "cluster", "plan", "--capacity", "n1=2"))
             return sorted(round(node["held_now_ppm"] / 1_000_000, 1) for node in planned["nodes"])
-        # Verifying also counts the keys. It is repeated because the last writes may not have reached every replica yet.
+        # `ashlar verify` also updates the nodes' key counts, which the plan uses. It is retried because the last writes may not
+        # have reached every replica yet.
         wait_until("equal replicas", lambda: self.told("verify").returncode == 0)
         # All keys have the same prefix, so three nodes store all of them and the fourth stores none.
         wait_until("the nodes to know it", lambda: shares() == [0, 1, 1, 1])
 
-    def test_a_hot_key_is_reported(self):
+    def test_a_hot_key_is_named_in_the_status_and_in_the_plan(self):
         self.cluster(1)
         self.assertIn("two separate plans", self.ashlar("cluster", "plan", "balance", "--leave", "n1", code=2))
         self.assertIn("rebalancing would not help", self.ashlar("cluster", "plan", "balance"))

@@ -34,7 +34,7 @@ class OneServer(OneNode):
         self.assertEqual(found, code, document)
         return document
 
-    def test_each_workload_of_ycsb(self):
+    def test_each_ycsb_workload_runs_its_operations_without_errors(self):
         for letter, steps in zip("abcdef", (["read", "update"], ["read", "update"], ["read"], ["read", "insert"],
                                             ["insert", "scan"], ["read", "modify"])):
             with self.subTest(workload=letter):
@@ -69,17 +69,17 @@ class OneServer(OneNode):
             self.assertEqual(found, 1, words)
             self.assertGreater(document["checks"]["wrong"], 0, words)
 
-    def test_requests_are_scheduled_whether_or_not_the_server_answers(self):
+    def test_requests_at_a_fixed_rate_count_their_wait_during_a_server_pause_as_latency(self):
         self.bench()
         document = wait_until("a run with a pause in it", self.paused_run)
-        # Every request that was scheduled during the pause is late. That is a sixth of them, not just the four that were in
-        # flight.
+        # Every request that was scheduled during the pause must count as slow. That is a sixth of all requests, not just the four
+        # that were in flight.
         self.assertGreater(document["all"]["slowest_us"], 500_000)
         self.assertGreater(document["all"]["p95_us"], 100_000)
 
     def paused_run(self):
-        """Returns the results of a run during which the node was paused. Returns None if a busy machine made the pause too late,
-        or so long that the node refused requests because of it."""
+        """Returns the results of a run during which the node was paused. Returns None if, on a busy machine, the pause came after
+        the run or lasted so long that the node rejected requests."""
         before = received_bytes(self.daemon)
         run = begin(self.cli, "--for", "4s", *KEYS, "--no-fill", "--rate", "500", "--connections", "4")
         wait_until("its requests", lambda: received_bytes(self.daemon) > before + 20_000 or run.poll() is not None)
@@ -158,7 +158,7 @@ class ThreeServers(WholeCluster):
 
 class Redis(unittest.TestCase):
     def test_redis_can_be_benchmarked_for_comparison(self):
-        # Redis is a single program with several names. The package of this name does not start a service.
+        # redis-check-rdb is the Redis server under another name, and its package, unlike redis-server, starts no service.
         program = shutil.which("redis-check-rdb")
         self.assertIsNotNone(program, "redis-tools is not installed: tools/setup installs it")
         port = closed_port()

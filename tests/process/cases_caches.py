@@ -19,7 +19,8 @@ from harness import PATIENCE_S, ROOT, Workspace, clean_environment, closed_port,
 PYTHON = os.path.join(ROOT, "clients", "python")
 RELEASE = "bcba4cb4"  # The last release whose caches have no atomic increment.
 
-# Calls the released library's cache: the arguments are the key prefix, a method and its arguments as JSON.
+# A script that calls the cache of the released library. Its arguments are the key prefix, a method name and the method's arguments
+# as JSON.
 RELEASED_CACHE = """
 import json, sys
 import ashlar, ashlar._cache
@@ -57,7 +58,7 @@ class Framework:
         entry = table.get(self.prefix + key)
         return entry.expires and round((entry.expires - entry.written).total_seconds(), -2)
 
-    def test_values_of_any_type(self):
+    def test_values_of_any_type_can_be_set_added_and_deleted(self):
         for value in ("tea", b"", 0, False, {"cups": [1.5, None]}, "a long page " * 10_000):
             self.cache.set("cup", value)
             self.assertEqual(self.cache.get("cup"), value)
@@ -66,7 +67,7 @@ class Framework:
         self.assertTrue(self.cache.add("cup", "milk"))
         self.assertEqual(self.cache.get("cup"), "milk")
 
-    def test_how_timeouts_set_the_ttl(self):
+    def test_how_long_an_entry_lives_follows_its_timeout(self):
         self.cache.set("usual", 1)
         self.cache.set_many({"hour": 1}, 3600)
         self.cache.add("always", 1, self.never)
@@ -90,7 +91,7 @@ class Framework:
         import ashlar
         self.assertRaises(ashlar.Rejected, self.opened(table="none").set, "cup", "tea")
 
-    def test_clear_leaves_the_keys_of_others(self):
+    def test_clear_leaves_the_keys_of_other_programs(self):
         table.put("of another program", b"tea")
         self.cache.set_many({"a": 1, "b": 2})
         self.cache.clear()
@@ -111,7 +112,7 @@ class Framework:
         self.assertEqual(self.cache.get("cup"), "tea")
         self.assertFalse(table.get(self.prefix + "cup").exists)
 
-    def test_clear_costs_one_request_for_each_key(self):
+    def test_clear_costs_one_remove_request_for_each_key_of_a_small_cache(self):
         calls = []
         cache = self.opened(on_call=lambda event: event.attempt == 1 and calls.append(event.call))
         cache.set_many({str(at): at for at in range(20)})
@@ -130,7 +131,7 @@ class Framework:
             remove(cache)
             self.assertEqual((calls.count("remove"), cache.get("7"), cache._cache.table.count(self.prefix)), (0, None, 0))
 
-    def test_a_large_removal_stores_nothing_that_older_libraries_would_take_for_a_value(self):
+    def test_a_large_removal_writes_no_marker_that_older_libraries_would_read_as_a_value(self):
         import ashlar._cache_removal as removal
         self.cache.set_many({str(at): at for at in range(150)})
         before = {one.key: one.value for one in table.scan(self.prefix)}
@@ -139,13 +140,13 @@ class Framework:
         self.assertEqual({one.key: one.value for one in table.scan(self.prefix)}, before)
         self.cache.clear()
 
-    def test_in_a_serial_table_an_increment_gives_no_expiry_to_a_number_without_one(self):
+    def test_in_a_serial_table_an_increment_adds_no_ttl_to_a_number_that_has_none(self):
         self.exact()
         self.cache.set("hits", 5, self.never)
         self.assertEqual([self.increase("hits", 1), self.increase("hits", 1)], [6, 7])
         self.assertIsNone(self.cache._cache.table.get(self.prefix + "hits").expires)
 
-    def test_it_can_carry_on_while_the_nodes_are_down(self):
+    def test_ignore_unavailable_turns_an_outage_into_cache_misses(self):
         import ashlar
         down = {"nodes": "127.0.0.1:%d" % closed_port(), "timeout": 0.1}
         self.assertRaises(ashlar.Unavailable, self.opened(**down).get, "cup")
@@ -182,7 +183,7 @@ class Framework:
         self.assertEqual(calls, ["increment"] * 2)
         self.assertEqual([self.cache.get("hits"), stored.get(self.prefix + "hits").expires], [0, expires])
 
-    def test_in_a_serial_table_other_numbers_are_incremented_too(self):
+    def test_in_a_serial_table_floats_and_very_large_integers_can_be_incremented(self):
         self.exact()
         for before, amount in ((1.5, 1), (1, 0.5), (True, 1), (2**63 - 1, 1), (2**70, -1), (1, 2**70)):
             self.cache.set("number", before)
@@ -191,7 +192,7 @@ class Framework:
         self.assertRaises(TypeError, self.increase, "number", 1)
         self.assertEqual(self.cache.get("number"), "5")
 
-    def test_without_the_atomic_increment_on_the_nodes(self):
+    def test_without_atomic_increments_on_the_nodes_the_cache_falls_back_to_compare_and_set(self):
         from ashlar import _increment, errors
         calls = self.exact()
         self.cache.set("hits", 5)
@@ -199,8 +200,9 @@ class Framework:
             self.assertEqual([self.increase("hits", 1), self.increase("hits", 1)], [6, 7])
         self.assertEqual((refused.call_count, calls.count("put_if")), (1, 2))
 
-    def test_the_released_library_shares_a_serial_table(self):
-        """It cannot read a counter in decimal form, but then it fails instead of returning a wrong value."""
+    def test_the_released_library_can_share_counters_unless_they_are_incremented_atomically(self):
+        """The released library cannot read the decimal counter that an atomic increment stores. It must fail instead of returning a
+        wrong value."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/python"], capture_output=True, check=False)
@@ -219,7 +221,7 @@ class Framework:
         self.exact(atomic_incr=False)
         self.assertEqual([self.increase("hits", 1), released("increase", "hits", 1), self.cache.get("hits")], [81, "82", 82])
 
-    def test_a_node_is_killed(self):
+    def test_a_node_can_be_killed_without_failing_any_cache_call(self):
         rounds, failures, over = [], [], threading.Event()
 
         def work(key):
@@ -250,7 +252,7 @@ class Framework:
         cluster.wait_settled()
         self.assertEqual(failures, [])
 
-    def test_the_example_of_the_readme(self):
+    def test_the_example_in_the_readme_prints_what_its_comments_say(self):
         with open(os.path.join(PYTHON, "README.md"), encoding="utf-8") as text:
             example, = re.findall(r"```py\n((?:(?!```).)*%s.*?)```" % self.word, text.read(), re.DOTALL)
         done = subprocess.run([sys.executable, "-c", example.replace('{"table"', '{"timeout": 30, "table"')], capture_output=True, text=True,
@@ -271,7 +273,7 @@ class DjangoCache(Framework, unittest.TestCase):
     def increase(self, key, amount):
         return self.cache.incr(key, amount)
 
-    def test_its_other_calls(self):
+    def test_key_versions_touch_and_bulk_calls_behave_as_django_expects(self):
         self.cache.set_many({"cup": None, 7: "seven"}, version=2)
         self.assertEqual(self.cache.get_many(["cup", 7, "pot"], version=2), {"cup": None, 7: "seven"})
         self.assertEqual((self.cache.has_key("cup", version=2), "cup" in self.cache, self.cache.get("cup", "nothing")), (True, False, "nothing"))  # noqa: W601
@@ -293,7 +295,7 @@ class DjangoCache(Framework, unittest.TestCase):
         hashed.clear()
         self.assertIsNone(hashed.get("cup"))
 
-    def test_its_async_methods(self):
+    def test_the_async_methods_set_increment_and_delete_entries(self):
         cache = self.opened(table="exact")
         self.addCleanup(cache.clear)
 
@@ -335,7 +337,7 @@ class FlaskCache(Framework, unittest.TestCase):
     def increase(self, key, amount):
         return self.cache.inc(key, amount)
 
-    def test_its_other_calls(self):
+    def test_inc_dec_has_and_bulk_calls_behave_as_flask_caching_expects(self):
         self.assertEqual([self.cache.inc("cups"), self.cache.dec("cups", 3), self.cache.has("cups"), self.cache.has("pots")], [1, -2, True, False])
         self.assertEqual(self.cache.get_many("pots", "cups"), [None, -2])
         self.cache.delete_many("pots", "cups")
@@ -348,8 +350,8 @@ class FlaskCache(Framework, unittest.TestCase):
         entry = cache._cache.table.get(self.prefix + "new")
         self.assertEqual([cache.dec("new", 3), round((entry.expires - entry.written).total_seconds(), -2)], [5, 300])
 
-    def test_the_settings_of_flask_caching_2_5(self):
-        """It passes ignore_delete_many_errors to every backend, and assigns CACHE_SERIALIZER."""
+    def test_the_settings_added_in_flask_caching_2_5_are_honoured(self):
+        """Flask-Caching 2.5 passes ignore_delete_many_errors to every backend, and sets the backend's serializer from CACHE_SERIALIZER."""
         import ashlar
         self.assertEqual(self.opened(ignore_delete_many_errors=True).delete_many("cup", "k" * 20_000), ["cup"])
         cache = self.opened(ignore_delete_many_errors=False)

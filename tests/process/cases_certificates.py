@@ -42,7 +42,7 @@ class Certificates(unittest.TestCase):
 
 
 class Renewal(Certificates):
-    def test_renewing_as_status_advises_keeps_clients_working_without_a_signal(self):
+    def test_a_certificate_renewed_with_the_command_from_status_is_loaded_without_a_signal(self):
         self.keys("init")
         self.keys("node", "node1", "--address", "127.0.0.7", "--days", "20")
         installed = self.workspace.file("node.pem")
@@ -69,11 +69,11 @@ class Renewal(Certificates):
             out.write(read(key) + read(certificate) + read(own.certificate))
         daemon.process.send_signal(signal.SIGHUP)
         daemon.wait_told("does not cover localhost, ::1, which the old one did", "`ashlar cert node node1 --renew --address localhost --address ::1`")
-        # The periodic check of the files may have loaded them before the signal did.
+        # The node also polls its certificate files, and may have loaded them before the signal arrived.
         new = "(the configuration was reloaded|loaded the renewed certificate files): this node has a new certificate issued by 'ashlar authority'"
         wait_until("what is new", lambda: re.search(new, daemon.log()))
 
-    def test_a_symbolic_link_that_is_switched_to_new_files_is_followed(self):
+    def test_certificates_are_reloaded_when_a_symbolic_link_is_switched_to_new_files(self):
         """Kubernetes updates a mounted secret in this way after cert-manager has renewed it."""
         own, mount = Authority(self.folder), self.workspace.file("mount")
         os.mkdir(mount)
@@ -146,7 +146,7 @@ class Company(Certificates):
         self.assertEqual([(one["role"], one["name"], one["issuer"]) for one in in_use],
                          [("node", "node1", "ashlar issuer"), ("client", "shop", "ashlar issuer")])
 
-    def test_keys_on_larger_curves_work_with_tls_1_2_and_1_3(self):
+    def test_keys_on_larger_elliptic_curves_work_with_tls_1_2_and_1_3(self):
         own = Authority(self.folder)
         daemon = self.node(security__bundle=own.bundle(curve="P-384")).start()
         for curve in ("P-256", "P-384", "P-521"):
@@ -157,11 +157,11 @@ class Company(Certificates):
                 with self.subTest(curve=curve, version=version), Store(daemon.client_port, tls=tls) as store:
                     self.assertEqual(store.get(GetRequest(table="default", key=b"k")).values, [])
 
-    def test_other_organisational_units_may_precede_or_follow_the_node_unit(self):
+    def test_a_node_certificate_may_have_other_organisational_units_besides_node(self):
         own = Authority(self.folder)
         for number, units in enumerate(("platform/OU=node", "node/OU=platform")):
             key, certificate = own.issue("node1", units, "serverAuth,clientAuth", "IP:127.0.0.1")
-            # The unit `node` is required only of a node that is part of a cluster.
+            # Configure a cluster, because a single node does not need OU=node in its certificate.
             daemon = self.workspace.daemon("units%d" % number, node__name="node1", security__mode="required", security__key=key,
                                            security__certificate=certificate, security__authority=own.certificate,
                                            cluster__seeds="127.0.0.1:1", cluster__initial_size="2", listen__peers="127.0.0.1:0",
@@ -184,8 +184,8 @@ class Company(Certificates):
 
 
 def as_on_a_share():
-    """Installs a seccomp filter that makes file systems behave like many network shares and USB disks, which support neither
-    owners, permissions, fsync nor renaming without replacement."""
+    """Installs a seccomp filter that makes file systems behave like many network shares and USB disks, which do not support chown,
+    chmod, fsync or RENAME_NOREPLACE."""
     # chmod, fchmod, fchown, fsync and renameat2
     refused = [(90, errno.EPERM), (91, errno.EPERM), (93, errno.EPERM), (74, errno.EINVAL), (316, errno.EINVAL)]
     steps = [(0x20, 0, 0, 0)]  # Loads the number of the system call.

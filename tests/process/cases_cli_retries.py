@@ -1,4 +1,4 @@
-"""The CLI retries a write whose response was lost if that is safe, and `ashlar settle` determines the outcome of a write."""
+"""The CLI retries a write whose response was lost if that is safe, and `ashlar settle` finds out whether such a write was applied."""
 
 import json
 import socket
@@ -49,7 +49,7 @@ class LostAnswers(OneNode):
             assert Cli(cls.daemon)("table", "create", name, "--resolver", resolver).returncode == 0
 
     def lossy(self, *words, losses=1, after_loss=lambda: None):
-        """Returns the exit code, the JSON answer, and how often the write was sent."""
+        """Runs the CLI through a LossyProxy. Returns the exit code, the JSON output and the number of times that the write was sent."""
         with LossyProxy(self.daemon.client_port, losses, after_loss) as proxy:
             try:
                 done = Cli(endpoints="127.0.0.1:%d" % proxy.server_address[1])(*words, "--json")
@@ -70,7 +70,7 @@ class LostAnswers(OneNode):
         code, answer, sent = self.lossy("update", "-t", "seats", "sold", "--increment", "5")
         self.assertEqual((code, answer["value"], sent, self.value("seats", "sold")), (0, 5, 2, b"5"))
 
-    def test_in_other_tables_only_a_write_that_cannot_undo_another_is_retried(self):
+    def test_in_eventually_consistent_tables_only_a_blind_put_that_adds_a_sibling_is_retried(self):
         code, _, sent = self.lossy("put", "blind", "once", "--blind")
         self.assertEqual((code, sent, self.value("default", "blind")), (0, 2, b"once"))
         for words in (["put", "k", "v"], ["put", "new", "v", "--if-absent"], ["remove", "k"], ["put", "-t", "latest", "k", "v", "--blind"],
@@ -87,7 +87,7 @@ class LostAnswers(OneNode):
         done = self.cli("settle", "-t", "seats", "2A", "--request-id", request_id)
         self.assertEqual((done.returncode, done.stdout), (0, b"applied\n"))
 
-    def test_a_write_that_was_settled_as_not_applied_cannot_be_applied_later(self):
+    def test_a_write_that_settle_reports_as_not_applied_cannot_be_applied_later(self):
         request_id = new_id().hex()
         done = self.cli("settle", "-t", "seats", "3A", "--request-id", request_id)
         self.assertEqual((done.returncode, done.stdout), (6, b"not applied\n"))

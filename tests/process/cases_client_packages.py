@@ -21,7 +21,7 @@ TYPES = [one for one in (os.path.join(MODULES, "@types"), "/usr/share/nodejs/@ty
 TSC = shutil.which("tsc", path=os.path.join(MODULES, ".bin")) or shutil.which("tsc")
 with open(os.path.join(CLIENTS, "go", "go.mod"), encoding="utf-8") as go_mod:
     GO_PATH = go_mod.read().split()[1]
-# Even `npm pack` would ask the registry for a newer npm.
+# Keeps npm offline. Otherwise even `npm pack` would ask the registry for a newer npm.
 NPM_ALONE = {"npm_config_offline": "true", "npm_config_update_notifier": "false"}
 
 
@@ -55,8 +55,8 @@ try {
 }
 """ % CLIENTS
 
-# A response that arrived while the event loop was blocked must be used even after the timeout. The program blocks for longer each
-# time, because the response may be slow.
+# A program that blocks its event loop past a call's timeout. A response that arrived meanwhile must still be used. The program
+# blocks for longer on each attempt, because the response may be slow.
 BUSY_NODE = """
 import { connect } from '%s/node/index.js'
 
@@ -74,7 +74,7 @@ for (let busy = 1500; busy < 60_000; busy *= 2) {
 }
 """ % CLIENTS
 
-# The function that is passed to `together` may return the result of its call.
+# A program that checks that the types allow the callback of `together` to return a value.
 TOGETHER = """
 import { connect } from 'ashlar'
 
@@ -83,7 +83,8 @@ await visits.together(it => it.add(2))
 console.log(await visits.value())  // 2
 """
 
-# An increment by a number is refused rather than rounded. The shared cases use bigints.
+# A program that checks that an increment by a JavaScript number fails instead of being rounded beyond the safe integers. The shared
+# client suite covers only bigints.
 SAFE_INTEGERS = """
 import { connect, OutOfBounds } from 'ashlar'
 
@@ -99,8 +100,8 @@ console.log(await refusal(counters.increment('c', 0.5)), await refusal(counters.
 console.log(await refusal(counters.increment('c', 1, { max: 2n ** 60n })), (await counters.get('c')).exists)  // Rejected false
 """
 
-# Bundlers use the entry point `module`. In a bundle, `require` fails for the built-in modules of Node.js, so that entry point
-# must supply all of them to the library.
+# A program that checks the entry point `module`, which bundlers use. In a bundle, `require` fails for the built-in modules of
+# Node.js, so that entry point must import all of them for the library.
 AS_BUNDLED = """
 import { connect } from 'ashlar'
 import system from './node_modules/ashlar/lib/system.js'
@@ -123,7 +124,8 @@ async function read(key: string, signal?: AbortSignal): Promise<string> {
 export default read
 """
 
-# Compiled with the settings of `tsc --init`, without the types of Node.js, and with the library's own declarations checked too.
+# A program that must compile with the settings of `tsc --init` and without the types of Node.js. The library's own declarations are
+# checked too.
 AS_TSC_BEGINS = """
 import { connect, NotAuthorized, Rejected, type StoreOptions } from 'ashlar'
 
@@ -159,7 +161,8 @@ await tracer.startActiveSpan('request', async request => {
 })
 """
 
-# Code written for 0.6.0, with its own test doubles. The types must not require members that were added since then.
+# Code that was written for 0.6.0 and implements the library's interfaces in test doubles. It must still compile, so members added
+# since then must be optional.
 STAND_INS = """
 import { connect, type Entry, type Store, type StoreOptions, type Table, type TableOptions, type Values } from 'ashlar'
 
@@ -256,7 +259,7 @@ class Packages(Project):
             operator.create_table(admin.CreateTableRequest(name="hits", resolver="crdt"))
             operator.create_table(admin.CreateTableRequest(name="counters", resolver="serial"))
 
-    def test_node(self):
+    def test_node_archive_from_npm_pack_installs_offline_and_runs_the_readme_examples(self):
         if not shutil.which("npm"):
             self.skipTest("there is no npm here: tools/setup npm installs it")
         folder = self.project("node")
@@ -301,7 +304,7 @@ class Packages(Project):
         return folder
 
     @needs("esbuild")
-    def test_node_in_bundles(self):
+    def test_node_library_works_in_commonjs_and_esm_bundles(self):
         example = examples("node", "js")[0]
         imports, rest = example.split("\n", 1)
         folder = self.with_library("bundles", {"program.js": "%s\nvoid (async () => {%s})()" % (imports, rest)})
@@ -314,7 +317,7 @@ class Packages(Project):
             self.assertEqual(self.run_in(folder, "node", bundle).splitlines(), printed(example))
 
     @needs("esbuild")
-    def test_node_bundles_of_the_session_store_and_the_default_export(self):
+    def test_node_bundles_can_use_the_session_store_and_the_default_export(self):
         folder = self.with_library("more-bundles", {
             "store.js": "import { sessionStore } from 'ashlar/express-session'\n"
                         "sessionStore({ Store: class {} }, { table: 'playground' }).get('nobody', (why, found) => console.log(why?.name ?? found))",
@@ -324,13 +327,13 @@ class Packages(Project):
             self.assertEqual(self.run_in(folder, "node", name + ".mjs"), expected)
 
     @needs("typescript")
-    def test_node_in_a_new_typescript_project(self):
+    def test_node_library_compiles_in_a_new_typescript_project(self):
         folder = self.with_library("typescript", {"program.ts": AS_TSC_BEGINS})
         self.run_in(folder, TSC, "--init")
         self.run_in(folder, TSC, "--noEmit", "--skipLibCheck", "false", "--skipDefaultLibCheck")
 
     @needs("@opentelemetry/sdk-trace-node")
-    def test_node_with_opentelemetry(self):
+    def test_node_with_opentelemetry_records_a_span_for_each_call(self):
         example, = examples("node", "mjs")
         folder = self.with_library("traces", {"program.js": TRACED % example.replace("around:", "timeout: 30_000, around:")})
         os.symlink(os.path.join(MODULES, "@opentelemetry"), os.path.join(folder, "node_modules", "@opentelemetry"))
@@ -338,10 +341,10 @@ class Packages(Project):
                          ["Rejected", "get playground false false", "ashlar,get,playground,,", "put none true true", "ashlar,put,none,Rejected,11"])
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
-    def test_node_uses_a_response_that_arrived_while_it_was_busy(self):
+    def test_node_uses_a_response_that_arrived_while_its_event_loop_was_blocked(self):
         self.assertEqual(self.run_in(self.workspace.path, "node", "--input-type=module", "-e", BUSY_NODE), "3000000\n")
 
-    def test_go(self):
+    def test_go_library_builds_and_passes_its_tests_and_the_readme_examples(self):
         if not shutil.which("go"):
             self.skipTest("there is no go here: tools/setup languages installs it")
         alone = go_alone()
@@ -367,7 +370,7 @@ class Packages(Project):
         return folder
 
     @unittest.skipUnless(shutil.which("npm"), "there is no npm here: tools/setup npm installs it")
-    def test_node_from_a_git_url(self):
+    def test_node_library_can_be_installed_from_a_git_url(self):
         clone, folder = self.clone(), self.project("node-by-git")
         with open(os.path.join(folder, "package.json"), "w", encoding="utf-8") as file:
             json.dump({"type": "module"}, file)
@@ -376,16 +379,16 @@ class Packages(Project):
         self.assertEqual(self.run_in(folder, "node", "--input-type=module", "-e", example).splitlines(), printed(example))
 
     def served(self, clone):
-        """Returns an environment in which git maps the server named in the documentation to a local clone, and nothing else is
-        contacted. With GOPROXY=direct, Go would look up the module's own path at example.org. A git that lacks GIT_CONFIG_COUNT
-        fails at the proxy, which does not exist."""
+        """Returns an environment in which git fetches git.shop.example, the server in the documentation, from a local clone.
+        Nothing else is contacted: GOPRIVATE is used because GOPROXY=direct would look up the module path at example.org, and a git
+        that ignores GIT_CONFIG_COUNT fails at a proxy that does not exist."""
         return {**go_alone(), "GOFLAGS": "-mod=mod -modcacherw", "GOPRIVATE": "git.shop.example", "https_proxy": "http://127.0.0.1:1",
                 "GIT_ALLOW_PROTOCOL": "file:https", "GIT_CONFIG_COUNT": "1",
                 "GIT_CONFIG_KEY_0": "url.file://%s.insteadOf" % clone, "GIT_CONFIG_VALUE_0": "https://git.shop.example/ashlar"}
 
     @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go_under_a_custom_module_path(self):
-        """The repository contains only the library."""
+    def test_go_library_works_under_a_custom_module_path(self):
+        """The library is copied into a new repository that contains nothing else."""
         clone, folder = self.project("renamed"), self.project("shop-of-renamed")
         source = shutil.copytree(os.path.join(CLIENTS, "go"), os.path.join(clone, "clients", "go"))
         with open(os.path.join(source, "README.md"), encoding="utf-8") as text:
@@ -399,12 +402,12 @@ class Packages(Project):
         self.run_in(folder, "go", "mod", "init", "shop", **alone)
         self.run_in(folder, "go", "get", path + "@main", **alone)
         with open(os.path.join(source, "README.md"), encoding="utf-8") as text:
-            example = re.findall(r"```go\n(.*?)```", text.read(), re.DOTALL)[1]  # This example uses memory://.
+            example = re.findall(r"```go\n(.*?)```", text.read(), re.DOTALL)[1]  # This example uses memory://, so it needs no node.
         self.workspace.file("shop-of-renamed/main.go", example)
         self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
 
     @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go_from_a_git_url(self):
+    def test_go_library_can_be_installed_from_a_git_url(self):
         alone, folder = self.served(self.clone()), self.project("shop-by-git")
         with open(os.path.join(CLIENTS, "go", "README.md"), encoding="utf-8") as text:
             replace, = re.findall(r"go mod edit -replace (\S+@\S+)", text.read())
@@ -452,14 +455,14 @@ class Tls(Project):
         self.assertRegex(self.run_in(folder, *program, others), "^Unavailable .*(certificate|authority)")
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
-    def test_node(self):
+    def test_the_node_js_library_connects_only_with_a_valid_client_certificate(self):
         folder = self.project("node")
         with open(os.path.join(folder, "cup.mjs"), "w", encoding="utf-8") as file:
             file.write(IN_NODE)
         self.check(folder, "node", "cup.mjs")
 
     @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go(self):
+    def test_the_go_library_connects_only_with_a_valid_client_certificate(self):
         alone = go_alone()
         folder = self.module(alone)
         with open(os.path.join(folder, "main.go"), "w", encoding="utf-8") as file:

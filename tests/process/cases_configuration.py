@@ -24,7 +24,7 @@ class OneJudge(unittest.TestCase):
             self.assertIn(word, said)
             self.assertIn(word, log)
 
-    def test_a_variable_that_names_no_setting_is_refused(self):
+    def test_an_environment_variable_that_matches_no_setting_is_refused(self):
         self.both_refuse(self.workspace.daemon(), "ASHLAR_LIMITS_CONECTIONS", "did you mean ASHLAR_LIMITS_CONNECTIONS?", ASHLAR_LIMITS_CONECTIONS="5")
 
     def test_invalid_plugin_settings_are_refused(self):
@@ -61,7 +61,7 @@ class OneJudge(unittest.TestCase):
         daemon.start()
 
     def test_an_empty_engine_directory_of_an_unmounted_disk_is_refused(self):
-        """A node that started with its metadata but an empty engine would report its stored keys as missing."""
+        """If the node started with its metadata but without its data files, it would report stored keys as missing."""
         daemon = self.workspace.daemon().start()
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"k", value=b"v"))
@@ -99,7 +99,7 @@ class OneJudge(unittest.TestCase):
         os.symlink(self.workspace.file("nowhere"), self.workspace.file("conf.d/30-c.yaml"))
         self.both_refuse(daemon, "30-c.yaml: cannot be read: No such file or directory")
 
-    def test_the_ring_keeps_its_original_number_of_partitions(self):
+    def test_changing_the_partition_setting_only_warns_and_leaves_the_ring_unchanged(self):
         daemon = self.workspace.daemon(partitioner__equal_partitions__partitions=64).start()
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea"))

@@ -1,4 +1,4 @@
-"""The console in a browser, on three real nodes: its pages, its forms and its protection against other sites."""
+"""The web console in a browser, on three real nodes: its pages, its forms and its protection against cross-site requests."""
 
 import json
 import os
@@ -37,7 +37,7 @@ class Console(WholeCluster):
         self.cli = Cli(self.cluster.daemons[0])
 
     def api(self, route, body=None, **headers):
-        """Asks again, as the page does, if the request came too soon after others or the node could not serve it in time."""
+        """Calls the console's API. Like the page, it retries after the statuses 429 (rate limited) and 503 (not served in time)."""
         if body is not None:
             headers.setdefault("Content_Type", "application/json")
         end = time.monotonic() + PATIENCE_S
@@ -51,7 +51,8 @@ class Console(WholeCluster):
         return self.cli.json("console")[1]["link"].split("=")[1]
 
     def healthy_overview(self):
-        """On a busy machine a node may be suspected at any moment, so callers use the very response that was healthy."""
+        """Waits for an overview that reports good health, and returns it. Callers must not fetch it again, because on a busy
+        machine a node may become suspect at any moment."""
         def healthy():
             status, seen = self.api("overview")
             self.assertEqual(status, 200, seen)
@@ -60,7 +61,7 @@ class Console(WholeCluster):
 
 
 class Routes(Console):
-    def test_figures_are_available_without_a_ticket(self):
+    def test_figures_of_the_cluster_can_be_read_without_a_login_ticket(self):
         seen = self.healthy_overview()
         self.assertEqual((seen["cluster"], seen["node"]), ("play", "n1"))
         self.assertEqual(seen["may_lose"]["nodes"], 1)
@@ -74,7 +75,7 @@ class Routes(Console):
         self.assertEqual(self.api("nothing")[0], 404)
         self.assertEqual(ask(self.port, "/metrics")[0], 200)
 
-    def test_keys_and_changes_need_a_ticket_from_the_admin_port(self):
+    def test_key_lookups_and_ring_changes_need_a_login_ticket(self):
         with self.cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea", overwrite=True))
         wanted = {"table": "default", "key": "cup"}
@@ -85,7 +86,7 @@ class Routes(Console):
         lets_in = {"Authorization": "Bearer " + self.ticket()}
 
         def found(sought):
-            """The node allows only two seconds to find the value and its replicas, so the lookup may have to be repeated."""
+            """Returns whether a lookup finds the value on three replicas. A lookup times out after two seconds, so callers retry it."""
             status, told = self.api("key", sought, **lets_in)
             return status == 200 and (told["owners"], [one.get("value") for one in told["versions"]]) == (3, ["tea"])
         wait_until("the value", lambda: found(wanted))
@@ -100,7 +101,7 @@ class Routes(Console):
         self.assertEqual(status, 400, refused)
         self.assertIn("few-nodes", refused["error"])
 
-    def test_other_sites_can_neither_read_nor_change(self):
+    def test_other_web_sites_can_neither_read_nor_change_the_cluster(self):
         lets_in = {"Authorization": "Bearer " + self.ticket()}
         for headers, status in (({"Host": "evil.example"}, 403), ({"Sec_Fetch_Site": "cross-site"}, 403)):
             self.assertEqual(self.api("overview", **headers, **lets_in)[0], status)
@@ -139,7 +140,7 @@ class Browsed(Console):
         self.assertEqual(strangers, [])
 
     def paste_ticket(self):
-        """Pastes a ticket into the URL of the open page, and waits until the page has stored it."""
+        """Pastes a login ticket from `ashlar console` into the URL of the open page, and waits until the page has stored it."""
         ticket = self.ticket()
         self.browser.run("location.hash = 'ticket=%s'" % ticket)
         self.browser.wait("sessionStorage.getItem('ticket') === '%s'" % ticket)
@@ -222,7 +223,7 @@ class Looking(Browsed):
         browser.click("form button")
         self.looked_up("The key was removed", ".lead")
 
-    def test_a_group_is_listed_counted_and_removed(self):
+    def test_a_group_of_keys_can_be_listed_counted_and_removed(self):
         create(self.cluster, "carts", "--group-by", "/")
         with self.cluster.store(0) as store:
             fill(store, "carts", ["bob/1", *("ann/%03d" % number for number in range(70))])
@@ -251,7 +252,7 @@ class Looking(Browsed):
         browser.until("Removed 70 keys.", "#list")
         self.assertEqual(listed(self.cli, "carts"), ["bob/1"])
 
-    def test_old_figures_are_marked_until_the_node_responds_again(self):
+    def test_old_figures_are_marked_as_stale_until_the_node_responds_again(self):
         browser = self.browser
         browser.open(self.site)
         browser.until("The cluster is healthy", "h1")
@@ -261,7 +262,7 @@ class Looking(Browsed):
         self.cluster.resume(0)
         browser.until("The cluster is healthy", "h1")
 
-    def test_charts_draw_a_history_that_has_just_begun(self):
+    def test_charts_can_draw_a_single_data_point(self):
         browser = self.browser
         browser.open(self.site)
         browser.run("""
@@ -277,7 +278,7 @@ class Looking(Browsed):
         self.assertIn("M0.0 ", drawn)
         self.assertNotIn("NaN", drawn)
 
-    def test_every_page_fits_every_screen_and_tolerates_odd_urls(self):
+    def test_every_page_fits_desktop_and_phone_screens_and_tolerates_malformed_urls(self):
         browser = self.browser
         for width, phone in ((1400, False), (390, True)):
             browser.size(width, 900, phone)
@@ -298,7 +299,7 @@ class Looking(Browsed):
             browser.open(self.site + "#/" + page)
             browser.until(heading, "h1")
         browser.until("is not part of a playground")
-        browser.wait("!document.body.classList.contains('old')")  # The rest of the page is still up to date.
+        browser.wait("!document.body.classList.contains('old')")  # The error does not mark the whole page as stale.
 
     def drawn(self, page, answers, item="", state=None):
         """Renders a page from these API responses and returns its text."""
@@ -359,7 +360,7 @@ class Looking(Browsed):
                           state={"plan": plan, "planned": {"action": "join", "node": "n4"}})
         self.assertIn("n2 is already down", text)
 
-    def test_the_form_for_a_plan_shows_the_action_that_it_would_plan(self):
+    def test_the_form_for_a_ring_change_defaults_to_join_only_while_a_node_is_waiting(self):
         self.browser.open(self.site)
         self.browser.run("""
             Promise.all([import('/js/dom.js'), import('/js/pages/changes.js')]).then(([{patch}, {changes}]) => {
@@ -386,7 +387,7 @@ class Looking(Browsed):
         self.looked_up("3 siblings")
         browser.until("Ashlar keeps all 3 so that no write is lost")
 
-    def test_names_that_are_markup_are_shown_as_text(self):
+    def test_names_that_contain_html_are_shown_as_text(self):
         browser = self.browser
         browser.open(self.site)
         browser.run("""
@@ -427,11 +428,11 @@ class Changing(Browsed):
         browser.until("The cluster is healthy", "h1")
         browser.open(self.site + "#/changes")
         browser.until("n4 is waiting to join")
-        # Unless an action is chosen, the form offers to remove a node whenever the cluster does not report the newcomer.
+        # Select "join" explicitly. Otherwise the form would switch to "leave" whenever a poll does not list n4 as waiting.
         browser.run("const action = document.querySelector('select[name=action]'); action.value = 'join'; action.onchange({target: action})")
         browser.click("form button.main")
         browser.until("The cluster stays available")
-        # An action that gets no response is reported as failed and can be repeated.
+        # Make the next POST fail without a response. The page must report the failure and allow another attempt.
         browser.run("""
             const ask = window.fetch;
             window.fetch = (url, asked) => {
@@ -472,11 +473,11 @@ class Visiting(unittest.TestCase):
 
     def test_the_playground_grows_and_shrinks_with_its_load(self):
         _, browser, _ = self.visit("--waiting", "1", "--scale", "auto")
-        # Until the user chooses a load, the load rises and falls by itself.
+        # The playground varies its load automatically until the user moves the slider.
         browser.until("3 nodes serving", "h1", 4 * PATIENCE_S)
         for load, nodes, why in (("max", "4 nodes serving", "adding n4"), ("min", "3 nodes serving", "removing n4")):
             browser.run("const load = document.querySelector('#load'); load.value = load.%s; load.oninput({target: load})" % load)
-            # The log keeps only its last lines, so check it before the heading.
+            # The page shows only the last lines of the playground's log, so check the log before waiting for the heading.
             browser.until(why, ".log", 4 * PATIENCE_S)
             browser.until(nodes, "h1", 4 * PATIENCE_S)
         browser.until("0 writes", ".facts")
@@ -492,7 +493,8 @@ class Visiting(unittest.TestCase):
             self.assertEqual((len(ends), max(ends) <= width - 3), (8, True), ends)
         browser.size(1280, 900)
         browser.until("% of the capacity of 3 nodes", ".wall")
-        # A click gets feedback even if the playground does not respond. The page shows that feedback for only ten seconds.
+        # A click must get feedback even if the playground does not respond. The same script reads the feedback, because the page
+        # shows it for only ten seconds.
         said = browser.run("""
             const ask = window.fetch;
             window.fetch = (url, asked) => (asked?.method === 'POST' ? new Promise(() => {}) : ask(url, asked));
@@ -500,7 +502,7 @@ class Visiting(unittest.TestCase):
             window.fetch = ask;
             return document.querySelector('.lead').innerText""")
         self.assertIn("Killing n", said)
-        # The second click comes before the page has the response to the first.
+        # Click the node twice, so that the second click comes before the response to the first.
         browser.run("for (let i = 0; i < 2; ++i) document.querySelector('#stone-n2').dispatchEvent(new MouseEvent('click', {detail: 1}))")
         browser.until("n2 is down. The other nodes keep serving requests")
         browser.until("2 nodes serving", "h1")

@@ -1,4 +1,4 @@
-"""The console of a cluster with users: the Permissions page in a browser, and the permissions of a ticket."""
+"""The console of a cluster with access control: the Permissions page in a browser, and what a login ticket allows."""
 
 import contextlib
 import http.client
@@ -22,18 +22,18 @@ LONG = "spiffe-like-name-of-a-service-" + "x" * 30
 
 
 class Tunnel(socketserver.ThreadingTCPServer):
-    """Presents a client certificate on behalf of the browser, which would otherwise need a certificate store."""
+    """A proxy that presents a client certificate on behalf of the browser, which would otherwise need a certificate store."""
 
     daemon_threads = True
     request_queue_size = 64
 
     def __init__(self, port, tls):
         class Relay(socketserver.BaseRequestHandler):
-            unanswered = b""  # The bytes that the browser has sent, or None once the node has responded or the browser has disconnected.
+            unanswered = b""  # The request bytes to resend after a failure, or None once the node has responded or the browser has disconnected.
 
             def handle(self):
-                """The HTTP port allows five seconds for a handshake and a request, whatever the settings are. If a busy machine needs
-                longer, the request is sent again, because a page that loses one of its scripts stays empty."""
+                """Relays one browser connection. The node allows only five seconds for a handshake and a request, so on a busy
+                machine the request may have to be sent again. Otherwise the page could lose a script and stay empty."""
                 end = time.monotonic() + PATIENCE_S
                 while self.unanswered is not None and time.monotonic() < end:
                     try:
@@ -117,7 +117,7 @@ class InABrowser(WithTickets):
             self.does("admin", line)
         self.run_as("report", "get k")
         browser.until("report", "#unnamed")
-        browser.until("Serial number", "#revoked")  # This is the last change, and it comes in another response than the line above.
+        browser.until("Serial number", "#revoked")  # The revocation was the last change, and the page fetches it in a separate request.
         browser.until("1 of 2 tables is restricted. The cluster is not restricted", ".lead")
         self.assertEqual(self.rows("users"), [["<i>" + LONG, "–", "carts", "–"], ["admin", "admin", "–", "–"],
                                               ["auditor", "status", "–", "–"], ["shop", "–", "carts", "carts"]])
@@ -139,7 +139,7 @@ class InABrowser(WithTickets):
         browser.until("None since", "#unnamed")
         self.assertEqual(browser.errors(), [])
 
-    def test_a_tab_with_a_revoked_ticket_says_why_its_figures_are_stale(self):
+    def test_a_page_whose_user_was_revoked_explains_why_it_no_longer_updates(self):
         self.one_node("ann", **SLOW_HANDSHAKES)
         site = self.browse("admin")
         self.browser.open(site + "#ticket=" + self.ticket_of("ann"))
@@ -150,7 +150,7 @@ class InABrowser(WithTickets):
 
 class Tickets(WithTickets):
     def api(self, route, ticket, body=None):
-        """Calls the API with the auditor's certificate, which allows only viewing, and with another user's ticket."""
+        """Calls the console's API with the auditor's certificate, which allows only viewing, and with another user's login ticket."""
         headers = {"Content-Type": "application/json", **({"Authorization": "Bearer " + ticket} if ticket else {})}
         end = time.monotonic() + PATIENCE_S
         while True:
@@ -162,7 +162,7 @@ class Tickets(WithTickets):
                     return answer.status, answer.read().decode()
             time.sleep(0.1)
 
-    def test_a_ticket_has_the_current_permissions_of_its_user_and_ends_with_a_revocation(self):
+    def test_a_login_ticket_follows_the_permissions_of_its_user_until_the_certificate_is_revoked(self):
         self.one_node("auditor", "ann", **SLOW_HANDSHAKES)
         for line in ("cluster grant admin admin", "cluster grant auditor status", "cluster grant ann status", "put cup tea",
                      "cluster alter --restricted --tables-restricted"):

@@ -22,7 +22,7 @@ MEBIBYTE = 1 << 20
 
 
 def load_tests(_loader, cases, _pattern):
-    """An ordinary run of the process tests only checks the Containerfile."""
+    """Loads only the tests of the Containerfile unless ASHLAR_PACKAGES is set."""
     if os.environ.get("ASHLAR_PACKAGES", "no") == "no":
         return unittest.defaultTestLoader.loadTestsFromTestCase(Containerfile)
     return cases
@@ -30,8 +30,8 @@ def load_tests(_loader, cases, _pattern):
 
 class Containerfile(unittest.TestCase):
     def test_the_containerfile_uses_only_the_syntax_of_the_classic_builder(self):
-        """Debian 12's Docker has only the classic builder: no flags of BuildKit such as COPY --chmod and RUN --mount, no
-        here-documents, no line that chooses a syntax, and no variables that BuildKit sets."""
+        """Debian 12's Docker lacks BuildKit, so the file must not use flags such as COPY --chmod and RUN --mount, here-documents, a
+        syntax directive, or the variables that BuildKit sets."""
         classic = {"ARG": set(), "FROM": set(), "RUN": set(), "COPY": {"--from", "--chown"}, "ADD": {"--chown"}, "ENV": set(),
                    "LABEL": set(), "USER": set(), "WORKDIR": set(), "STOPSIGNAL": set(), "VOLUME": set(), "EXPOSE": set(),
                    "HEALTHCHECK": {"--interval", "--timeout", "--start-period", "--retries"}, "ENTRYPOINT": set(), "CMD": set()}
@@ -87,9 +87,9 @@ class Image(unittest.TestCase):
         self.assertRegex(self.ok(again, "ashlar", "config", "show", "log.level"), "debug +command line")
         self.assertEqual(again.stop(), (0, ""))
 
-    def test_settings_come_from_the_environment_or_files_and_fit_the_memory(self):
+    def test_settings_come_from_the_environment_or_files_and_caches_fit_the_memory_limit(self):
         node = self.container(memory_bytes=256 * MEBIBYTE, ASHLAR_LIMITS_SCAN_BYTES="2 MiB", ASHLAR_SERVICE_HOST="10.0.0.1")
-        # Settings in comments have no effect.
+        # The first two lines are commented out, and must not be mistaken for settings.
         node.write("/etc/ashlar/conf.d/mine.yaml", "# advertise: 10.0.0.1:7311\n# memtable_bytes: 64 MiB\nlisten: {http: '[::]:7325'}\n"
                    "storage_engine: {lsm: {block_cache_bytes: 5 MiB}}\n")
         node.start().wait_ready()
@@ -125,15 +125,15 @@ class Image(unittest.TestCase):
         node.start().wait_ready()
         self.assertEqual(self.ok(node, "stat", "-c", "%u", "/proc/1", "/var/lib/ashlar/ledger"), "1234\n1234\n")
 
-    def test_another_program_is_run_as_it_is(self):
+    def test_the_entrypoint_runs_another_program_if_one_is_given(self):
         other = self.container().start("ashlar", "--version")
         wait_until("its end", lambda: other.process.poll() is not None)
         self.assertEqual(other.process.returncode, 0)
         self.assertRegex(other.log(), r"^ashlar \d")
 
     def cluster(self, names, user, environment_of):
-        """Starts a container for each list of host names. The nodes must form a ring, and find each other again at other
-        addresses."""
+        """Starts a container for each list of host names, and asserts that the nodes form a ring and find each other again after a
+        restart at different addresses."""
         network = Network(len(names))
         self.addCleanup(network.close)
         self.addCleanup(self.workspace.close)  # Stops the nodes before their network is removed.
@@ -155,14 +155,14 @@ class Image(unittest.TestCase):
             for node in nodes:
                 self.assertEqual(node.stop(), (0, ""))
 
-    def test_the_compose_file_makes_a_cluster(self):
+    def test_the_services_of_the_compose_file_form_a_cluster(self):
         with open(os.path.join(ROOT, "packaging", "container", "compose.yaml"), encoding="utf-8") as text:
             services = yaml.safe_load(text)["services"]
         self.assertEqual([(name, service["hostname"], service["volumes"]) for name, service in services.items()],
                          [(name, name, [name + ":/var/lib/ashlar"]) for name in ("n1", "n2", "n3")])
         self.cluster([[name] for name in services], "0:0", lambda name: services[name]["environment"])
 
-    def test_the_helm_chart_makes_a_cluster(self):
+    def test_the_pods_of_the_helm_chart_form_a_cluster(self):
         objects = chart.render()
         spec = objects["StatefulSet"]["spec"]["template"]["spec"]
         user = spec["securityContext"]

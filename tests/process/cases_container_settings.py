@@ -1,6 +1,7 @@
-"""The container's scripts, with real nodes but without an image.
+"""Tests the container's entrypoint and health check with real nodes, but without building an image.
 
-The scripts run on a small machine with a network of its own (machine.py), where an address other than loopback stands for a published port.
+The scripts run on a test machine with its own network (machine.py), where an address other than loopback stands for a published
+port.
 """
 
 import pathlib
@@ -39,7 +40,7 @@ class Addresses(unittest.TestCase):
             cls.machine("chmod", "755", "/usr/local/bin/" + name)
 
     def start(self, files, *environment):
-        """Starts a container of the image with these files mounted."""
+        """Runs the entrypoint as a container would, with `files` in place of mounted files, and waits until the node is ready."""
         self.stop()
         self.addCleanup(self.stop)
         for name, text in {CONFIG: source("packaging/container/ashlar.yaml"), **files}.items():
@@ -66,7 +67,7 @@ class Addresses(unittest.TestCase):
     def wait_healthy(self):
         wait_until("a healthy container", lambda: self.run_in("healthy").returncode == 0)
 
-    def test_the_shipped_examples_keep_the_addresses_of_the_image(self):
+    def test_the_example_configurations_leave_the_ports_of_the_image_reachable(self):
         for example in sorted(pathlib.Path(ROOT, "configs").glob("*.yaml")):
             for place in CONFIG, DROP_IN:
                 with self.subTest(example=example.name, place=place):
@@ -78,12 +79,12 @@ class Addresses(unittest.TestCase):
                     for name, value in yaml.safe_load(source("packaging/container/ashlar.yaml"))["listen"].items():
                         self.assertRegex(shown, r"listen\.%s +%s " % (name, re.escape(value)))
 
-    def test_the_annotated_example_lets_the_caches_follow_the_memory(self):
+    def test_the_annotated_example_configuration_lets_the_caches_scale_with_the_memory(self):
         self.start({CONFIG: source("configs/ashlar.yaml")}, "ASHLAR_NODE_MEMORY_BYTES=256MiB")
         self.assertRegex(self.run_in("ashlar", "config", "show").stdout, r"memtable_bytes +8 ?MiB ")
         self.assertNotIn("the settings may use", self.log())
 
-    def test_no_port_is_opened_against_the_configuration(self):
+    def test_no_port_is_exposed_that_the_configuration_keeps_on_loopback(self):
         for listen, ports in (("{admin: '127.0.0.1:7312'}", {7311, 7315}), ("{clients: '0.0.0.0:7311', insecure_without_tls: yes-i-know}", {7311})):
             with self.subTest(listen):
                 self.start({CONFIG: "listen: %s\n" % listen})
@@ -102,7 +103,7 @@ class Addresses(unittest.TestCase):
                 self.assertEqual(checked.returncode, 1)
                 self.assertIn(reason, checked.stdout)
 
-    def test_loopback_only_is_healthy_if_it_is_intended(self):
+    def test_loopback_only_nodes_are_healthy_if_the_environment_allows_it(self):
         self.start({CONFIG: source("configs/ashlar.yaml")}, "LOOPBACK_ONLY=yes")
         self.assertEqual(self.open_ports(), set())
         self.wait_healthy()

@@ -1,4 +1,4 @@
-"""`ashlard --convert-engine` with real nodes. The unit tests cut the power at every disk call."""
+"""Tests `ashlard --convert-engine` with real nodes. Power failures during a conversion are covered by the unit tests."""
 
 import glob
 import os
@@ -43,7 +43,7 @@ class StoppedNode(unittest.TestCase):
         self.assertEqual(found, code, said)
         self.assertRegex(said, words)
 
-    def test_mistakes_are_explained(self):
+    def test_an_invalid_conversion_is_refused_with_an_explanation(self):
         self.daemon.write_config()
         self.says(1, "no node has stored data in", "other")
         self.assertFalse(os.path.exists(self.daemon.data))
@@ -60,7 +60,7 @@ class StoppedNode(unittest.TestCase):
         self.assertIn("set storage_engine.use to other", self.daemon.refuses("--set", "storage_engine.use=lsm")[1])
         self.assert_serves("other")
 
-    def test_a_kill_in_each_stage_loses_nothing(self):
+    def test_killing_a_conversion_at_any_stage_loses_no_data(self):
         self.store_keys()
         engine = "lsm"
         for stage in "copying", "verifying", "replacing":
@@ -68,7 +68,8 @@ class StoppedNode(unittest.TestCase):
             with start_conversion(self.daemon, target) as process:
                 next(line for line in process.stdout if line.startswith(stage))
                 process.kill()
-            # The signal may arrive in a later stage, so the start has one of three outcomes.
+            # The kill may hit a later stage. The node then either starts with the old engine, or asks the operator to finish the
+            # conversion or to configure the new engine.
             check = subprocess.run([*self.daemon.command, "--check-config", "--set", "storage_engine.use=" + engine], capture_output=True, text=True)
             if check.returncode == 0:
                 self.assert_serves(engine)
@@ -96,9 +97,9 @@ class StoppedNode(unittest.TestCase):
         self.says(0, "finished the interrupted conversion to other", "other")
         self.assert_serves("other")
 
-    def test_corrupt_data_is_left_for_the_node_to_repair(self):
+    def test_corrupt_data_stops_the_conversion_and_leaves_the_old_engine_in_place(self):
         self.store_keys()
-        self.assert_serves("lsm")  # The start writes the commit log to an SSTable.
+        self.assert_serves("lsm")  # Starting the node flushes its commit log to an SSTable, which the test then damages.
         with open(glob.glob(self.engine + "/table-*")[0], "r+b") as table:
             table.seek(5000)
             table.write(b"damage")
@@ -106,7 +107,7 @@ class StoppedNode(unittest.TestCase):
         self.assertNotIn("conversion", os.listdir(self.engine))
         self.daemon.start()
 
-    def test_an_engine_directory_on_a_small_separate_disk(self):
+    def test_a_conversion_on_a_small_separate_disk_fails_cleanly_until_there_is_enough_space(self):
         disk = mount(16)
         self.addCleanup(os.rmdir, disk)
         self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True)
@@ -118,7 +119,7 @@ class StoppedNode(unittest.TestCase):
         self.store_keys()
         self.assert_serves("other")
         self.says(75, r"needs 25\d MiB of free disk space", "lsm")
-        # The commit log of the copy is not compressed, so it outgrows the estimate.
+        # Leave enough space for the initial check, but not for the new engine's commit log, which is not compressed.
         no_reserve = "--set", "storage_engine.lsm.disk_reserve_bytes=0", "--set", "storage_engine.lsm.log_reserve_bytes=0"
         fill_up(disk, 500_000)
         self.says(75, "(?s)copying.*cannot write the copy.*still uses other", "lsm", *no_reserve)
@@ -129,7 +130,7 @@ class StoppedNode(unittest.TestCase):
         self.assert_serves("lsm")
 
     @unittest.skipIf(os.geteuid() != 0, "changing the user needs root")
-    def test_root_continues_as_the_owner_and_other_users_are_refused(self):
+    def test_root_converts_as_the_owner_of_the_data_and_other_users_are_refused(self):
         self.store_keys()
         owner = pwd.getpwnam("nobody")
         os.chmod(self.workspace.path, 0o755)
@@ -153,7 +154,7 @@ class StoppedNode(unittest.TestCase):
 
 
 class FromMemory(unittest.TestCase):
-    def test_the_node_is_rebuilt_from_the_other_replicas(self):
+    def test_a_node_converted_from_the_memory_engine_is_rebuilt_from_the_other_replicas(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 2, storage_engine__use="memory", partitioner__equal_partitions__partitions="16", **QUICK).start()
             with cluster.store(0) as store:

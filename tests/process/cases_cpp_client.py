@@ -42,7 +42,7 @@ class Calls(WithProgram):
             operator.create_table(admin.CreateTableRequest(name="seats", resolver="serial"))
         self.ask = self.connected(self.node).ask
 
-    def test_batches_and_a_scan_larger_than_a_request(self):
+    def test_batches_and_scans_too_large_for_one_request_are_split(self):
         items = [["key-%04d" % at, "\xff\0%d" % at] for at in range(2500)]
         self.ask("put_many", items=items)
         self.assertEqual([one["value"] for one in self.ask("get_many", keys=[key for key, _ in items])], [value for _, value in items])
@@ -73,7 +73,7 @@ class Calls(WithProgram):
 
 
 class Composition(WithProgram):
-    """Calls that are nested, are resumed or outlive a fork."""
+    """Calls that are nested in callbacks, iterations that are resumed, and stores that are used after a fork."""
 
     def setUp(self):
         super().setUp()
@@ -98,7 +98,7 @@ class Composition(WithProgram):
         self.ask("update", key="cup", add="!")
         self.assertEqual(self.ask("get", key="cup")["value"], "both!")
 
-    def test_a_loop_after_a_break_continues_with_the_next_item(self):
+    def test_iterating_again_after_a_break_continues_with_the_next_item(self):
         self.ask("put_many", items=[["key-%d" % at, "v"] for at in range(7)])
         for every in 1, 3, 7:
             self.assertEqual(self.ask("keys", break_every=every), self.ask("keys"))
@@ -107,13 +107,13 @@ class Composition(WithProgram):
         self.ask("put", key="key-0", value="new")
         self.assertEqual(self.ask("next", name="w")[0]["value"], "new")
 
-    def test_a_daemon_keeps_the_files_that_have_replaced_its_inherited_sockets(self):
+    def test_a_daemonised_child_keeps_files_that_reuse_the_descriptors_of_inherited_sockets(self):
         for uses_store in False, True:
             self.ask("put", key="owner", value="parent")
             self.assertEqual(self.ask("daemon", key="owner", uses_store=uses_store), 0)
         self.assertEqual(self.ask("get", key="owner")["value"], "child")
 
-    def test_remove_many_reads_in_batches(self):
+    def test_remove_many_reads_the_keys_in_batches_before_removing_them(self):
         keys = ["key-%d" % at for at in range(150)]
         for table in "t", "seats":
             self.ask("put_many", table=table, items=[[key, "v"] for key in keys[:30]])
@@ -146,7 +146,7 @@ class Composition(WithProgram):
 
 
 class Failover(WithProgram):
-    def test_increments_count_once_while_their_node_is_killed(self):
+    def test_increments_are_applied_at_most_once_while_a_node_is_killed(self):
         cluster = Cluster(self.workspace, **QUICK).start()
         with cluster.operator(0) as operator:
             operator.create_table(admin.CreateTableRequest(name="t", resolver="serial"))
@@ -164,7 +164,7 @@ class Failover(WithProgram):
 
 
 class Tls(WithProgram):
-    def test_only_a_trusted_certificate_is_served(self):
+    def test_only_a_client_with_a_trusted_certificate_is_served(self):
         for folder, words in (("keys", ["init"]), ("keys", ["node", "n1"]), ("keys", ["client", "app"]), ("other", ["init"]), ("other", ["client", "app"])):
             subprocess.run([command_of(BUILD), "cert", *words, "--dir", self.workspace.file(folder)], check=True, capture_output=True)
         node = self.workspace.daemon("n1", security__mode="required", security__bundle=self.workspace.file("keys/node-n1.pem")).start()

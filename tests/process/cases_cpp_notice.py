@@ -1,4 +1,4 @@
-"""The package of the C++ library says that it contains Thrift. This runs only the steps of the packaging that need no build."""
+"""The Debian package of the C++ library declares that it contains Thrift. Only the packaging steps that need no build are run."""
 
 import os
 import pathlib
@@ -13,7 +13,7 @@ PACKAGE = "libashlar-client-dev"
 
 @unittest.skipUnless(shutil.which("dh_gencontrol") and shutil.which("make"), "needs debhelper")
 class ThriftNotice(unittest.TestCase):
-    def test_the_debian_package_has_the_notice_and_names_the_version(self):
+    def test_the_debian_package_includes_the_thrift_notice_and_names_the_thrift_version(self):
         with Workspace() as workspace:
             tree = pathlib.Path(workspace.file("source"))
             shutil.copytree(os.path.join(ROOT, "packaging", "debian"), tree / "debian")

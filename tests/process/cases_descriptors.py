@@ -1,4 +1,5 @@
-"""With a low limit of open files, storage and peers keep their descriptors, and a temporary shortage does no lasting harm."""
+"""With a low limit of open files, clients cannot use up the descriptors that storage and peer connections need, and a temporary
+shortage does no lasting harm."""
 
 import os
 import socket
@@ -77,7 +78,7 @@ class Descriptors(unittest.TestCase):
     def test_a_cluster_node_keeps_serving_while_idle_connections_crowd_its_ports(self):
         daemon = with_few(self.workspace.daemon(cluster__initial_size=1, cluster__seeds="127.0.0.1:7314",
                                                 listen__peers="127.0.0.1:0"), 300)
-        # The node is its own seed, so it is alone but opens all of its ports.
+        # Make the node its own seed, so that it opens its peer ports although it is alone.
         own = "127.0.0.1:%d" % closed_port()
         daemon.settings.update({"cluster.seeds": own, "listen.background": own})
         daemon.start()

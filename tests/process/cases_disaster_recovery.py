@@ -35,7 +35,7 @@ def stop_id(message):
 
 
 class Application:
-    """Writes new keys to the node in `daemon`, and notes when each was acknowledged."""
+    """A background client that writes new keys to the node in `daemon`, and records when each write was acknowledged."""
 
     def __init__(self, case, daemon):
         self.daemon, self.acknowledged, self.is_stopped = daemon, {}, threading.Event()
@@ -67,7 +67,7 @@ class FailoverAndFailback(unittest.TestCase):
     long = True
 
     def words(self, command, *more):
-        """Returns a command from the manual with the addresses of this test."""
+        """Returns a command from the manual, with its example addresses replaced by those of this test's nodes."""
         out = list(command)
         for at, option in enumerate(command):
             if option in ("-e", "--into", "--admin"):
@@ -101,7 +101,7 @@ class FailoverAndFailback(unittest.TestCase):
         self.assertIn(b"is a mirror target", at_dr("put", "early", "x", "-t", "orders").stderr)
         wait_until("the lag metric", lambda: metrics(dr.daemons[0]).get(("ashlar_mirror_lag_seconds", 'table="orders"'), 1e9) < 600)
 
-        # The source's site is cut off, accepts some more writes, and is lost.
+        # Cut the source off from the mirror, let it accept some more writes, and then kill it.
         cable.cut()
         application.wait_writes()
         db.kill()
@@ -164,7 +164,7 @@ class TwoSites(unittest.TestCase):
 
 
 class Chain(TwoSites):
-    def test_the_recovery_point_is_that_of_the_whole_chain(self):
+    def test_a_mirror_of_a_mirror_reports_the_recovery_point_of_the_whole_chain(self):
         self.start()
         ok(self.source, "table", "create", "a", "--changes", "1h")
         ok(self.target, "table", "create", "b", "--changes", "1h")
@@ -209,7 +209,7 @@ class Failback(TwoSites):
         ok(self.source, "table", "demote", table)
         self.reverse()
 
-    def test_writes_that_never_reached_the_copy_are_not_overwritten(self):
+    def test_failback_does_not_overwrite_writes_that_never_reached_the_mirror(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         self.run_all(self.source, "t", "put both 1", "put copied 1", "put gone 1", "put ended 1", "put paid 1", "put again 1")
@@ -227,7 +227,7 @@ class Failback(TwoSites):
         self.assertEqual({key: ok(self.target, "get", key, "-t", "t") for key in exported(self.target, "t")},
                          {"again": "2", "both": "3", "copied": "3", "paid": "2"})
 
-    def test_force_does_not_skip_the_check_of_an_old_source_that_was_not_demoted(self):
+    def test_force_does_not_overwrite_unmirrored_writes_of_an_old_source_that_was_not_demoted(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         self.run_all(self.source, "t", "put paid 1", "put gone 1")
@@ -246,7 +246,7 @@ class Failback(TwoSites):
         ok(self.target, "put", "stray", "1", "-t", "unrelated")
         self.assertIn("2 written, 1 removed", self.mirror("t", "--into-table", "unrelated", "--force"))
 
-    def test_failback_needs_no_confirmation_if_the_copy_had_every_write(self):
+    def test_failback_needs_no_confirmation_if_the_mirror_had_every_write(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
         self.run_all(self.source, "t", "put hot 0", "put cold 0", "update n --increment 9", "update s --add a --add b --add c")
@@ -257,7 +257,7 @@ class Failback(TwoSites):
             self.mirror("t")
             self.assertEqual(exported(self.target, "t"), exported(self.source, "t"))
 
-    def test_a_crdt_that_never_reached_the_copy_is_rescued(self):
+    def test_copy_back_recovers_crdt_updates_that_never_reached_the_mirror(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
         self.run_all(self.source, "t", "update n --increment 1", "update s --add a --add b")
@@ -292,7 +292,7 @@ class LostData(TwoSites):
             ok(self.source, "table", "create", table, "--changes", "1h", *([] if table == "plain" else ["--resolver", table]))
             ok(self.source, *line.split(), "-t", table)
         with self.source_going_back():
-            time.sleep(1.5)  # The mirror assumes that a write just before the recovery point could still be in flight.
+            time.sleep(1.5)  # Age the writes above. The mirror treats a write just before its recovery point as possibly still in flight.
             for table, lines in after.items():
                 for line in lines:
                     ok(self.source, *line.split(), "-t", table)
@@ -306,14 +306,14 @@ class LostData(TwoSites):
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
                 self.mirror(table)
 
-    def test_sets_and_maps_are_restored_and_merged_only_on_request(self):
+    def test_copy_back_restores_sets_and_maps_and_merges_diverged_ones_only_on_a_second_run(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
         keys = ("set", "added", "removed", "map", "grown")
         self.run_all(self.source, "t", *("update %s --add a --add z" % key for key in keys[:3]),
                      *("update %s --field n --increment 1" % key for key in keys[3:]))
         with self.source_going_back():
-            time.sleep(1.5)  # The mirror assumes that a write just before the recovery point could still be in flight.
+            time.sleep(1.5)  # Age the writes above. The mirror treats a write just before its recovery point as possibly still in flight.
             self.run_all(self.source, "t", "update set --add b --remove z", "update added --add b", "update removed --add b",
                          "update map --field n --increment 50", "update grown --field m --increment 7")
             self.mirror("t")
@@ -348,7 +348,7 @@ class LostData(TwoSites):
         self.mirror("t", "--copy-back", "-e", Overtaken(self, self.east).endpoint, code=6)
         self.assertEqual([ok(cli, "get", "a", "-t", "t") for cli in (self.source, self.target)], ["new", "the lost value"])
 
-    def test_each_loss_must_be_accepted_separately(self):
+    def test_each_rollback_of_the_source_needs_its_own_accept_loss_id(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         ids = []
@@ -368,7 +368,7 @@ class LostData(TwoSites):
             self.assertEqual(exported(self.target, "t"), {})
         self.assertIn("has not stopped", self.mirror("t", "--accept-loss", ids[-1], code=2))
 
-    def test_accepting_a_loss_does_not_cover_a_later_one(self):
+    def test_an_accept_loss_id_does_not_cover_keys_that_were_lost_after_it_was_issued(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         with self.source_going_back("empty"):
@@ -381,14 +381,14 @@ class LostData(TwoSites):
         self.assertRegex(again, "More is at stake .* no trace of 2")
         self.mirror("t", "--accept-loss", stop_id(again))
 
-    def test_lost_removals_and_old_tombstones_stop_the_mirror(self):
+    def test_a_rollback_that_undoes_a_removal_or_revives_a_tombstone_stops_the_mirror(self):
         self.start()
         resolvers = ("dotted_version_vector", "last_write_wins", "serial")
         for table in ("revived", *resolvers):
             ok(self.source, "table", "create", table, "--changes", "1h", *(["--resolver", table] if table in resolvers else []))
             self.run_all(self.source, table, "put a 1", *(["remove a"] if table in resolvers else []))
         with self.source_going_back():
-            time.sleep(1.5)  # The mirror assumes that a write just before the recovery point could still be in flight.
+            time.sleep(1.5)  # Age the writes above. The mirror treats a write just before its recovery point as possibly still in flight.
             for table in resolvers:
                 ok(self.source, "put", "a", "2", "-t", table)
                 self.mirror(table)
@@ -443,7 +443,7 @@ class LostData(TwoSites):
         ok(self.target, "table", "promote", "t")
         self.assertIn(b"cannot be the target of a mirror", self.target("follow", "t", *into(self.east)).stderr)
 
-    def test_a_target_that_has_lost_its_records_has_no_recovery_point(self):
+    def test_a_target_that_has_lost_its_mirror_progress_records_reports_an_infinite_lag(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         ok(self.source, "put", "a", "1", "-t", "t")

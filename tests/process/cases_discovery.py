@@ -13,7 +13,8 @@ class Discovery(WholeCluster):
             node.admin_address for number in range(3) for node in self.cluster.status(number).nodes))
 
     def names(self, *words, at=0):
-        """Runs a job and returns the names of the nodes that ran it. Retries if a node was too slow to respond."""
+        """Runs a command that starts a job, and returns the names of the nodes that ran the job. Retries if a node was too slow to
+        respond."""
         def answer():
             code, told = Cli(self.cluster.daemons[at]).json(*words)
             return code == 0 and told
@@ -22,7 +23,7 @@ class Discovery(WholeCluster):
     def backup(self, *words):
         return Cli(self.cluster.daemons[1]).json("backup", "create", "--to", self.workspace.file("backups"), *words)
 
-    def test_status_gives_each_admin_address(self):
+    def test_status_lists_the_admin_address_of_every_node(self):
         _, status = Cli(self.cluster.daemons[0]).json("status")
         self.assertEqual({node["name"]: node["admin_address"] for node in status["nodes"]},
                          {daemon.name: daemon.admin_endpoint for daemon in self.cluster.daemons})
@@ -39,7 +40,7 @@ class Discovery(WholeCluster):
         self.assertEqual({job["name"] for job in cli.json("job", "list")[1]["errands"]}, {"n1"})
         self.assertEqual({job["name"] for job in cli.json("job", "list", "--discover")[1]["errands"]}, set(ALL_NAMES))
 
-    def test_the_command_that_watches_a_job_names_a_discovered_node(self):
+    def test_the_suggested_command_for_watching_a_job_reaches_the_discovered_node(self):
         cli = Cli(self.cluster.daemons[0])
         lines = wait_until("jobs on all nodes", lambda: (done := cli("repair", "--no-wait")).returncode == 0 and done).stdout.decode().splitlines()
         words = next(line for line in lines if line.startswith("n3:")).split("(ashlar ")[1].rstrip(")").split()
@@ -52,7 +53,7 @@ class Discovery(WholeCluster):
         self.assertEqual(code, 1)
         self.assertIn("may not be on any other node", refused["error"]["detail"])
 
-    def test_a_backup_names_a_node_that_was_killed(self):
+    def test_a_backup_reports_a_killed_node_as_missing(self):
         self.cluster.kill(2)
         code, made = self.backup()
         self.assertEqual((code, made["nodes"], made["missing"]), (0, 2, ["n3"]))

@@ -23,7 +23,7 @@ class Doctor(unittest.TestCase):
         self.addCleanup(self.workspace.close)
 
     def checks(self, daemon):
-        """Returns the checks by name, and asserts that the exit code shows whether any of them failed."""
+        """Runs `ashlar doctor` and returns its checks by name. Asserts that the exit code shows whether any check failed."""
         code, said = Cli(endpoints="127.0.0.1:1").json("doctor", "--config", daemon.config, "--ashlard", ASHLARD)
         self.assertEqual(code, 0 if all(check["good"] for check in said["checks"]) else 1)
         return {check["name"]: check for check in said["checks"]}
@@ -39,7 +39,7 @@ class Doctor(unittest.TestCase):
             self.assertIn("listen.clients", found["remedy"])
         self.assertTrue(self.checks(daemon)["port %d" % port]["good"])
 
-    def test_an_address_of_another_machine_is_reported(self):
+    def test_a_listen_address_that_this_machine_does_not_have_is_reported(self):
         daemon = self.workspace.daemon(listen__clients="192.0.2.1:7311", listen__insecure_without_tls="yes-i-know")
         daemon.write_config()
         self.assertIn("does not have that address", self.checks(daemon)["port 7311"]["measured"])
@@ -110,7 +110,7 @@ class Doctor(unittest.TestCase):
         self.assertTrue(self.checks(daemon)["data directory"]["good"])
         daemon.start()
 
-    def test_in_a_container_its_memory_limit_counts_instead_of_the_machine_memory(self):
+    def test_the_memory_check_uses_the_limit_of_the_container(self):
         daemon = self.workspace.daemon()
         daemon.write_config()
         # This wrapper makes ashlard report the memory limit of a container.
@@ -123,7 +123,7 @@ class Doctor(unittest.TestCase):
         self.assertFalse(found["good"])
         self.assertIn("this container is limited to 512 MiB", found["measured"])
 
-    def test_chrony_counts_as_synchronisation_even_if_the_kernel_does_not_know(self):
+    def test_the_clock_check_accepts_synchronisation_that_only_chrony_reports(self):
         daemon = self.workspace.daemon()
         daemon.write_config()
         programs = self.workspace.file("programs")
@@ -151,7 +151,7 @@ class Doctor(unittest.TestCase):
 
 
 class OfAService(unittest.TestCase):
-    """Problems that stop the service although root could start the node. The suggested remedies must work."""
+    """Tests problems that stop the systemd service although root could start the node, and that the suggested remedies work."""
     long = True
 
     @classmethod
@@ -206,7 +206,7 @@ class OfAService(unittest.TestCase):
         self.assertIn("failed: cannot start: ", found["service"]["measured"])
         self.assertIn("7312", found["service"]["measured"])
 
-    def test_its_remedies_give_the_service_access_to_its_data(self):
+    def test_its_suggested_remedies_give_the_service_access_to_the_data_directory(self):
         for data in ("/data/ashlar", "/home/data/ashlar"):
             with self.subTest(data):
                 self.place(data)
@@ -227,7 +227,7 @@ class OfAService(unittest.TestCase):
         self.assertIn("only root can open", found["measured"])
         self.assertEqual(found["remedy"], "set listen.clients to port 1024 or higher")
 
-    def test_without_options_the_command_finds_a_node_that_listens_on_an_address(self):
+    def test_without_options_the_cli_finds_a_local_node_that_does_not_listen_on_loopback(self):
         self.machine("ip", "address", "add", "10.9.9.8/32", "dev", "lo")
         for ports in ((7311, 7312), (17311, 17312)):
             self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 10.9.9.8:%d\n  admin: 10.9.9.8:%d\n"
@@ -273,7 +273,7 @@ OF_THIS_MACHINE = {"clock", "syncs", "disk space", "file system", "memory", "swa
 
 
 class Firewall(unittest.TestCase):
-    """Each node has its own network namespace, and the doctor reports whether it can reach the other."""
+    """Two nodes run in separate network namespaces, and `ashlar doctor` reports whether each can reach the other."""
 
     def setUp(self):
         self.network = Network(2)

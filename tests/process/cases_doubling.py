@@ -25,7 +25,7 @@ class Doubling(ChangingCluster):
     def partitions(self, node):
         return sum(share.partitions for share in self.ownership(node))
 
-    def test_doubling_under_load_is_followed_by_a_restart_a_join_and_a_restore(self):
+    def test_doubling_under_load_loses_no_write_and_a_restart_a_join_and_a_restore_still_work(self):
         sys.path.append(os.path.join(ROOT, "clients", "python"))
         import ashlar
         store = ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30)
@@ -58,7 +58,7 @@ class Doubling(ChangingCluster):
         for key in traffic.acknowledged[:100]:
             self.assertEqual(library.get(key).value, value_of(key))
 
-        # The configuration of every node, and of the new one, still says 32.
+        # The configuration files of all nodes, including n5, still say 32 partitions, which must not matter.
         self.assertEqual(self.cluster.terminate(3), 0)
         self.cluster.restart(3)
         self.cluster.wait_settled()
@@ -88,7 +88,7 @@ class Doubling(ChangingCluster):
 class Refusals(ChangingCluster):
     nodes = 1
 
-    def test_invalid_numbers_and_combinations_are_refused(self):
+    def test_invalid_partition_counts_and_combinations_of_options_are_refused(self):
         for words, reason in (("256",), "already has 256"), (("128",), "cannot be reduced"), (("600",), "such as 1024"), \
                              (("0",), "--partitions"), (("131072",), "65"), (("many",), "--partitions"), \
                              (("512", "--capacity", "n1=2"), "cannot be combined"), (("512", "balance"), "cannot be combined"):

@@ -14,7 +14,7 @@ from cluster import QUICK, Cluster
 from harness import BUILD, PATIENCE_S, SANITIZER, Workspace, clean_environment, command_again, command_of, daemon_of, wait_until
 from traffic import ALL, Traffic, level, lost, missing, value_of
 
-# Transient errors. As docs/client_author.md prescribes, the request is retried, and a write keeps its request_id.
+# The errors after which docs/client_author.md tells a client to retry. A retried write keeps its request_id.
 TRANSIENT_ERRORS = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED)
 
 
@@ -40,7 +40,7 @@ class PatientTraffic(Traffic):
             self.note("get: %r gave %r" % (key, values))
 
     def retry(self, what, call):
-        """Retries transient errors and returns the response. Otherwise records the error and returns None."""
+        """Calls `call`, retries transient errors, and returns the response. Any other error is recorded, and None is returned."""
         end = time.monotonic() + self.patience_s
         while True:
             try:
@@ -122,15 +122,15 @@ class ChangingCluster(unittest.TestCase):
 class Elastic(ChangingCluster):
     long = True
 
-    def test_three_nodes_become_six_and_three_again_while_some_are_killed(self):
+    def test_growing_to_six_nodes_and_shrinking_back_loses_no_write_while_nodes_are_killed(self):
         traffic = PatientTraffic(self.cluster.stores(0, 0, 1), "grow")
         self.addCleanup(traffic.join)
         wait_until("some data", lambda: len(traffic.acknowledged) > 500)
         added = [self.add_node(name) for name in ("n4", "n5", "n6")]
         planned = self.change("--join", "n4", "--join", "n5", "--join", "n6")
         self.assertLessEqual(planned["moved_over_least_milli"], 1100)
-        # Kill a joining node, a node that streams data to it, and the node that proposes the steps, which is the voter with the
-        # lowest ID.
+        # Kill and restart a joining node, and n3, which streams data to it and may also be the node that drives the ring change
+        # (the voter with the lowest ID). n1 and n2 serve the traffic and stay up.
         added[0].kill()
         added[0].start()
         with self.cluster.operator(0) as operator:
@@ -167,7 +167,7 @@ class Elastic(ChangingCluster):
         newcomer = self.add_node("n4")
         with self.cancelled(2, "--join", "n4"), Operator(newcomer.admin_port) as operator:
             wait_until("it is a member", lambda: operator.status(admin.StatusRequest()).epoch)
-        # The plan is refused only once gossip has reported that n4 was a member.
+        # The plan is refused only after n1 has learnt through gossip that n4 was once a member.
         wait_until("n1 has heard of it", lambda: self.told("cluster", "plan", "--join", "n4").returncode != 0)
         self.assertIn("move the contents of its data_directory away", self.refusal("cluster", "plan", "--join", "n4"))
         newcomer.terminate()
@@ -202,7 +202,7 @@ class Elastic(ChangingCluster):
         self.wait_moved("three nodes have it all again")
         self.assertEqual(self.members(), {"n1", "n2", "n3"})
 
-    def test_a_node_waiting_to_join_forms_no_cluster_and_says_what_it_waits_for(self):
+    def test_a_node_waiting_to_join_forms_no_cluster_and_reports_the_command_that_adds_it(self):
         waiting = self.add_node("n4")
         with Operator(waiting.admin_port) as operator:
             wait_until("what it waits for", lambda: "cluster plan --join n4" in operator.status(admin.StatusRequest()).problem)
@@ -231,7 +231,7 @@ class ByItself(ChangingCluster):
 class Datacentres(ChangingCluster):
     settings = {"replicator__use": "datacentre_aware", **ChangingCluster.settings}
 
-    def test_a_data_centre_is_added_and_removed(self):
+    def test_a_data_centre_is_added_and_removed_under_load_without_losing_a_write(self):
         traffic = PatientTraffic(self.cluster.stores(0, 1), "centres", options=level(constants.LEVEL_LOCAL_QUORUM))
         self.addCleanup(traffic.join)
         added = [self.add_node(name, node__datacentre="west") for name in ("w1", "w2")]
@@ -239,7 +239,7 @@ class Datacentres(ChangingCluster):
         self.wait_moved("the new data centre has a copy of everything")
         written = list(traffic.acknowledged)
         with Store(added[0].client_port) as store:
-            # The last writes may still be in flight, because the other data centre acknowledged them.
+            # The last writes may not have reached the new data centre yet, because they needed only a quorum in the old one.
             wait_until("it has every write", lambda: missing(store, written, level(constants.LEVEL_LOCAL_QUORUM)) == [])
         self.assertIn("west", self.refusal("cluster", "plan", "--leave", "w1", "--leave", "w2"))
         self.change("--leave", "w1", "--leave", "w2", "--allow", "empty-datacentre")
@@ -265,7 +265,7 @@ class Alone(ChangingCluster):
             alone.command = [*alone.command, "--set", setting]
         self.cluster.start()
 
-    def test_a_single_node_grows(self):
+    def test_a_single_node_grows_to_three_under_load_without_losing_a_write(self):
         traffic = PatientTraffic(self.cluster.stores(0), "alone", options=level(constants.LEVEL_QUORUM))
         self.addCleanup(traffic.join)
         for name in ("n4", "n5"):
@@ -292,7 +292,7 @@ class Described(unittest.TestCase):
         self.assertEqual(told.returncode, code, told.stderr.decode() + told.stdout.decode())
         return json.loads(told.stdout) if code == 0 else told.stderr.decode()
 
-    def test_three_datacentres_lose_a_rack(self):
+    def test_losing_a_rack_in_one_of_three_data_centres_refuses_no_requests(self):
         found = self.simulate("--nodes", "300", "--dcs", "3", "--racks", "8", "--lose", "rack")
         self.assertGreaterEqual(found["partitions"], 300 * 32)
         self.assertEqual((found["reads_refused_ppm"], found["writes_refused_ppm"]), (0, 0))
@@ -307,10 +307,10 @@ class Described(unittest.TestCase):
         some = self.simulate("--nodes", "4", "--lose", "node", "--level", "all")
         self.assertAlmostEqual(some["writes_refused_ppm"] / 1e6, 3 / 4, delta=0.02)
 
-    def test_nodes_that_join_take_their_share_and_no_more(self):
+    def test_doubling_the_nodes_moves_about_half_of_the_data(self):
         found = self.simulate("--nodes", "30", "--join", "30")
         self.assertAlmostEqual(found["moved_ppm"] / 1e6, 1 / 2, delta=0.02)
         self.assertLessEqual(found["moved_over_least_milli"], 1100)
 
-    def test_an_impossible_change_is_refused(self):
+    def test_removing_every_node_is_refused(self):
         self.assertIn("at most 2 of the 3 nodes can be removed", self.simulate("--nodes", "3", "--leave", "3", code=1))

@@ -16,7 +16,7 @@ async def main():
     await asyncio.gather(*(table.put("cup-%d" % at, "tea") for at in range(20)))
     print((await table.get("cup-7")).value)
 """
-# The standard loop with only the arguments that uvloop's create_connection() takes.
+# An event loop whose create_connection() accepts only the arguments that uvloop's does.
 PLAIN_LOOP = """
 class Loop(asyncio.SelectorEventLoop):
     def create_connection(self, factory, host=None, port=None, *, ssl=None, sock=None, server_hostname=None):
@@ -58,15 +58,15 @@ class EventLoops(unittest.TestCase):
         done = subprocess.run([sys.executable, "-c", CALLS + loop + RUN], capture_output=True, text=True, timeout=PATIENCE_S, check=False, env=self.environment)
         self.assertEqual((done.stdout, done.stderr), ("tea\n", ""))
 
-    def test_a_loop_without_happy_eyeballs(self):
+    def test_a_loop_whose_create_connection_lacks_happy_eyeballs_is_supported(self):
         self.check(PLAIN_LOOP)
 
     @needs("uvloop")
-    def test_uvloop(self):
+    def test_uvloop_is_supported(self):
         self.check("from uvloop import Loop")
 
     @needs("uvloop", "uvicorn", "starlette")
-    def test_sessions_of_starlette_under_uvicorn(self):
+    def test_sessions_of_starlette_work_under_uvicorn(self):
         port, headers = closed_port(), {}
         server = subprocess.Popen([sys.executable, "-c", SERVER, str(port)], env=self.environment)
         self.addCleanup(server.wait)

@@ -1,5 +1,5 @@
-"""`status`, `slow` and `safe-to-stop` report that all is well only if they have evidence, and a recovery either finishes or says
-what it waits for."""
+"""`status`, `slow` and `safe-to-stop` do not report that all is well while a fault is present, and recovery from a failure either
+finishes or reports what it waits for."""
 
 import contextlib
 import json
@@ -76,7 +76,7 @@ class HungDisk(WithWorkspace):
 
 
 class OneNodeInTrouble(WithWorkspace):
-    def test_an_audit_pipe_that_nobody_reads_is_a_warning(self):
+    def test_an_audit_pipe_that_nobody_reads_causes_a_status_warning(self):
         pipe = self.workspace.file("audit")
         os.mkfifo(pipe)
         daemon = self.workspace.daemon(security__audit_file=pipe).start()
@@ -84,7 +84,7 @@ class OneNodeInTrouble(WithWorkspace):
         self.addCleanup(os.close, os.open(pipe, os.O_RDWR))
         self.wait_healthy(daemon)
 
-    def test_refused_clients_are_a_warning(self):
+    def test_refusing_clients_at_the_connection_limit_causes_a_status_warning(self):
         daemon = self.workspace.daemon(limits__connections=1).start()
         with Store(daemon.client_port) as store:
             def warns():
@@ -134,14 +134,14 @@ class LostDataCentre(WithWorkspace):
 
 
 class LeftNode(WithWorkspace):
-    def test_slow_asks_a_node_that_has_left_but_still_runs(self):
+    def test_the_slow_command_includes_a_node_that_has_left_the_ring_but_still_runs(self):
         cluster = Cluster(self.workspace, 4, partitioner__equal_partitions__partitions="16").start()
         self.apply(cluster, "cluster", "plan", "--leave", "n4")
         wait_until("the report of n4", lambda: "n4" in Cli(cluster.daemons[0]).json("slow")[1]["restarted"])
 
 
 class MissedWrites(WithWorkspace):
-    def test_every_part_of_a_doubled_partition_keeps_its_missed_writes_also_after_a_restart(self):
+    def test_partitions_with_missed_writes_stay_marked_after_a_doubling_and_a_restart(self):
         cluster = Cluster(self.workspace, 3, limits__hint_bytes="1 MiB", partitioner__equal_partitions__partitions="16", **QUICK).start()
         self.lose(cluster, 2)
         with cluster.store(0) as store:

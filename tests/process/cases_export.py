@@ -17,7 +17,7 @@ HARD = bytes(range(256))
 
 
 def told(export):
-    """Returns the contents of an export, ignoring the dots and the order of the entries."""
+    """Returns the table settings and entries of an export in a comparable form, without the dots and in sorted order."""
     entries, settings = [], None
     for line in export.splitlines():
         entry = json.loads(line)
@@ -57,7 +57,7 @@ class Backup(unittest.TestCase):
     def same(self, one, other):
         self.assertEqual(told(one), told(other))
 
-    def test_values_siblings_and_expiry(self):
+    def test_values_siblings_and_expiry_times_survive_an_export_and_an_import(self):
         for resolver in ("dotted_version_vector", "vector_clock", "last_write_wins"):
             with self.subTest(resolver):
                 table = "plain-" + resolver.replace("_", "-")[:20]
@@ -104,14 +104,14 @@ class Backup(unittest.TestCase):
         self.ok(self.other, "import", self.workspace.file("merging.jsonl"), "-t", "merging", "--no-resume")
         self.same(self.ok(self.other, "export", "-t", "merging"), self.ok(self.cli, "export", "-t", "merging"))
 
-    def test_an_empty_table_and_its_settings(self):
+    def test_an_empty_table_keeps_its_settings_through_an_export_and_an_import(self):
         self.ok(self.cli, "table", "create", "empty", "--resolver", "crdt", "--replicas", "4", "--read", "1", "--write", "all")
         self.assertEqual(len(self.comes_back("empty").splitlines()), 1)
         self.assertEqual(self.ok(self.cli, "export", "-t", "empty"), b"", "no entry, no line")
         _, table = self.other.json("table", "describe", "empty")
         self.assertEqual([table[name] for name in ("resolver", "replicas", "read", "write", "ttl_s")], ["crdt", 4, "1", "all", 0])
 
-    def test_tables_are_created_only_on_request(self):
+    def test_tables_are_created_by_an_import_only_on_request(self):
         self.ok(self.cli, "table", "create", "first", "--ttl", "1h")
         self.ok(self.cli, "put", "k", "v", "-t", "first", "--ttl", "0")
         file = self.workspace.file("first.jsonl")
@@ -158,7 +158,7 @@ class Backup(unittest.TestCase):
 
 
 class Files(unittest.TestCase):
-    """How the output file is written. A stub node returns as much data as each case needs."""
+    """Tests how `ashlar export` writes its output file. A stub node returns as much data as each case needs."""
 
     def setUp(self):
         self.workspace = Workspace()
@@ -169,7 +169,7 @@ class Files(unittest.TestCase):
 
     @staticmethod
     def pages(count, then=None):
-        """Returns a script that serves `count` pages of 1 MB, and then ends the scan or calls `then`."""
+        """Returns the handlers of a stub node that serves `count` pages of 1 MB, and then ends the scan or calls `then`."""
         def scan(request):
             page = int(request.page or b"0")
             if page >= count and then is not None:
@@ -213,9 +213,9 @@ class Files(unittest.TestCase):
         self.assertEqual((done.returncode, os.listdir(self.folder)), (1, []))
         self.assertIn(b"File too large", done.stderr)
 
-    def test_an_interrupted_export_leaves_nothing(self):
+    def test_an_interrupted_export_leaves_no_file(self):
         told = threading.Event()
-        # The command waits for its request in flight, which the node drops once the signal has been sent.
+        # An interrupted export waits for its request in flight, so the stub node drops that request once the signal has been sent.
         with StubNode(**self.pages(3, lambda _: told.wait() and None)) as node:
             process = subprocess.Popen([ASHLAR, "export", "-o", self.file, "--timeout", SLOWEST_ANSWER],
                                        env=Cli(endpoints=node.endpoint).environment, stderr=subprocess.PIPE)
@@ -226,7 +226,7 @@ class Files(unittest.TestCase):
         self.assertEqual(process.returncode, 130)
         self.assertEqual(os.listdir(self.folder), [])
 
-    def test_a_full_device_and_a_reader_that_goes_away_are_failures(self):
+    def test_a_full_device_or_a_closed_pipe_fails_the_export(self):
         done = self.export("-o", "/dev/full", **self.pages(1))
         self.assertEqual(done.returncode, 1)
         self.assertIn(b"No space left", done.stderr)
@@ -246,7 +246,7 @@ class Files(unittest.TestCase):
         self.assertEqual(os.listdir(self.folder), ["export"])
         self.assertTrue(stat.S_ISFIFO(os.stat(self.file).st_mode))
 
-    def test_an_export_to_a_share_without_permissions_works(self):
+    def test_an_export_to_a_network_share_without_file_modes_works(self):
         share = as_on_a_share(self.workspace)
         for _ in range(2):
             done = self.export("-o", self.file, environment=share, **self.pages(3))
@@ -284,7 +284,7 @@ class Files(unittest.TestCase):
             with open(disk + "/mounted") as lines:
                 self.assertEqual([json.loads(line)["key"] for line in lines], ["k%d" % i for i in range(count + 1)])
 
-    def test_a_mounted_file_in_a_read_only_directory_is_complete_or_empty(self):
+    def test_a_failed_export_to_a_mounted_file_in_a_read_only_directory_leaves_the_file_empty(self):
         disk = small_disk(self, self.workspace.file("disk"), 3000)
         open(disk + "/mounted", "w").close()
         root = small_disk(self, self.workspace.file("root"), 100)

@@ -11,8 +11,9 @@ from client import Operator, admin
 from harness import PATIENCE_S, ROOT, Workspace, closed_port, wait_until
 from session_apps import MODULES, ExpressApp
 
-# A request loads its session, and then has another request change it for each `meanwhile`. The old session is copied as Passport does,
-# which also modifies its own key in place.
+# Two Express applications whose query parameters say what to do with the session. Each `meanwhile` parameter is the query of a
+# second request, which changes the session after the first request has loaded it. A login copies the old session as Passport does,
+# including Passport's habit of modifying its own key in place.
 TWO_APPLICATIONS = """
 import { randomBytes } from 'node:crypto'
 import express from 'express'
@@ -68,7 +69,7 @@ class Express(ExpressApp, unittest.TestCase):
         cls.port = int(program.stdout.readline())
 
     def after(self, *requests):
-        """Returns the keys of a new visitor's session after these requests."""
+        """Sends these requests as a new visitor, and returns the keys that the session has afterwards."""
         browser = {}
         return [self.ask(browser, "/shop?" + one) for one in (*requests, "")][-1]
 
@@ -88,7 +89,7 @@ class Express(ExpressApp, unittest.TestCase):
         self.assertEqual(self.after("add=message", "add=cart", "meanwhile=remove%3Dcart&login=copy&add=user"), "message,user")
         self.assertEqual(self.after("add=message", "add=name", "meanwhile=add%3Dcart&remove=message&login=copy"), "cart,name")
 
-    def test_a_login_that_starts_afresh_inherits_nothing(self):
+    def test_a_login_that_starts_afresh_inherits_no_keys_from_the_old_session(self):
         self.assertEqual(self.after("add=message", "meanwhile=add%3Dcart&login=fresh&add=user"), "user")
         self.assertEqual(self.after("add=user", "meanwhile=add%3Dcart&remove=user&login=fresh"), "")
 
@@ -96,15 +97,15 @@ class Express(ExpressApp, unittest.TestCase):
         for how in ("copy", "keys"):
             self.assertEqual(self.after("login=copy&passport=in", "login=copy&passport=out", "meanwhile=add%3Dwish&passport=in&login=" + how), "ann,wish")
 
-    def test_an_emptied_session_keeps_the_changes_of_all_writers(self):
+    def test_an_emptied_session_keeps_keys_that_other_requests_add_concurrently(self):
         self.assertEqual(self.after("add=message", "meanwhile=remove%3Dmessage&meanwhile=add%3Dtheme&add=cart"), "cart,theme")
 
-    def test_a_copy_does_not_bring_back_a_session_that_has_ended(self):
+    def test_a_copy_at_login_does_not_revive_a_session_that_ended_concurrently(self):
         for logout in ("logout%3D1", "login%3Dfresh", "login%3Dfresh%26add%3Dother", "login%3Dcopy&meanwhile=logout%3D1"):
             self.assertEqual(self.after("add=user", "meanwhile=%s&login=copy&add=note" % logout), "note", logout)
         self.assertEqual(self.after("add=user", "meanwhile=logout%3D1&login=copy&login=copy&add=note"), "note")
 
-    def test_a_copy_does_not_bring_back_a_user_who_was_removed(self):
+    def test_a_copy_at_login_does_not_restore_a_user_who_was_removed_concurrently(self):
         self.assertEqual(self.after("add=user", "add=cart", "meanwhile=remove%3Duser&login=part&add=note"), "note")
         self.assertEqual(self.after("add=cart", "login=copy&passport=in", "meanwhile=login%3Dcopy%26passport%3Dout&login=copy"), "cart")
 
@@ -114,14 +115,14 @@ class Express(ExpressApp, unittest.TestCase):
         self.assertEqual(self.after("add=cart", "add=user", twice), "cart,user")
         self.assertEqual(self.after("add=user", twice.replace("copy", "fresh")), "user")
 
-    def test_the_old_id_does_not_reach_the_session_of_a_login(self):
+    def test_the_old_session_id_gives_no_access_to_the_session_after_a_login(self):
         self.assertEqual(self.after("add=cart", "meanwhile=login%3Dcopy%26add%3Duser&login=copy"), "cart")
 
-    def test_a_login_that_stores_too_much_keeps_what_it_has_copied(self):
+    def test_a_login_that_stores_too_much_fails_but_keeps_the_copied_session(self):
         ann = {}
         self.assertEqual([self.ask(ann, "/shop?" + one) for one in ("add=cart", "login=copy&add=user&large=1", "")], ["cart", "Rejected", "cart"])
 
-    def test_the_rate_limiter_of_the_manual(self):
+    def test_the_rate_limiter_of_the_manual_rejects_requests_over_the_limit(self):
         """The test lowers the limit to three and lengthens the window, because the machine may be busy."""
         with open(os.path.join(ROOT, "docs", "recipes.md"), encoding="utf-8") as page:
             recipe, = re.findall(r"```javascript\n(.*?)```", page.read(), re.DOTALL)

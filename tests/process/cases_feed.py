@@ -46,7 +46,7 @@ class Watch(OneNode):
         watch = Background(self, self.cli, "watch", "flag", "--json")
         watch.wait_for("the expiry", lambda: [one for one in watch.documents() if not one["found"]])
 
-    def test_a_group_prints_the_keys_that_differ_and_ends_with_its_table(self):
+    def test_a_group_watch_prints_only_changed_keys_and_ends_when_the_table_is_dropped(self):
         ok(self.cli, "table", "create", "orders", "--group-by", "/", "--resolver", "serial")
         fill(self.cli, "orders", ["ann/1", "ann/2", "bob/1"])
         watch = Background(self, self.cli, "watch", "ann/", "--prefix", "-t", "orders")
@@ -58,7 +58,7 @@ class Watch(OneNode):
         self.assertEqual(watch.ended()[0], 5)
         self.assertEqual(watch.lines(), ["present\tann/1\tv", "present\tann/2\tv", "absent\tann/1"])
 
-    def test_it_ends_when_its_reader_exits_or_no_node_is_reachable(self):
+    def test_it_exits_when_its_output_pipe_closes_or_no_node_is_reachable(self):
         done = subprocess.run(["sh", "-c", '"$0" watch idle | head -1', self.cli.program], env=self.cli.environment, capture_output=True, timeout=PATIENCE_S)
         self.assertEqual((done.stdout, done.stderr), (b"absent\tidle\n", b""))
         self.assertEqual(self.cli("watch", "idle", "-e", "127.0.0.1:%d" % closed_port()).returncode, 3)
@@ -71,7 +71,7 @@ class Follow(OneNode):
             fill(self.cli, name, keys)
         return self.workspace.file(name + ".position")
 
-    def test_a_snapshot_and_then_only_changes(self):
+    def test_a_snapshot_comes_first_and_later_runs_print_only_changes(self):
         position = self.table("carts", ["ann", "bob"])
         first = caught_up(self.cli, "carts", "--position", position)
         self.assertEqual((first[0], first.count(END), replayed(first)), (BEGIN, 1, exported(self.cli, "carts")))
@@ -83,7 +83,7 @@ class Follow(OneNode):
         ok(self.cli, "put", "eve", "tea", "-t", "carts")
         self.assertEqual(caught_up(self.cli, "carts", "--position", late, "--from-now"), [{"key": "eve", "value": "tea", "expires": "never"}])
 
-    def test_the_feed_is_switched_on_and_off(self):
+    def test_the_feed_ends_when_it_is_disabled_and_catches_up_when_it_is_enabled_again(self):
         position = self.workspace.file("switched.position")
         ok(self.cli, "table", "create", "switched")
         fill(self.cli, "switched", ["a", "b"])
@@ -118,7 +118,7 @@ class Follow(OneNode):
             done = self.cli("follow", "bad", "--position", path, "--until-caught-up")
             self.assertEqual((done.returncode, done.stdout), (1, b""), path)
 
-    def test_the_position_stays_behind_lines_that_were_not_delivered(self):
+    def test_the_position_does_not_advance_past_lines_that_were_not_delivered(self):
         position = self.table("lost")
         caught_up(self.cli, "lost", "--position", position)
         before = content(position)
@@ -136,7 +136,7 @@ class Follow(OneNode):
         self.assertEqual((follower.returncode, content(position)), (1, before))
         self.assertEqual(set(replayed(caught_up(self.cli, "lost", "--position", position))), {"a", "b"})
 
-    def test_the_position_stays_behind_lines_that_wait_in_a_socket(self):
+    def test_the_position_does_not_advance_past_lines_that_are_unread_in_a_socket(self):
         position = self.table("socket")
         caught_up(self.cli, "socket", "--position", position)
         before = content(position)
@@ -153,7 +153,8 @@ class Follow(OneNode):
 
     def test_a_signal_ends_a_follower_whose_reader_has_stalled(self):
         position = self.table("stalled", ["%d%s" % (number, "k" * 1000) for number in range(200)])
-        # With a position, the follower waits for its first line to be read. Without one, it fills the pipe.
+        # The follower blocks in two ways: with a position file it waits for its first line to be read, and without one it fills the
+        # pipe.
         for options in ([], ["--position", position]):
             reader, writer = os.pipe()
             with open(reader), open(writer, "w"):
@@ -166,7 +167,7 @@ class Follow(OneNode):
                 self.assertEqual(follower.wait(PATIENCE_S), 143)
         self.assertEqual(len([line for line in caught_up(self.cli, "stalled", "--position", position) if "key" in line]), 200)
 
-    def test_an_incomplete_line_is_ended_before_more_are_appended(self):
+    def test_an_incomplete_last_line_of_the_output_file_is_terminated_before_more_are_appended(self):
         self.table("torn")
         path = self.workspace.file("torn.jsonl", b'{"key":"a","val')
         for _ in range(2):
@@ -175,7 +176,7 @@ class Follow(OneNode):
                                timeout=PATIENCE_S)
         self.assertEqual(content(path), b'{"key":"a","val\n' + 2 * b'{"snapshot":"begin"}\n{"snapshot":"end"}\n')
 
-    def test_one_follower_locks_the_position_file_until_its_table_is_dropped(self):
+    def test_one_follower_locks_its_position_file_and_a_recreated_table_rejects_that_file(self):
         position = self.table("twice", ["a"])
         follower = Background(self, self.cli, "follow", "twice", "--position", position)
         follower.wait_for("a position", lambda: os.path.exists(position))
@@ -187,7 +188,7 @@ class Follow(OneNode):
         done = self.cli("follow", "twice", "--position", position)
         self.assertEqual((done.returncode, done.stdout), (6, b""))
 
-    def test_shares_cover_the_table_and_can_be_split(self):
+    def test_shares_of_a_feed_cover_all_keys_and_can_be_split_without_a_new_snapshot(self):
         def keys_of(share, name):
             lines = caught_up(self.cli, "shared", "--share", share, "--position", self.workspace.file(name))
             return list(replayed(lines)), BEGIN in lines
@@ -218,7 +219,7 @@ class Restarts(OneNode):
             lines += caught_up(cli, "t", "--position", position)
             self.assertEqual((lines.count(BEGIN), replayed(lines)), (snapshots, exported(cli, "t")))
 
-    def test_a_position_from_an_epoch_that_a_rollback_has_lost_is_refused(self):
+    def test_a_position_saved_before_the_node_was_rolled_back_is_refused(self):
         position, copy = self.workspace.file("rolled-back"), self.workspace.file("copy")
         daemon = self.workspace.daemon("rolled").start()
         daemon.terminate()
@@ -244,15 +245,15 @@ class Restarts(OneNode):
 
 
 class Limits(OneNode):
-    def test_waiting_clients_leave_connections_for_others_and_refusals_name_the_limit(self):
+    def test_watchers_cannot_use_up_all_connections_and_refusals_name_the_limit(self):
         daemon = self.workspace.daemon("small", limits__connections=12, limits__handshake_timeout="1 h").start()
 
         def waits(store):
             return store.wait_for_write(WaitRequest(table="default", key=b"k", wait_ms=1))
 
         def connected():
-            """Returns a connection that the node serves, or None. Closed connections may still count against the limit for a
-            moment."""
+            """Returns a new connection if the node serves it, and otherwise None. Closed connections may still count against the
+            limit for a moment."""
             store = self.enterContext(Store(daemon.client_port))
             with contextlib.suppress(Exception):
                 store.get(GetRequest(table="default", key=b"k"))
@@ -269,7 +270,7 @@ class Limits(OneNode):
 
 
 class Permissions(WithUsers):
-    def test_a_revoked_permission_ends_the_waits(self):
+    def test_revoking_the_read_permission_ends_running_watches_and_followers(self):
         cli = Cli(self.one_node("web"))
         for line in ("table create t --changes 1h", "table grant t admin read,write", "table grant t web read", "table alter t --restricted --force"):
             self.does("admin", line)
@@ -289,7 +290,7 @@ class Permissions(WithUsers):
 class Failures(WholeCluster):
     settings = {"partitioner__equal_partitions__partitions": "64", **QUICK}
 
-    def test_each_node_and_the_follower_are_killed_in_turn(self):
+    def test_each_node_and_the_follower_can_be_killed_in_turn_without_losing_a_change(self):
         cli, position = cli_of(*self.cluster.daemons), self.workspace.file("position")
         ok(cli, "table", "create", "t", "--changes", "1h")
         self.cluster.wait_table("t")
@@ -311,7 +312,7 @@ class Failures(WholeCluster):
         wait_until("the follower to hold the table", lambda: replayed(line for one in followers for line in one.documents()) == exported(cli, "t"))
         self.assertEqual(followers[-1].stop()[0], 143)
 
-    def test_a_serial_table_shows_no_write_that_lacks_a_majority(self):
+    def test_a_serial_table_feed_shows_no_write_that_lacks_a_majority(self):
         cli, keys = cli_of(self.cluster.daemons[0]), ["seat-%d" % number for number in range(24)]
         ok(cli, "table", "create", "seats", "--resolver", "serial", "--changes", "1h")
         self.cluster.wait_table("seats")
@@ -320,7 +321,8 @@ class Failures(WholeCluster):
         fill(cli, "seats", keys)
         self.cluster.pause(1)
         self.cluster.pause(2)
-        # The first node stores these values for the keys that it leads, and records them in its change log.
+        # These writes cannot reach a majority, but the first node stores them for the keys that it leads and records them in its
+        # change log.
         items = [PutItem(key=key.encode(), value=b"doubtful", overwrite=True) for key in keys]
         with self.cluster.store(0) as store, contextlib.suppress(StoreError):
             written = store.multi_put(MultiPutRequest(table="seats", items=items, options=RequestOptions(timeout_ms=500)))

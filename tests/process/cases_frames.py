@@ -16,7 +16,7 @@ CLIENT_FRAME_MAX = 16_384_000
 
 
 def delayed_acknowledgements():
-    """Returns the number of delayed ACKs in this network namespace. The test has its own namespace where that is permitted."""
+    """Returns the kernel's count of delayed TCP ACKs in this network namespace. Where permitted, the test has a namespace to itself."""
     with open("/proc/net/netstat") as lines:
         names, figures = [line.split() for line in lines if line.startswith("TcpExt:")]
     return int(figures[names.index("DelayedACKs")])
@@ -38,12 +38,12 @@ class KeepAlive(unittest.TestCase):
         """A single lost packet must not close the connection."""
         with Workspace() as workspace:
             own = "127.0.0.1:%d" % closed_port()
-            # The node is its own seed, so it is alone but opens all of its ports.
+            # Make the node its own seed, so that it opens its peer ports although it is alone.
             daemon = workspace.daemon(cluster__seeds=own, listen__background=own, listen__peers="127.0.0.1:0").start()
             for _ in range(10):
                 probes = self.probes_of_a_silent_machine(daemon)
                 if probes >= 3:
-                    break  # The last probe is visible for only a second, so a lower count may just have missed it.
+                    break  # The kernel shows the third probe for only a second, so a lower count is retried.
             self.assertEqual(probes, 3)
 
     def probes_of_a_silent_machine(self, daemon):
@@ -68,7 +68,7 @@ class Frames(unittest.TestCase):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
 
-    def test_a_frame_in_two_pieces_is_acknowledged_at_once(self):
+    def test_the_first_piece_of_a_split_frame_gets_a_tcp_ack_without_delay(self):
         """With Nagle's algorithm, the client holds back the second piece until the first is acknowledged."""
         daemon = self.workspace.daemon().start()
         call = frame(binary_call("hello", b"\x0c\x00\x01\x00\x00"))

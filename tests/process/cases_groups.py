@@ -1,4 +1,4 @@
-"""Key groups and touches on real nodes: the CLI, the API, the console, exports, backups, repair and the status."""
+"""Key groups, and gets that extend a TTL (touches), on real nodes: the CLI, the API, exports, backups, repair and the status."""
 
 import re
 import time
@@ -78,13 +78,13 @@ class Groups(WholeCluster):
         self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "bo", "--yes").stdout, b"removed 1 key\n")
         self.assertEqual(sorted(listed(self.cli, "listed")), ["ann", "anna/2026-12-01"])
 
-    def test_both_protocols_list_alike_and_the_ring_names_the_separator(self):
+    def test_both_thrift_protocols_list_a_group_alike_and_the_ring_names_the_separator(self):
         create(self.cluster, "binary", "--group-by", "0x00")
         with self.cluster.store(0) as store, self.cluster.store(1, protocol="compact") as compact:
             fill(store, "binary", ["ann\0a", "ann\0b", "ann\0c", "ann\1a"])
             request = ScanRequest(table="binary", prefix=b"ann\0", from_key=b"ann\0b", limit=1, options=ALL)
             page, other = store.scan(request), compact.scan(request)
-            for achieved in page.achieved, other.achieved:  # A slow request also reports its timing.
+            for achieved in page.achieved, other.achieved:  # Ignore the timing fields, which only slow requests report.
                 achieved.server_us = achieved.wait_cause = achieved.wait_node = achieved.wait_us = None
             self.assertEqual(([entry.key for entry in page.entries], page), ([b"ann\0b"], other))
             self.assertIn(RingTable(name="binary", group_by=b"\0"), store.ring(RingRequest()).tables)
@@ -102,7 +102,7 @@ class Groups(WholeCluster):
         self.assertEqual(len(tokens), 1)
         self.assertEqual(listed(Cli(self.cluster.daemons[1]), "fixed", "--prefix", "ann/", "--level", "one"), DAYS)
 
-    def test_exports_and_backups_keep_the_groups(self):
+    def test_exports_and_backups_keep_the_key_groups_of_a_table(self):
         self.shop("kept")
         exported, backups = self.workspace.file("kept.jsonl"), self.workspace.file("backups")
         plugins = {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
@@ -180,14 +180,14 @@ class GroupWithoutReplicas(unittest.TestCase):
     def test_a_single_node_reports_a_large_group(self):
         self.named_until_it_shrinks(1)
 
-    def test_the_only_replica_reports_a_large_group(self):
+    def test_the_only_replica_of_a_large_group_reports_it(self):
         self.named_until_it_shrinks(3)
 
 
 class RepairInAGroup(unittest.TestCase):
-    def test_one_missed_write_in_twenty_thousand_moves_few_bytes(self):
+    def test_repairing_one_missed_write_in_a_group_of_twenty_thousand_moves_few_bytes(self):
         with Workspace() as workspace:
-            # Acknowledged writes stay in memory, so that a killed node loses them.
+            # With these sync settings, acknowledged writes stay in memory, so a node loses them when it is killed.
             cluster = Cluster(workspace, 3, repair__convergence_target="400 d", sync__mode="never", sync__write_interval="1 h").start()
             miss_one_of(cluster, 20_000)
             cli = Cli(cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in cluster.daemons))

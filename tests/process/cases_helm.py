@@ -20,7 +20,8 @@ BACKUP = {"enabled": True, "claimName": "backups", "tlsSecretName": "client"}
 
 
 def node_environment(objects, record=None):
-    """Returns the environment of a pod of these objects that starts while the ConfigMap of `record` is installed."""
+    """Returns the environment of the first pod of the rendered `objects`. If `record` is given, the pod reads the ConfigMap of that
+    other rendering."""
     return chart.environment(record or objects, objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0], "ashlar-0")
 
 
@@ -31,7 +32,7 @@ class Rendering(unittest.TestCase):
             done = chart.helm("lint", "--strict", chart.CHART, values=values)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_the_service_the_budget_and_the_anti_affinity_select_the_nodes_but_not_the_backup_job(self):
+    def test_the_service_disruption_budget_and_anti_affinity_select_the_nodes_but_not_the_backup_job(self):
         objects = chart.render("shop", backup=BACKUP)
         nodes = objects["StatefulSet"]["spec"]
         labels = nodes["template"]["metadata"]["labels"]
@@ -44,7 +45,7 @@ class Rendering(unittest.TestCase):
         self.assertEqual((nodes["podManagementPolicy"], objects["Service"]["spec"]["publishNotReadyAddresses"], nodes["serviceName"]),
                          ("Parallel", True, objects["Service"]["metadata"]["name"]))
 
-    def test_the_service_for_clients_and_the_monitor_select_the_nodes(self):
+    def test_the_client_service_and_the_pod_monitor_select_only_the_nodes(self):
         objects = chart.render(podMonitor={"enabled": True})
         labels = objects["StatefulSet"]["spec"]["selector"]["matchLabels"]
         service, monitor = objects["ClientService"]["spec"], objects["PodMonitor"]["spec"]
@@ -61,7 +62,7 @@ class Rendering(unittest.TestCase):
             self.assertEqual(chart.render(path=parent.path, ashlar={"enabled": True}), chart.render())
             self.assertEqual(chart.render(path=parent.path, ashlar={"enabled": False}), {})
 
-    def test_the_usual_values_reach_the_pods(self):
+    def test_common_values_such_as_labels_volumes_and_security_contexts_reach_the_pods(self):
         volume, mount, variable = {"name": "plugins", "emptyDir": {}}, {"name": "plugins", "mountPath": "/plugins"}, {"name": "TZ", "value": "UTC"}
         helper = {"name": "helper", "image": "helper"}
         objects = chart.render(
@@ -84,20 +85,20 @@ class Rendering(unittest.TestCase):
             self.assertEqual((user["runAsUser"], user.get("fsGroup"), user["runAsNonRoot"]), (1234, None, True))
             self.assertEqual((container["readOnlyRootFilesystem"], container["allowPrivilegeEscalation"]), (False, False))
 
-    def test_a_release_of_the_previous_chart_keeps_its_immutable_fields_and_its_values(self):
+    def test_an_upgrade_from_the_previous_chart_keeps_the_immutable_fields_and_can_reuse_its_values(self):
         with Workspace() as workspace:
             released = chart.released(workspace.path)
             old, new = chart.render(path=released), chart.render()
             for kind, fields in ("StatefulSet", ["selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"]), ("Service", ["clusterIP"]):
                 self.assertEqual(*([one[kind]["metadata"]["name"], *(one[kind]["spec"][field] for field in fields)] for one in (old, new)))
-            # This is what --reuse-values renders: the new templates with the old defaults.
+            # Render the new templates with the old default values, as `helm upgrade --reuse-values` does.
             reused = shutil.copytree(chart.CHART, workspace.file("reused"))
             shutil.copy(os.path.join(released, "values.yaml"), reused)
             for values in {}, {"backup": BACKUP, "zones": {"enabled": True}, "podMonitor": {"enabled": True}, "podSecurityContext": {"runAsUser": 5},
                                "scaling": {"automatic": False}, "rollout": {"safeStopWaitSeconds": 7}}:
                 self.assertEqual(chart.render(path=reused, **values), chart.render(**values))
 
-    def test_a_setting_restarts_the_pods_but_a_new_replica_does_not(self):
+    def test_changing_a_setting_restarts_the_pods_but_adding_a_replica_does_not(self):
         def template(**values):
             return chart.render(**values)["StatefulSet"]["spec"]["template"]
         self.assertEqual(template(), template(replicas=5))
@@ -108,19 +109,19 @@ class Rendering(unittest.TestCase):
                              tls={"secretName": "nodes"}, zones={"enabled": True})
         self.assertEqual(node_environment(chart.render(), later), node_environment(chart.render()))
 
-    def test_each_variable_appears_once_and_settings_are_not_expanded(self):
+    def test_each_environment_variable_appears_once_and_dollar_signs_in_settings_stay_literal(self):
         objects = chart.render(settings={"node.name": "a", "log.level": "debug", "log.file": "$(POD)$$"},
                                extraEnv=[{"name": "ASHLAR_LOG_LEVEL", "value": "warn"}])
         variables = node_environment(objects)
         self.assertEqual(len(variables), len(objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]["env"]))
         self.assertEqual([variables["ASHLAR_" + name] for name in ("NODE_NAME", "LOG_LEVEL", "LOG_FILE")], ["ashlar-0", "warn", "$(POD)$$"])
 
-    def test_the_default_account_is_named_so_that_it_replaces_another(self):
+    def test_the_default_service_account_is_set_explicitly_so_that_it_replaces_an_earlier_one(self):
         objects = chart.render(backup=BACKUP)
         for pod in objects["StatefulSet"]["spec"]["template"], objects["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]:
             self.assertEqual((pod["spec"]["serviceAccountName"], pod["spec"]["serviceAccount"]), ("default", "default"))
 
-    def test_two_aliases_need_different_names_and_select_only_their_own_pods(self):
+    def test_two_aliases_of_the_chart_need_different_names_and_select_only_their_own_pods(self):
         with Workspace() as parent:
             chart.with_aliases(parent, "carts", "stock")
             with self.assertRaisesRegex(AssertionError, "give each its own fullnameOverride"):
@@ -163,7 +164,7 @@ class Pods(unittest.TestCase):
         self.machines.record(self.objects["ConfigMap"]["data"])
 
     def publish(self, count):
-        """Gives this many pods their host names."""
+        """Makes the host names of the first `count` pods resolvable."""
         self.machines.publish([(address, [*chart.host_names(self.objects, "ashlar-%d" % number), "ashlar.shop.svc", "ashlar-client.shop.svc"])
                                for number, address in enumerate(self.machines.addresses[:count])])
 
@@ -192,13 +193,13 @@ class Pods(unittest.TestCase):
         return self.enter(number).is_ready()
 
     def restart(self, number, daemon, reason):
-        """Waits until the container ends by itself, and starts it again in the same pod."""
+        """Waits until the container exits for `reason`, and starts it again in the same pod."""
         daemon.wait_told("restarting: " + reason)
         self.assertEqual(daemon.process.wait(PATIENCE_S), 0)
         return self.enter(number).launch().wait_ready()
 
     def shrink(self, **values):
-        """Runs the job that precedes an upgrade or a rollback to these values."""
+        """Runs the chart's shrink job, which Helm runs before an upgrade or a rollback to these values."""
         spec = chart.render(settings=SETTINGS, **values)["Job"]["spec"]["template"]["spec"]
         job = self.enter(4, "shrink", spec)
         return job.run(*job.command)
@@ -232,7 +233,7 @@ class Pods(unittest.TestCase):
             wait_until("the new pod to be ready", lambda: self.is_ready(number))
             self.assertEqual(self.ok(number, "ashlar", "get", "key%d" % number, "--level", "one"), "value")
 
-    def test_a_cluster_forms_is_rolled_grows_and_shrinks(self):
+    def test_a_cluster_forms_survives_a_rolling_restart_grows_and_shrinks(self):
         self.install()
         self.roll(self.start())
         added = self.grow()
@@ -240,7 +241,7 @@ class Pods(unittest.TestCase):
         refused = self.shrink(scaling={"automatic": False})
         self.assertEqual((refused.returncode, self.members()), (1, self.names))
         self.assertIn(b"these nodes hold data: ashlar-3", refused.stdout)
-        # From the release's point of view, `kubectl scale` has added this node.
+        # Record a release with three replicas, so that the fourth node looks as if `kubectl scale` had added it.
         self.machines.record(chart.render()["ConfigMap"]["data"])
         refused = self.shrink()
         self.assertEqual((refused.returncode, self.members()), (1, self.names))
@@ -257,13 +258,13 @@ class Pods(unittest.TestCase):
         self.assertEqual((refused.returncode, self.members()), (1, self.names[:3]))
         self.assertIn(b"only 2 nodes would remain", refused.stdout)
 
-        # The pod finds its old volume, whose data is kept but not used.
+        # The new pod gets the volume of the node that left. It must set the old data aside and join as a new node.
         added = self.restart(3, self.launch(3), "this volume belongs to a node that has left")
         wait_until("the pod to join again", lambda: self.is_ready(3) and self.members() == self.names)
         self.assertEqual(len(glob.glob(self.workspace.file("ashlar-3.data/removed-*[0-9]/ledger"))), 1)
         self.assertEqual([self.ok(3, "ashlar", "get", "key%d" % number) for number in range(3)], ["value"] * 3)
 
-    def test_a_terminating_pod_waits_for_one_that_is_down_but_not_after_an_uninstall(self):
+    def test_a_terminating_pod_waits_while_another_is_down_unless_the_release_is_uninstalled(self):
         self.install()
         daemons = self.start()
         daemons[0].kill()
@@ -283,7 +284,7 @@ class Pods(unittest.TestCase):
         self.publish(0)
         self.assertIn("stopping: the release has been uninstalled", self.ok(2, *self.stop_hook))
 
-    def test_a_broken_pod_does_not_hold_up_its_own_replacement(self):
+    def test_the_stop_hook_of_an_isolated_or_dead_node_does_not_wait(self):
         self.install()
         daemons = self.start()
         self.machines.network.part([2], [0, 1])
@@ -296,7 +297,7 @@ class Pods(unittest.TestCase):
         self.install()
         self.assertEqual(self.shrink().returncode, 0)
 
-    def test_pods_that_do_not_run_are_not_assumed_to_be_empty(self):
+    def test_the_shrink_job_does_not_assume_that_pods_that_are_down_hold_no_data(self):
         self.install(replicas=4)
         self.publish(0)
         job = self.enter(4, "shrink", chart.render(settings=SETTINGS)["Job"]["spec"]["template"]["spec"]).launch()
@@ -305,7 +306,7 @@ class Pods(unittest.TestCase):
         self.assertEqual(job.process.wait(PATIENCE_S), 1)
         self.assertIn("the release has changed since this job began", job.log())
 
-    def test_a_pod_beyond_a_single_replica_joins_and_forms_no_ring_of_its_own(self):
+    def test_a_second_pod_joins_a_single_replica_instead_of_forming_its_own_ring(self):
         self.install(replicas=1)
         self.start()
         self.names.append("ashlar-1")
@@ -313,7 +314,7 @@ class Pods(unittest.TestCase):
         self.launch(1)
         wait_until("the new pod to join", lambda: self.members() == self.names)
 
-    def test_a_single_pod_serves_and_is_joined_without_a_restart(self):
+    def test_a_single_pod_serves_and_a_second_one_joins_without_restarting_it(self):
         self.install(replicas=1)
         self.start()
         self.ok(0, "ashlar", "put", "key", "value")
@@ -329,7 +330,7 @@ class Pods(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn(b"cannot start without a zone", done.stdout)
 
-    def test_with_tls_from_a_secret_the_hook_the_jobs_and_a_join_work(self):
+    def test_the_stop_hook_the_jobs_and_a_join_work_with_tls_certificates_from_a_secret(self):
         self.install(tls={"secretName": "nodes"}, backup=BACKUP)
         keys = self.workspace.file("keys")
         commands = [["init"], ["client", "backup"]] + [["node", pod, "--address", chart.host_names(self.objects, pod)[1]]

@@ -13,7 +13,8 @@ from cluster import QUICK, Cluster
 from harness import PATIENCE_S, READY, UNHURRIED, Workspace, wait_until
 from traffic import ALL, TWO, Traffic, lost, make_sure, value_of
 
-# An emptied node soon takes over its old place, and failures are detected within seconds.
+# With these settings, a node that restarts with an empty data directory replaces its old ID after two seconds, and failures are
+# detected quickly.
 SETTINGS = {"cluster__replace_dead_node_after": "2 s", **QUICK}
 
 
@@ -33,12 +34,12 @@ def copy_of_running(cluster, number, path):
 
 
 def backdate(data, seconds):
-    """Makes a data directory look as if it had been copied `seconds` ago. The node must have heard from all members and stopped
-    cleanly."""
+    """Makes a data directory look as if it had been copied `seconds` ago, by rewriting the time in its watermark file. The node
+    must have been in contact with all members and have stopped cleanly."""
     with open(os.path.join(data, "watermark"), "r+b") as file:
         body = file.read()[:-8]
         varint = rb"[\x80-\xff]*[\x00-\x7f]"
-        # The time follows the header, the engine's name, and the fields from `synced` to `final`.
+        # Find the timestamp, which follows the file header, the engine's name, and the fields from `synced` to `final`.
         at = re.match(rb".{20}\x03lsm" + varint + rb".{4}" + varint + varint + rb".", body, re.DOTALL).end()
         body = body[:at] + struct.pack("<q", struct.unpack_from("<q", body, at)[0] - seconds * 10**6) + body[at + 8:]
         checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
@@ -72,7 +73,8 @@ class OlderCopy(unittest.TestCase):
         node = self.cluster.daemons[2]
 
         def gave_up():
-            """If no peer responds in time, the node starts and stops serving once they do. Its next start is then refused."""
+            """Starts the node and returns whether the start was refused. If no peer responds in time, the node starts and learns
+            only later that it is outdated. It is then stopped, and its next start must be refused."""
             node.launch()
             wait_until("an end, or its word", lambda: not node.alive() or READY.search(node.log()) and "outdated copy" in node.log())
             return not node.alive() or node.terminate() is None
@@ -83,7 +85,7 @@ class OlderCopy(unittest.TestCase):
         self.assertIn("outdated copy", said)
         self.assertIn("empty data directory", said)
 
-    def test_one_more_write_makes_a_copy_outdated(self):
+    def test_a_copy_that_lacks_a_single_write_is_refused_as_outdated(self):
         before = keys_of(b"before", 50)
         put(self.cluster, 2, before)
         self.back_up()
@@ -94,7 +96,7 @@ class OlderCopy(unittest.TestCase):
         self.restore()
         self.refused()
         self.refused()  # A second attempt is refused too.
-        # Follow the advice of the error message.
+        # Start with an empty data directory, as the error message advises.
         shutil.rmtree(self.data)
         self.cluster.restart(2)
         wait_until("its own place", lambda: all(status.epoch >= 2 for status in self.cluster.statuses()))
@@ -112,13 +114,13 @@ class OlderCopy(unittest.TestCase):
         self.refused()
 
     def test_if_all_nodes_start_at_once_an_outdated_copy_loses_no_write(self):
-        """No running node remembers the newer state, so none can refuse the copy. It must still not reuse the dots of earlier
-        writes."""
+        """No running node remembers the newer state, so the copy cannot be refused. It must still not reuse the dots of the writes
+        that it has forgotten."""
         self.back_up()
         self.cluster.restart(2)
         self.cluster.wait_settled()
         self.cluster.kill(2)
-        self.cluster.restart(2)  # The node now writes as a new actor, the same one that the copy would choose next.
+        self.cluster.restart(2)  # After a crash, the node takes a new writer ID for its dots. The restored copy must not take the same one.
         self.cluster.wait_settled()
         keys = keys_of(b"key", 60)
         put(self.cluster, 2, keys)
@@ -158,7 +160,7 @@ class OlderCopy(unittest.TestCase):
         self.cluster.terminate(2)
         self.refused()
 
-    def test_an_old_copy_that_starts_first_after_an_outage_stays_out_until_it_is_accepted(self):
+    def test_an_old_copy_that_starts_first_after_an_outage_stops_serving_until_the_operator_accepts_it(self):
         put(self.cluster, 2, [b"key"])
         self.back_up()
         backdate(self.backup, 3600)
@@ -190,7 +192,7 @@ class OlderCopy(unittest.TestCase):
         for word in ("'n3'", "'n4'", "node.name"):
             self.assertIn(word, said)
 
-    def test_an_outdated_engine_is_refused_and_erases_nothing_once_it_is_accepted(self):
+    def test_an_outdated_engine_directory_is_refused_and_loses_no_write_once_the_operator_accepts_it(self):
         keys, engine = keys_of(b"cart", 20), os.path.join(self.data, "engine")
 
         def add(value):
@@ -258,7 +260,7 @@ class SeveralOlderCopies(unittest.TestCase):
             self.daemons[number].wait_ready()
 
     def read(self, number, key):
-        """Returns the values of a quorum read, or None if the read is refused, which is not a wrong answer."""
+        """Returns the values of a quorum read, or None if the read is refused. The tests tolerate refusals, but not stale values."""
         try:
             with self.cluster.store(number) as store:
                 return [version.value for version in store.get(GetRequest(table="default", key=key, options=TWO)).values]
@@ -274,7 +276,7 @@ class SeveralOlderCopies(unittest.TestCase):
 
     def test_copies_that_start_with_the_third_node_serve_no_stale_reads_before_they_are_repaired(self):
         self.launch(0, 1, 2)
-        for number in (0, 1):  # This is logged at the start, or a moment later if the third node started slowly.
+        for number in (0, 1):  # The message is logged during startup, or a moment later if the third node started slowly.
             self.daemons[number].wait_told("outdated copy")
         self.assertNotIn("outdated copy", self.daemons[2].log())
         wait_until("all that was written", self.all_is_read)
@@ -361,7 +363,7 @@ class Clone(unittest.TestCase):
 
 
 class Gone(unittest.TestCase):
-    def test_a_node_that_never_joined_and_a_replaced_id_disappear_from_the_status(self):
+    def test_a_node_that_never_joined_and_the_old_id_of_a_replaced_node_disappear_from_the_status(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **SETTINGS).start()
             names = lambda number: sorted(node.name for node in cluster.status(number).nodes)
@@ -383,7 +385,7 @@ class ClockSetBack(unittest.TestCase):
         with Workspace() as workspace:
             daemon = workspace.daemon("n1", conflict_resolver__use="last_write_wins").start()
             daemon.terminate()
-            # Pretend that the clock showed this time when the node stopped, and has been set back since.
+            # Date the metadata file an hour ahead, as if the clock had been set back since the node stopped.
             then = time.time() + 3600
             os.utime(os.path.join(daemon.data, "ledger"), (then, then))
             daemon.start()
@@ -394,7 +396,7 @@ class ClockSetBack(unittest.TestCase):
 
 
 class WhichCluster(unittest.TestCase):
-    def test_the_cluster_id_is_shared_permanent_and_differs_between_clusters_of_one_name(self):
+    def test_the_cluster_id_is_the_same_on_all_nodes_survives_restarts_and_differs_between_clusters(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 2).start()
             (told,) = {status.cluster_id for status in cluster.statuses()}

@@ -1,4 +1,4 @@
-"""A node without work must sleep, because a machine may run dozens of them."""
+"""An idle node must rarely wake up, because a machine may run dozens of nodes."""
 
 import pathlib
 import re
@@ -19,5 +19,6 @@ class Idle(OneNode):
             time.sleep(2)
             return self.sleeps() - before < 25 * (time.monotonic() - began)
 
-        # Load can only lower the count, so many attempts would let a restless node pass. The first may overlap with the start.
+        # Allow a retry, because the first interval may overlap with startup. Allow only three, because a busy machine lowers the
+        # count, and with many attempts a node that wakes too often would eventually pass.
         self.assertTrue(any(is_quiet() for _ in range(3)), "the loop woke up more than 25 times a second")

@@ -22,7 +22,7 @@ def lines(count):
 
 
 class GoingOn(unittest.TestCase):
-    """A progress file applies to only one input file, one cluster and one table."""
+    """Tests resuming an interrupted import. A progress file applies to only one input file, one cluster and one table."""
 
     count = 3000
 
@@ -38,8 +38,8 @@ class GoingOn(unittest.TestCase):
         return len(done.stdout.splitlines())
 
     def interrupted(self, table, cli):
-        """Interrupts an import with Ctrl-C after part of the file is stored. The link is so slow that the whole file would take
-        minutes."""
+        """Interrupts an import with Ctrl-C after part of the file is stored, and returns the file's path. A throttled connection
+        keeps the import from finishing first."""
         pipe = self.workspace.file("input-" + table)
         text = lines(self.count)
         with open(pipe, "w") as out:
@@ -56,7 +56,7 @@ class GoingOn(unittest.TestCase):
         self.assertGreater(json.loads(out)["stored"], 0)
         return pipe
 
-    def test_a_table_that_was_recreated_gets_all_of_the_file(self):
+    def test_a_table_that_was_recreated_is_imported_from_the_start(self):
         for table, cli in (("anew", Cli(self.daemon)), ("anew-blind", Cli(endpoints=self.daemon.endpoint))):
             with self.subTest(table):
                 operator = Cli(self.daemon)
@@ -71,13 +71,13 @@ class GoingOn(unittest.TestCase):
                 self.assertEqual((code, report["stored"], report["records_of_earlier_runs"]), (0, self.count, 0))
                 self.assertEqual(self.keys(self.daemon, table), self.count)
 
-    def test_another_cluster_gets_all_of_the_file(self):
+    def test_another_cluster_ignores_the_progress_file_and_gets_every_record(self):
         file = self.interrupted("default", Cli(self.daemon))
         code, report = Cli(self.other).json("import", file, "--format", "json")
         self.assertEqual((code, report["stored"]), (0, self.count))
         self.assertEqual(self.keys(self.other, "default"), self.count)
 
-    def test_an_import_that_waits_for_input_ends_with_130(self):
+    def test_an_import_that_waits_for_input_exits_with_130_on_ctrl_c(self):
         for begun in (b"", b'{"key":"half'):
             process = subprocess.Popen([ASHLAR, "import", "-", "--format", "json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                        stderr=subprocess.PIPE, env=Cli(self.daemon).environment)
@@ -96,7 +96,7 @@ class GoingOn(unittest.TestCase):
         caught = int(text.split("SigCgt:")[1].split()[0], 16)
         return caught >> (signal.SIGINT - 1) & 1 and "\nState:\tS" in text
 
-    def test_only_progress_files_are_overwritten_or_removed(self):
+    def test_only_a_progress_file_is_ever_overwritten_by_the_state_option(self):
         file = self.workspace.file("few.jsonl", lines(3))
         letter = self.workspace.file("letter", "dear reader")
         done = Cli(self.daemon)("import", file, "--state", letter)
@@ -110,7 +110,8 @@ class GoingOn(unittest.TestCase):
 
 class OtherEndpoints(unittest.TestCase):
     def test_the_records_sent_to_a_lost_node_go_to_the_next_endpoint(self):
-        """The node either drops the connection, stops responding, or refuses requests because it is shutting down."""
+        """The first node fails in three ways: it drops the connection, stops responding, or refuses requests because it is shutting
+        down."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
         file = workspace.file("in.jsonl", lines(1000))
@@ -156,7 +157,7 @@ class LosingANode(WholeCluster):
     name = "losing"
     settings = QUICK
 
-    def test_an_import_continues_without_loss_or_siblings(self):
+    def test_an_import_survives_the_loss_of_a_node_without_losing_records_or_creating_siblings(self):
         with self.cluster.operator(0) as operator:
             operator.create_table(admin.CreateTableRequest(name="merging", resolver="crdt"))
         self.cluster.wait_table("merging")
@@ -201,13 +202,13 @@ class Files(OneNode):
         self.assertIn(b"2 keys appeared more than once: the last record for each key was kept, replacing 3 earlier records", done.stdout)
         self.assertEqual({key: json.loads(value)["city"] for key, value in there.items()}, {"FR": "Nice", "DE": "Ulm", "IT": "Rome"})
 
-    def test_every_version_of_a_package_is_a_record(self):
+    def test_every_version_in_a_debian_package_index_gets_its_own_key(self):
         index = "".join("Package: tea\nArchitecture: all\nVersion: %s\n\n" % version for version in ("1.0", "1.1", "2:0~rc1"))
         _, there = self.stored("packages", gzip.compress(index.encode()))
         self.assertEqual({key: value.split("Version: ")[1].strip() for key, value in there.items()},
                          {"tea:all": "1.0", "tea:all=1.1": "1.1", "tea:all=2:0~rc1": "2:0~rc1"})
 
-    def test_a_file_of_which_nothing_is_stored_is_a_failure_that_says_what_to_do(self):
+    def test_an_import_that_stores_nothing_fails_and_suggests_an_option(self):
         done, there = self.stored("objects.json", '[{"id":1,"name":"a"}]')
         self.assertEqual((done.returncode, there), (1, {}))
         self.assertIn(b"--key-field (line 1: id, name)", done.stdout)
@@ -231,7 +232,7 @@ class Files(OneNode):
                 self.assertEqual(into.write(text), len(text))
             return subprocess.run([ASHLAR, "import", "-", *words], stdin=pipe, capture_output=True, env=self.cli.environment)
 
-    def test_a_code_page_in_a_pipe_is_detected_wherever_its_first_character_is(self):
+    def test_text_that_is_not_utf_8_is_detected_in_a_pipe_before_anything_is_stored(self):
         """As with a file, nothing is stored and the error names the option. Only slow or very long input is stored before all of
         it has been checked."""
         last = "last,Zürich\n".encode("latin-1")
@@ -250,7 +251,7 @@ class Files(OneNode):
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertIn("Zürich", self.cli("get", "last", "-t", table).stdout.decode())
 
-    def test_a_code_page_that_appears_after_stored_records_ends_the_import(self):
+    def test_text_that_is_not_utf_8_ends_a_slow_import_after_the_records_already_stored(self):
         with subprocess.Popen([ASHLAR, "import", "-", "--format", "json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=self.cli.environment) as process:
             process.stdin.write(b'{"key":"early","value":"tea"}\n' * 300)
@@ -261,7 +262,7 @@ class Files(OneNode):
         self.assertRegex(said.decode(), r"at line 301: the input is not UTF-8. Specify its encoding, for example --encoding windows-1252")
         self.assertEqual([self.cli("get", key).returncode for key in ("late", "later")], [5, 5])
 
-    def test_times_to_live_of_other_stores_are_imported_on_request(self):
+    def test_ttls_in_the_input_are_imported_only_with_the_ttl_field_option(self):
         text = '{"key":"s","ttl":3600,"value":"x"}\n{"key":"t","ttl":-1,"value":"y"}\n'
         done, there = self.stored("sessions.json", text)
         self.assertEqual(there, {"s": "x", "t": "y"})
@@ -272,7 +273,7 @@ class Files(OneNode):
         self.assertAlmostEqual(entries["s"]["expires_us"] / 1e6, time.time() + 3600, delta=600)
         self.assertEqual(entries["t"]["expires"], "never")
 
-    def test_a_negative_number_is_a_value(self):
+    def test_a_negative_number_is_accepted_as_a_value_and_not_as_an_option(self):
         self.assertEqual(self.cli("put", "temperature", "-5", "--json").returncode, 0)
         self.assertEqual(self.cli("get", "temperature").stdout.strip(), b"-5")
 

@@ -1,4 +1,4 @@
-"""Atomic increments in serial tables through Thrift and the command line, and the TTL that a CRDT table cannot have."""
+"""Atomic increments in serial tables, through Thrift and the CLI. Also checks that a CRDT table cannot have a default TTL."""
 
 import concurrent.futures
 import json
@@ -23,7 +23,7 @@ class Increments(WithSeats):
         done = command_for(self.cluster)("update", key, "-t", table, *words)
         return done.returncode, done.stdout.decode(), done.stderr.decode()
 
-    def test_every_outcome_but_one_leaves_the_key_unchanged(self):
+    def test_every_increment_that_is_not_applied_leaves_the_key_unchanged(self):
         self.assertEqual(self.add(b"n", only_existing=True), (constants.INCREMENT_MISSING, 0))
         self.assertEqual(self.add(b"n", -1, min=0), (OUT_OF_BOUNDS, 0))
         self.assertEqual(self.seats.values(b"n"), [])
@@ -37,7 +37,7 @@ class Increments(WithSeats):
             self.assertEqual(self.refusal(self.add, b"wrong", **wrong).error_code, constants.ERROR_INVALID_REQUEST, wrong)
         self.assertEqual(self.seats.values(b"wrong"), [])
 
-    def test_a_retry_counts_once_and_settle_returns_the_result(self):
+    def test_a_retry_is_applied_once_and_settle_returns_the_resulting_value(self):
         request_id, ruled_out = new_id(), new_id()
         self.assertEqual(self.add(b"once", 7, options=named(request_id)), (APPLIED, 7))
         self.add(b"once", 100)
@@ -80,7 +80,7 @@ class Increments(WithSeats):
         self.assertIsNone(self.expires_in_ms(b"text", ttl_s=1000))
         self.assertIsNone(self.seats.get(b"text").values[0].expires_us)
 
-    def test_the_default_ttl_of_a_table_does_not_end_a_counter_that_was_stored_for_ever(self):
+    def test_the_default_ttl_of_a_table_is_not_added_to_a_counter_that_has_no_expiry(self):
         self.ok("table", "create", "windows", "--resolver", "serial", "--ttl", "1000s")
         with self.cluster.store(0) as store:
             store.put(PutRequest(table="windows", key=b"total", value=b"3", ttl_s=0))
@@ -106,7 +106,7 @@ class Increments(WithSeats):
         self.add(b"stock", -1)
         self.assertFalse(self.seats.put_if(b"stock", b"9", context).stored)
 
-    def test_a_crowd_gets_each_value_once_while_the_leader_is_killed(self):
+    def test_a_crowd_of_clients_gets_each_counter_value_exactly_once_while_the_leader_is_killed(self):
         self.add(b"crowd", 0)
         leader, *others = self.seats.owners(b"crowd")
         halfway = threading.Event()
@@ -120,7 +120,7 @@ class Increments(WithSeats):
                         options = named(new_id())
                         answer = store.increment(IncrementRequest(table="seats", key=b"crowd", amount=1, max=1000, options=options))
                 except (OSError, TTransport.TTransportException, StoreError):
-                    if options:  # Only a request that may have been sent is a retry. A key's history depends on first attempts.
+                    if options:  # Mark the request as a retry only if it may have been sent. The node treats first attempts differently.
                         options.repeated = True
                     answer = self.seats.ask(others[number % 2], "increment", IncrementRequest(key=b"crowd", amount=1, max=1000, options=options))
                 if answer.outcome != APPLIED:

@@ -24,7 +24,7 @@ class InThreads:
 
 
 class Threads(InThreads, unittest.TestCase):
-    def test_each_thread_has_some_of_the_connections(self):
+    def test_connections_are_spread_over_the_io_threads(self):
         with Workspace() as workspace:
             daemon = workspace.daemon().start()
             tasks = [pathlib.Path(task) for task in glob.glob("/proc/%d/task/*" % daemon.process.pid)]

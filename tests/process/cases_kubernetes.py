@@ -67,7 +67,7 @@ class Release(unittest.TestCase):
         return sorted(pod for service, pod, _ in self.kubelet.endpoints() if service == "ashlar-client")
 
     def settle(self):
-        """Waits until all pods are ready and up to date, and returns the stops since the last call."""
+        """Waits until all pods are ready and up to date, and returns the pods that have stopped since the last call."""
         def is_settled():
             self.assertEqual(self.kubelet.errors, [])
             nodes = self.api.get("statefulsets/ashlar", "apis/apps/v1")
@@ -89,7 +89,7 @@ class Release(unittest.TestCase):
         self.kubelet.is_broken = lambda pod: False
 
     def assert_held(self, name):
-        """The controller has terminated this pod, and it goes on serving."""
+        """Asserts that this pod is terminating, but keeps serving because its stop hook is waiting."""
         hook = wait_until("the termination of " + name, lambda: self.kubelet.hooks.get(name))
         hook.wait_told("would have no quorum")
         self.assertEqual(self.kubelet.running[name].run("ashlar", "put", "held", name).returncode, 0)
@@ -102,7 +102,7 @@ class Release(unittest.TestCase):
 
 
 class Rollouts(Release):
-    def test_no_kind_of_rollout_costs_the_quorum(self):
+    def test_restarts_upgrades_and_rollbacks_never_stop_a_pod_that_the_quorum_needs(self):
         self.install()
 
         self.take_down("ashlar-0")
@@ -112,7 +112,8 @@ class Rollouts(Release):
         self.repair()
         self.assertEqual(self.settle(), IN_TURN)
 
-        # An upgrade breaks the second pod that it reaches, and the rollback begins with the healthy one.
+        # Case 2: an upgrade breaks ashlar-1, the second pod that it reaches. The rollback begins with the healthy ashlar-2, which
+        # must wait.
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-1" and "bad" in pod["metadata"]["labels"]
         self.upgrade("podLabels.bad=yes")
         wait_until("the broken pod", lambda: any(map(self.kubelet.is_broken, self.kubelet.pods.values())))
@@ -122,14 +123,14 @@ class Rollouts(Release):
         self.ok("kubectl", "delete", "pod", "ashlar-1")
         self.assertEqual(self.settle(), IN_TURN[:2] + IN_TURN[:1])
 
-        # A release that breaks every pod reaches only one, and is rolled back without help.
+        # Case 3: an upgrade that would break every pod reaches only one, and the rollback needs no manual step.
         self.kubelet.is_broken = lambda pod: "bad" in pod["metadata"]["labels"]
         self.upgrade("podLabels.bad=yes")
         wait_until("the broken pod", lambda: any(map(self.kubelet.is_broken, self.kubelet.pods.values())))
         self.ok("helm", "rollback", "ashlar", *WAIT)
         self.assertEqual(self.settle(), IN_TURN[:1])
 
-        # Only an upgrade repairs the first pod.
+        # Case 4: ashlar-0 is broken, and only the next upgrade repairs it.
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-0" and "fixed" not in pod["metadata"]["labels"]
         wait_until("the service to drop the pod", lambda: self.served() == ["ashlar-1", "ashlar-2"])
         self.upgrade("podLabels.fixed=yes")
@@ -147,7 +148,7 @@ class Rollouts(Release):
 
 
 class Scaling(Release):
-    def test_nodes_come_and_go_with_their_zones_as_racks(self):
+    def test_scaling_up_and_down_keeps_all_keys_and_uses_zones_as_racks(self):
         self.install("--set", "zones.enabled=true")
         three = self.racks()
         self.assertEqual(three, {"ashlar-%d" % number: "zone-%d" % number for number in range(3)})
@@ -174,7 +175,7 @@ class Scaling(Release):
 
 
 class Interruptions(Release):
-    def test_only_the_latest_upgrade_can_remove_a_node(self):
+    def test_an_upgrade_cancels_the_shrink_job_of_an_earlier_one_and_keeps_manually_added_nodes(self):
         self.install("--set", "replicas=4")
         self.take_down("ashlar-2", others=3)
         wait_until("the others to notice", lambda: b"ashlar-2 is down" in self.ashlar("status").stdout)
@@ -214,7 +215,7 @@ class Interruptions(Release):
 
 
 class BeginningAndEnd(Release):
-    def test_a_first_install_that_is_too_large_is_corrected(self):
+    def test_a_first_install_with_more_replicas_than_can_start_is_corrected_by_an_upgrade(self):
         self.kubelet.is_pending = lambda pod: pod["metadata"]["name"] == "ashlar-2"
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-1"
         self.ok("helm", "install", "ashlar", chart.CHART, "--values", self.machines.workspace.file("values.yaml", yaml.safe_dump(VALUES)))
@@ -245,7 +246,7 @@ class Zones(Release):
 
 
 class Aliases(Release):
-    def test_two_clusters_in_one_release_are_upgraded_and_guarded(self):
+    def test_two_clusters_in_one_release_can_be_upgraded_but_not_renamed(self):
         self.kubelet.is_pending = lambda pod: True
         with Workspace() as parent:
             chart.with_aliases(parent, "carts", "stock")
@@ -257,13 +258,13 @@ class Aliases(Release):
 
 
 class Upgrades(Release):
-    def test_a_release_of_the_previous_chart_is_upgraded_and_guarded(self):
+    def test_a_release_of_the_previous_chart_can_be_upgraded_and_unsafe_changes_are_refused(self):
         self.install(path=chart.released(self.machines.workspace.path))
         self.take_down("ashlar-0")
         self.refused("podLabels.new=yes", "ashlar-0 is not ready, and the rollout would stop ashlar-1")
         self.repair()
         self.settle()
-        # The pods of the previous chart read the ConfigMap at every start.
+        # Pods of the previous chart read the ConfigMap at every start, so a new setting must not appear there.
         self.upgrade("settings.log.level=loud,rollout.strategy=OnDelete")
         self.assertNotIn("ASHLAR_LOG_LEVEL", self.api.get("configmaps/ashlar")["data"])
         self.upgrade("settings.log.level=info,rollout.strategy=RollingUpdate,zones.enabled=true,zones.source=podLabel", *WAIT)
@@ -296,8 +297,8 @@ class Upgrades(Release):
 
 
 class Scraping(Release):
-    def test_the_configuration_in_the_manual_finds_the_nodes(self):
-        """Only the credentials differ from those in a cluster. Debian's build of Prometheus cannot discover pods."""
+    def test_the_prometheus_configuration_in_the_manual_finds_the_nodes(self):
+        """The test changes only the credentials of that configuration. It does not use Debian's Prometheus, which cannot discover pods."""
         self.install()
         config = yaml.safe_load(textwrap.dedent(re.search(r"^    scrape_configs:\n(    .*\n)+", manual_section("kubernetes", "Monitor the cluster"), re.M)[0]))
         config["scrape_configs"][0]["kubernetes_sd_configs"][0]["kubeconfig_file"] = self.api.config

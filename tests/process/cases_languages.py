@@ -27,7 +27,7 @@ NAMED = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec
 
 
 class Languages(unittest.TestCase):
-    """Each program must connect to the right node and refuse the wrong ones."""
+    """Each program must connect to a node with a valid certificate, and refuse nodes whose certificate has the wrong address or CA."""
 
     long = True
 
@@ -99,7 +99,7 @@ class Languages(unittest.TestCase):
         with open(os.path.join(PROGRAMS, program), encoding="utf-8") as text:
             source = text.read()
         self.build(folder, program, compile_it, source, environment)
-        # At least twice, so that a put without `overwrite` would show a sibling.
+        # Run the program at least twice, so that a put without `overwrite` would show up as a sibling.
         for number, host in enumerate(["127.0.0.1", *self.right_hosts]):
             value = "%04d " % number * 20000  # The value spans several TLS records.
             before = self.asked(self.right)
@@ -111,7 +111,7 @@ class Languages(unittest.TestCase):
             done = start(daemon, host)
             self.assertNotEqual(done.returncode, 0, host)
             self.assertEqual(done.stdout, "", host)
-            # Some libraries send a TLS close_notify, which has at most 31 bytes.
+            # Allow 31 bytes, because some libraries send a TLS close_notify when they refuse the node.
             self.assertLess(self.asked(daemon), before + 32, "a request was sent to a node that is not the right one")
 
         without = re.sub(r".*(client-app/client\.(crt|key)|setKeyStore).*\n", "", source)
@@ -127,32 +127,32 @@ class Languages(unittest.TestCase):
             counters = operator.status(admin.StatusRequest(counters=True)).counters
         return int(next(one.text for one in counters if one.name == "front_clients_received_bytes"))
 
-    def test_c(self):
+    def test_the_c_example_connects_only_to_a_verified_node(self):
         flags = "-O0 -w $(pkg-config --cflags thrift_c_glib)"
         self.check("C", "c", "first.c", ["./first"], [
             "sh", "-ec", "for part in ashlar_ashlar ashlar_ashlar_types; do [ -f $part.o ] || cc %s -c $part.c; done; "
             "cc %s first.c *.o -o first $(pkg-config --libs thrift_c_glib) -lssl -lcrypto" % (flags, flags)],
             needs=["cc", "/usr/include/openssl/ssl.h", "/usr/include/thrift/c_glib/thrift.h"])
 
-    def test_cpp(self):
+    def test_the_cpp_example_connects_only_to_a_verified_node(self):
         self.check("C++", "cpp", "first.cc", ["./first"], [
             "g++", "-O0", "-I" + CPP, "first.cc", os.path.join(CPP, "libashlar-thrift.a"), "-o", "first", "-lthrift", "-lssl", "-lcrypto"],
             needs=["g++", "/usr/include/openssl/ssl.h"])
 
-    def test_java(self):
+    def test_the_java_example_connects_only_to_a_verified_node(self):
         self.check("Java", "java", "First.java", ["java", *QUICK_JVM, "-cp", ".:" + JARS, "First"],
                    ["javac", *("-J" + word for word in QUICK_JVM), "-proc:none", "-nowarn", "-cp", ".:" + JARS, "First.java"],
                    needs=["javac", *JARS.split(":")])
 
-    def test_perl(self):
+    def test_the_perl_example_connects_only_to_a_verified_node(self):
         self.check("Perl", "perl", "first.pl", ["perl", "-I.", "first.pl"],
                    needs=["/usr/lib/*/perl5/*/Bit/Vector.pm", *("/usr/share/perl5/%s.pm" % name for name in (
                        "Thrift/SSLSocket", "Class/Accessor", "IO/Socket/SSL"))])
 
-    def test_php(self):
+    def test_the_php_example_connects_only_to_a_verified_node(self):
         self.check("PHP", "php", "first.php", ["php", "first.php"], needs=["php", "/usr/lib/php/Transport/TSocket.php"])
 
-    def test_ruby(self):
+    def test_the_ruby_example_connects_only_to_a_verified_node(self):
         self.check("Ruby", "ruby", "first.rb", ["ruby", "-I.", "first.rb"],
                    needs=["ruby", "/usr/lib/*/rubygems-integration/*/gems/thrift-*"])
 

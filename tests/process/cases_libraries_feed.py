@@ -48,7 +48,7 @@ def states(entries):
 class Contract:
     """Cases that must pass both on real nodes and in memory. Each library has its own key groups in the tables t and other."""
 
-    def test_a_watch_yields_each_state(self):
+    def test_a_watch_yields_the_current_value_and_then_each_change(self):
         def check(name, program):
             ask, first, second = program.ask, name + "-watched/a", name + "-watched/b"
             ask("put", key=second, value="milk")
@@ -72,7 +72,7 @@ class Contract:
                 ask("stop", name=iterator)
         self.each(check)
 
-    def test_shares_of_a_feed_resume_from_their_positions(self):
+    def test_shares_of_a_feed_divide_the_keys_and_resume_from_their_positions(self):
         def check(name, program):
             def held():
                 first, second = ({key: value for key, value in share.catch_up().items() if key in keys} for share in shares)
@@ -92,7 +92,7 @@ class Contract:
                 self.assertEqual([kind for kind in copy.kinds if kind.startswith("snapshot")], snapshot)
         self.each(check)
 
-    def test_a_damaged_or_foreign_position_is_an_error(self):
+    def test_a_damaged_position_or_one_from_another_feed_is_an_error(self):
         def check(_name, program):
             def code(**options):
                 program.ask("changes", follow=False, **options)
@@ -109,8 +109,8 @@ class Contract:
             program.ask("next", count=100_000)
         self.each(check)
 
-    def test_a_lock_is_handed_over(self):
-        """The lease has an hour left, so the waiter learns of the release from its wait."""
+    def test_a_lock_passes_to_a_waiter_as_soon_as_it_is_released(self):
+        """The lease lasts an hour, so the waiter can get the lock in time only if it is notified of the release."""
         def check(name, program):
             lock = {"table": "locks", "key": name, "ttl_s": 3600}
             token = program.ask("lock", name="holder", **lock)
@@ -147,25 +147,25 @@ class OnNodes(Contract, libraries.EachLibrary):
             return "wait_for_write" in calls and "get" in calls[calls.index("wait_for_write"):]
 
         def count_reads():
-            """Calls of wait_for_write are not counted, because the Python library repeats that call twice a second."""
+            """Returns the number of calls so far, except for wait_for_write, which the Python library repeats twice a second."""
             return sum(one["call"] != "wait_for_write" for one in program.ask("events"))
 
         def is_quiet():
-            """A waiter that polls reads at least twice a second."""
+            """Returns whether a second passes without a read. A waiter that polled would read at least twice in that time."""
             before = count_reads()
             time.sleep(1)
             return count_reads() == before
         wait_until("a waiter that has a mark and has seen the holder", has_read)
         wait_until("a waiter that does not poll", is_quiet)
 
-    def test_a_table_without_a_feed_says_how_to_get_one(self):
+    def test_a_table_without_a_feed_fails_with_an_error_that_names_the_option(self):
         def check(_name, program):
             program.ask("changes", table="locks")
             said = program.ask("next", fails="rejected")
             self.assertEqual((said["code"], "--changes" in said["detail"]), (constants.ERROR_UNSUPPORTED, True), said)
         self.each(check)
 
-    def test_watches_and_feeds_outlive_each_node(self):
+    def test_watches_and_feeds_continue_while_each_node_is_killed_in_turn(self):
         writer = self.connected(next(programs())[1])
         writer.ask("put", key="killed/a", value="tea")
         copies = [Copy(self.connected(command)) for _, command in programs()]

@@ -15,7 +15,7 @@ class Groups(libraries.EachLibrary):
         program.ask("put_many", items=[[key, key[-4:]] for key in keys + [group, group + "2/other"]])
         return keys
 
-    def test_listing_paging_and_removing_one_group(self):
+    def test_listing_paging_and_removing_affect_only_the_keys_of_one_group(self):
         def check(name, program):
             ask, prefix = program.ask, name + "/"
             keys = self.filled(program, name, 60)
@@ -34,7 +34,7 @@ class Groups(libraries.EachLibrary):
             self.assertEqual([one["exists"] for one in ask("get_many", keys=[name, name + "2/other"])], [True, True])
         self.each(check)
 
-    def test_a_group_is_requested_from_its_first_replica(self):
+    def test_a_group_has_all_its_requests_sent_to_its_first_replica(self):
         groups = ["owner-%d" % at for at in range(6)]
         addresses = {daemon.name: daemon.endpoint for daemon in self.cluster.daemons}
         owners = [addresses[self.cli.json("key", "explain", "-t", "t", group + "/a")[1]["replicas"][0]["name"]] for group in groups]
@@ -47,7 +47,7 @@ class Groups(libraries.EachLibrary):
                 program.ask("get", key=group + "/b")
                 program.ask("scan", prefix=group + "/")
                 events = program.ask("events")[before:]
-                if not any(one["try"] > 1 for one in events):  # A retry goes to another node, for example after a brief pause.
+                if not any(one["try"] > 1 for one in events):  # Skip the check after a retry, which goes to another node.
                     self.assertEqual({one["node"] for one in events}, {owner})
         self.each(check)
 
@@ -60,7 +60,7 @@ class Groups(libraries.EachLibrary):
             rest = program.ask("page", prefix="killed/", limit=100, after=first["next"])
             self.assertEqual([key for key, _ in first["entries"] + rest["entries"]], keys)
 
-    def test_a_touch_creates_no_version_so_a_removal_based_on_an_earlier_read_wins(self):
+    def test_a_touch_creates_no_version_so_a_removal_based_on_an_earlier_read_still_succeeds(self):
         def check(name, program):
             key, other = "touch/" + name, self.connected(program.command)
             program.ask("put", key=key, value="tea", ttl_s=600)
@@ -74,7 +74,7 @@ class Groups(libraries.EachLibrary):
             self.assertFalse(program.ask("get", key=key, touch_s=3600)["exists"])
         self.each(check)
 
-    def test_a_program_creates_a_table_with_groups(self):
+    def test_a_program_can_create_a_table_with_key_groups(self):
         def check(name, program):
             table = {"table": "made-" + name}
             for new in (True, False):
@@ -86,8 +86,8 @@ class Groups(libraries.EachLibrary):
             self.assertIn("expires_ms", program.ask("get", key=keys[0], **table))
         self.each(check)
 
-    def test_the_libraries_of_the_last_release_can_use_such_a_table(self):
-        """These libraries send requests to nodes that are not replicas, which forward them."""
+    def test_the_libraries_of_the_last_release_can_use_a_table_with_key_groups(self):
+        """The old libraries do not route by key group, so their requests may reach a node that is not a replica and has to forward them."""
         def check(name, old):
             keys = self.filled(old, "released-" + name, 20)
             old.ask("update", key=keys[0], add="!")

@@ -24,8 +24,8 @@ runpy.run_path(sys.argv[2] + "/program.py")
 
 
 class FencedFile:
-    """A file that holds a number and rejects a writer whose fencing token is lower than the highest it has seen. `entered` is
-    called after each read."""
+    """A file that holds a number and rejects a writer whose fencing token is lower than the highest that it has seen. The callback
+    `entered` runs each time a lock holder has read the file."""
 
     def __init__(self, path, entered):
         self.path, self.entered, self.lock = pathlib.Path(path), entered, threading.Lock()
@@ -33,8 +33,8 @@ class FencedFile:
         self.highest, self.readers, self.writers = 0, [], []
 
     def door(self, program):
-        """Starts a server for the clients of one program. tests/clients/README.md describes its protocol under the command
-        `fenced`."""
+        """Starts a TCP server through which the clients of one test program read and write the file. tests/clients/README.md
+        describes the protocol under the command `fenced`."""
         def visit(plug, *_):
             with plug.makefile() as lines:
                 token = int(lines.readline())
@@ -84,7 +84,7 @@ class Serial(WithSerialTable):
         self.assertEqual(sorted(winners), [[seat, one["value"]] for seat, one in zip(seats, found)])
         self.assertEqual({one.get("error") for answers in told for one in answers}, {None, "key_taken"})
 
-    def test_updates_count_once_while_the_leader_is_killed(self):
+    def test_updates_are_applied_at_most_once_while_the_leader_is_killed(self):
         leader, made, unknown, killed = self.leader("stock"), [], [], threading.Event()
 
         def work(program, place):
@@ -107,13 +107,13 @@ class Serial(WithSerialTable):
         self.assertEqual(len(there), len(set(there)))
         self.assertGreater(len(made), len(unknown) + 10)
 
-    def test_increments_of_all_libraries_count_once(self):
+    def test_increments_of_all_libraries_are_applied_once_and_respect_the_maximum(self):
         told = self.all_at_once(lambda program, _: program.ask("many", calls=[{"do": "increment", "key": "limited", "max": "30"}] * 40))
         answers = sum(told, [])
         self.assertEqual(sorted(int(one["ok"]) for one in answers if "ok" in one), list(range(1, 31)))
         self.assertEqual({(one["error"], one["value"]) for one in answers if "ok" not in one}, {("out_of_bounds", "30")})
 
-    def test_an_increment_while_no_majority_answers_is_settled(self):
+    def test_an_increment_without_a_majority_has_an_outcome_that_settle_can_determine(self):
         def check(name, program):
             key = "counted-" + name
             program.ask("increment", key=key, by="5")
@@ -126,7 +126,7 @@ class Serial(WithSerialTable):
             self.assertIn((result, program.ask("get", key=key)["value"]), (("6", "6"), (False, "5")))
         self.each(check)
 
-    def test_a_write_while_no_majority_answers_is_settled(self):
+    def test_a_write_without_a_majority_has_an_outcome_that_settle_can_determine(self):
         def check(name, program):
             key = "settled-" + name
             program.ask("get", key=key)
@@ -140,7 +140,7 @@ class Serial(WithSerialTable):
             self.assertEqual(program.ask("get", key=key)["exists"], made)
         self.each(check)
 
-    def test_what_a_table_cannot_do_is_refused_with_a_reason(self):
+    def test_what_a_table_does_not_support_is_refused_with_a_reason(self):
         def check(_name, program):
             self.assertIn("--resolver serial", program.ask("create", table="plain", key="a", value="tea", fails="rejected")["detail"])
             self.assertIn("quorum", program.ask("put", key="a", value="tea", consistency="one", fails="rejected")["detail"])
@@ -148,7 +148,7 @@ class Serial(WithSerialTable):
             program.ask("put", key="a", value="tea", consistency="quorum")
         self.each(check)
 
-    def test_a_lock_is_renewed_beyond_its_ttl(self):
+    def test_a_lock_outlives_its_ttl_while_its_holder_renews_it(self):
         def work(program, place):
             key, other = "renewed-%d" % place, self.connected(program.command)
             token = program.ask("lock", key=key, ttl_s=15)
@@ -157,7 +157,7 @@ class Serial(WithSerialTable):
             self.assertGreater(other.ask("lock", key=key, ttl_s=15, wait_ms=0), token)
         self.all_at_once(work)
 
-    def test_tokens_rise_whatever_the_clocks_of_programs_show(self):
+    def test_tokens_for_fencing_increase_even_if_the_clocks_of_the_clients_are_wrong(self):
         tokens = []
         for off in (0, 7200, -7200, 0):
             program = self.connected([sys.executable, "-c", WRONG_CLOCK, str(off), os.path.join(ROOT, "clients", "python", "tests")])
@@ -168,8 +168,8 @@ class Serial(WithSerialTable):
         self.assertEqual(program.ask("get", key="clocks-count")["value"], "xxxx")
 
     def test_the_libraries_of_the_last_release_can_use_a_serial_table(self):
-        """These libraries write with a causal context and get a conflict if it is stale, even if it is the context of a missing
-        key."""
+        """The old libraries write with a causal context. They must get a conflict if the key has changed since their read, even if
+        the key was missing then."""
         def check(name, old):
             key = "released-" + name
             for there in ("first", "second"):
@@ -188,7 +188,7 @@ class Serial(WithSerialTable):
 
 
 class Fence(WithSerialTable):
-    def test_100_clients_take_a_lock_around_a_file_while_the_leader_is_killed_and_a_holder_is_paused(self):
+    def test_fencing_tokens_protect_a_file_while_the_leader_is_killed_and_a_lock_holder_is_paused(self):
         leader, libraries_here, paused = self.leader("file"), len(list(programs())), []
 
         def entered(place, program, token):
@@ -203,7 +203,7 @@ class Fence(WithSerialTable):
                     program.process.send_signal(signal.SIGCONT)
 
         def work(program, place):
-            """A client whose write is refused tries again."""
+            """Runs this library's part of the 100 clients. A client whose write the file refuses tries again."""
             left, told = len(range(place, 100, libraries_here)), []
             with file.door(program) as door:
                 while left:

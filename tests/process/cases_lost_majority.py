@@ -21,7 +21,7 @@ SETTINGS = {"partitioner__equal_partitions__partitions": "64", **QUICK}
 
 
 class Recovering:
-    """The operator's recovery steps, which the cases with nodes of the last release also use."""
+    """The steps that an operator takes to recover from a lost majority. The mixed-version cases use them too."""
 
     def ok(self, cluster, *words, node=0):
         done = Cli(cluster.daemons[node])(*words)
@@ -69,7 +69,7 @@ class LostMajority(Recovering, unittest.TestCase):
         self.addCleanup(workspace.close)
         return Cluster(workspace, nodes, **SETTINGS, **settings).start()
 
-    def test_two_of_five_recover_and_the_other_three_return(self):
+    def test_two_of_five_nodes_recover_and_the_removed_three_serve_nothing_when_they_return(self):
         cluster = self.start(5)
         self.ok(cluster, "table", "create", "wide", "--replicas", "5")
         cluster.wait_table("wide")
@@ -97,10 +97,10 @@ class LostMajority(Recovering, unittest.TestCase):
             with cluster.store(number) as store, self.assertRaises(StoreError) as refused:
                 store.get(GetRequest(table="wide", key=KEYS[0]))
             self.assertEqual(refused.exception.error_code, constants.ERROR_UNAVAILABLE)
-        # A client that asks a removed node first finds the survivors.
+        # A client whose first endpoint is a removed node must move on to a surviving one.
         through = Cli(endpoints=",".join(cluster.daemons[number].endpoint for number in (4, 0)))
         self.assertEqual(through("get", KEYS[1].decode(), "--table", "wide").stdout, value_of(KEYS[1]))
-        # So does an application that has kept the ring from before the loss.
+        # An application that cached the ring before the loss must also find the surviving nodes.
         self.assertEqual([application.get(key).value for key in KEYS], [None, *map(value_of, KEYS[1:])])
         for node in 0, 1:
             self.nothing_lost(cluster, KEYS[1:], "wide", node)
@@ -109,7 +109,7 @@ class LostMajority(Recovering, unittest.TestCase):
             self.assertFalse(table.put_if(b"seat", b"Eve", taken.context, at=node).stored)
             self.assertEqual(cluster.status(node).problem, "")
 
-    def test_one_of_three_recovers_and_adds_the_others_when_they_return_empty(self):
+    def test_one_of_three_nodes_recovers_and_adds_the_others_when_they_return_empty(self):
         cluster = self.start(3, cluster__replace_dead_node_after="1s")
         self.fill_table(cluster, "default")
         plan = self.lose(cluster, 1)

@@ -85,7 +85,7 @@ class Setup(unittest.TestCase):
         self.assertIn(words, said)
         self.assertEqual(box.files(), before)
 
-    def test_a_new_machine_forms_a_ring_and_a_second_run_changes_nothing(self):
+    def test_setting_up_a_new_machine_forms_a_ring_and_a_second_run_changes_nothing(self):
         box = Box(self.workspace, "box", storage_engine__lsm__block_cache_bytes="96 MiB")
         self.assertEqual(len(box.setup("--nodes", "3", "--dry-run")["nodes"]), 3)
         self.assertEqual(box.files(), {})
@@ -115,7 +115,7 @@ class Setup(unittest.TestCase):
         self.assertEqual([box.setting(2, "log.level"), box.setting(2, "cluster.join"), box.setting(4, "cluster.join")], ["debug", "no", "manual"])
         self.assertEqual(box.setup("--nodes", "3")["removed"], [4])
 
-    def test_a_node_with_data_keeps_it_and_the_new_ones_wait_for_a_plan(self):
+    def test_an_existing_node_keeps_its_data_and_the_added_nodes_wait_for_a_join_plan(self):
         box = Box(self.workspace, "box", node__name="")
         first, = box.start(1)
         keys = [b"key %d" % number for number in range(50)]
@@ -136,7 +136,7 @@ class Setup(unittest.TestCase):
         with Store(second.client_port, host=box.host) as store:
             self.assertEqual(lost(store, keys, ALL), [])
 
-    def test_the_manual_replaces_the_first_node_without_touching_the_others(self):
+    def test_the_steps_of_the_manual_replace_the_first_node_without_touching_the_others(self):
         box = Box(self.workspace, "box", cluster__replace_dead_node_after="1s", **QUICK)
         self.assertIn("leave its node-* directories in place", box.machine("setup", "--nodes", "3")[1])
         first = box.start(1, 2, 3)[0]
@@ -150,7 +150,7 @@ class Setup(unittest.TestCase):
         wait_until("the new node in the ring", lambda: len(box.members()) == 3)
         self.assertNotEqual(box.ashlar.json("status")[1]["node"], before)
 
-    def test_machines_of_one_first_ring_count_their_nodes(self):
+    def test_the_initial_size_of_a_ring_on_several_machines_counts_nodes_not_machines(self):
         boxes = [Box(self.workspace, name, cluster__initial_size=2) for name in ("a", "b")]
         for box in boxes:
             box.configure(cluster__seeds=boxes[0].host + ":9314")
@@ -185,7 +185,7 @@ class Setup(unittest.TestCase):
         self.refuses(box, "for listen.http", "--nodes", "2")
         self.assertIn("this machine has no node 2", NodeOfMachine(box, 2).refuses()[1])
 
-    def test_a_node_runs_on_its_cores_and_within_its_memory(self):
+    def test_a_node_is_pinned_to_its_configured_cores_and_fits_its_caches_to_its_memory(self):
         core = max(os.sched_getaffinity(0))
         daemon = self.workspace.daemon(node__cores="%d,1023" % core, node__memory_bytes="256 MiB").start()
         for task in os.listdir("/proc/%d/task" % daemon.process.pid):
@@ -216,7 +216,7 @@ class Units(unittest.TestCase):
     def processes(self):
         return [int(self.ok("systemctl", "show", "--value", "--property=MainPID", unit)) for unit in ("ashlard", "ashlard@2", "ashlard@3")]
 
-    def test_one_target_runs_all_nodes_and_an_upgrade_restarts_those_that_run(self):
+    def test_one_systemd_target_starts_all_nodes_and_an_upgrade_restarts_only_the_running_ones(self):
         self.ok("systemctl", "start", "ashlard")
         alone = self.processes()
         self.assertIn("sudo systemctl restart ashlar.target", self.ok("ashlar", "machine", "setup", "--nodes", "3"))
@@ -230,7 +230,8 @@ class Units(unittest.TestCase):
         self.ok("systemctl", "stop", "ashlard@3")
         before = self.processes()
         self.machine.write("/root/postinst", pathlib.Path(ROOT, "packaging/debian/ashlar-server.postinst").read_text())
-        # Debian's own script obeys the host's /usr/sbin/policy-rc.d, which forbids starting services in containers.
+        # Replace deb-systemd-invoke, because Debian's version obeys the host's /usr/sbin/policy-rc.d, which forbids starting
+        # services in containers.
         self.machine.write("/usr/local/sbin/deb-systemd-invoke", '#!/bin/sh\nexec systemctl "$@"\n')
         self.ok("chmod", "+x", "/usr/local/sbin/deb-systemd-invoke")
         self.ok("sh", "/root/postinst", "configure", "0.6.0")
@@ -242,7 +243,7 @@ class Units(unittest.TestCase):
         self.ok("systemctl", "stop", "ashlar.target")
         wait_until("all to stop", lambda: self.processes() == [0, 0, 0])
 
-    def test_additional_nodes_have_the_same_sandbox_as_the_first(self):
+    def test_the_units_of_additional_nodes_have_the_same_sandbox_as_the_first(self):
         first, further = (pathlib.Path(BUILD, "packaging/systemd", name).read_text().splitlines() for name in ("ashlard.service", "ashlard@.service"))
         self.assertEqual({line.split("=")[0] for line in set(further) - set(first) if not line.startswith("#")},
                          {"Description", "ExecStartPre", "ExecStart", "ExecReload", "WantedBy"})

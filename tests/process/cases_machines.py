@@ -1,4 +1,4 @@
-"""Three machines of two nodes each, and a fourth that waits: whole machines fail, join, leave and are replaced."""
+"""Whole machines fail, join, leave and are replaced. The cluster has three machines with two nodes each, and a fourth is ready to join."""
 
 import json
 import subprocess
@@ -59,7 +59,7 @@ class Machines(unittest.TestCase):
         with self.cluster.store(0) as store:
             self.assertEqual(lost(store, KEYS, options), [])
 
-    def test_a_machine_joins_and_another_leaves_as_a_whole(self):
+    def test_all_nodes_of_a_machine_join_or_leave_in_one_plan(self):
         self.assertIn("its 3 replicas on only 2 machines (currently 3)", self.said("cluster", "plan", "--leave", "machine:m3"))
         self.assertIn("the cluster has no machine named m9", self.said("cluster", "plan", "--leave", "machine:m9"))
         self.assertIn("n5 is up", self.said("cluster", "plan", "--dead", "machine:m3"))
@@ -77,12 +77,12 @@ class Machines(unittest.TestCase):
             self.cluster.kill(number)
         self.all_keys_are_read(TWO_OWNERS)
 
-    def test_a_lost_machine_takes_one_replica_of_each_key_and_autoscale_replaces_it(self):
+    def test_losing_a_machine_costs_each_key_only_one_replica_and_autoscale_replaces_the_machine(self):
         self.wait_said("3 machines", "cluster", "advice")
         for number in 4, 5:
             self.cluster.kill(number)
         self.all_keys_are_read(TWO_OWNERS)
-        # A node that starts now never hears from those two nodes, but knows their machine from the ring.
+        # Restart n1, so that it has never heard from the two dead nodes. It must still know their machine from the ring.
         self.cluster.terminate(0)
         self.start(0)
         self.wait_said("machine m3 is down (n5, n6)", "status")

@@ -42,7 +42,8 @@ class WithCrdtTable(OneNode):
 
 
 class ClosedDescriptors(WithCrdtTable):
-    """With `ashlar get KEY >&-`, the number of the closed descriptor must not be reused for a connection or a file."""
+    """Runs the CLI with closed standard streams, as in `ashlar get KEY >&-`. Their descriptor numbers must not be reused for a
+    connection or a file."""
 
     def shell(self, line):
         return command_again(lambda: subprocess.run(["/bin/sh", "-c", line, ASHLAR], env=self.cli.environment, capture_output=True,
@@ -56,7 +57,7 @@ class ClosedDescriptors(WithCrdtTable):
                 self.assertEqual(done.returncode, 1, done)
                 self.assertIn(b"cannot write to standard output", done.stderr)
 
-    def test_messages_never_end_up_in_another_file(self):
+    def test_messages_for_closed_streams_never_end_up_in_another_file(self):
         records, stored = self.workspace.file("closed.jsonl"), self.workspace.file("closed.acked")
         with open(records, "w", encoding="utf-8") as out:
             out.write('{"key":"","value":"no key"}\n{"key":"closed-2","value":"text"}\n')
@@ -80,7 +81,7 @@ class EmptyValues(WithCrdtTable):
         self.ok("update", "set", "-t", "sums", "--add=", "--add", "x")
         self.assertEqual(len(json.loads(self.ok("get", "set", "-t", "sums"))), 2)
 
-    def test_an_empty_value_that_has_no_meaning_is_refused(self):
+    def test_an_empty_value_is_refused_for_options_that_need_a_value(self):
         for words in (["get", "k", "--table="], ["put", "k", "v", "--ttl="], ["put", "k", "v", "--ttl", ""], ["repair", "--table="],
                       ["get", "k", "--level="], ["scan", "--limit="], ["export", "--output="], ["get", "k", "--timeout="],
                       ["put", "k", "v", "--context="], ["remove", "k", "--context", ""], ["update", "k", "--add", "x", "--context="],
@@ -113,7 +114,7 @@ class EmptyValues(WithCrdtTable):
         self.assert_usage_error("remove", "lock", "--context=")
         self.assertEqual(self.ok("get", "lock"), b"mine")
 
-    def test_a_dash_is_a_value_too(self):
+    def test_a_dash_at_the_start_of_a_value_is_accepted_with_the_value_option(self):
         for value in ("-", "-5", "--json"):
             self.ok("put", "dash", "--value", value)
             self.assertEqual(self.ok("get", "dash"), value.encode())
@@ -125,7 +126,7 @@ class EmptyValues(WithCrdtTable):
 
 
 class Numbers(WithCrdtTable):
-    def test_numbers_are_decimal(self):
+    def test_numbers_with_a_leading_zero_are_decimal_not_octal(self):
         self.ok("update", "sum", "-t", "sums", "--increment", "010")
         self.ok("update", "sum", "-t", "sums", "--increment", "-3")
         self.assertEqual(self.ok("get", "sum", "-t", "sums").strip(), b"7")
@@ -142,7 +143,7 @@ class Numbers(WithCrdtTable):
         for words in (["scan", "--limit=-1"], ["get", "k", "--sibling=0"], ["playground", "--nodes=0"], ["import", "f", "--batch=-1"]):
             self.assert_usage_error(*words)
 
-    def test_times_and_sizes_have_units_everywhere(self):
+    def test_times_and_sizes_accept_units_in_every_command(self):
         self.ok("put", "ttl", "v", "--ttl", "1h30m", "--timeout", "1m30s")
         code, read = self.cli.json("get", "ttl")
         version = read["values"][0]
@@ -157,13 +158,13 @@ class Numbers(WithCrdtTable):
 
 
 class Contradictions(WithCrdtTable):
-    def test_a_put_takes_one_value_and_one_condition(self):
+    def test_a_put_with_two_values_or_two_conditions_is_refused(self):
         for words in ([], ["v", "--file", "name"], ["v", "-x"], ["v", "--value", "-"]):
             self.assert_usage_error("put", "k", *words, saying=["one value"])
         for words in (["--blind", "--if-absent"], ["--context", "AAAA", "--if-context="]):
             self.assert_usage_error("put", "k", "v", *words, saying=["mutually exclusive"])
 
-    def test_a_range_is_two_tokens_of_which_either_may_be_left_out(self):
+    def test_a_range_needs_tokens_of_16_hex_digits_of_which_either_may_be_left_out(self):
         token = "00000000000000ff"
         for good in (token + "..0FFFFFFFFFFFFFFF", token + "..", ".." + token):
             self.ok("verify", "--range", good)
@@ -237,7 +238,7 @@ class Verbs(WithCrdtTable):
         self.assertIn(b"passing", self.ok("table", "ls"))
         self.ok("table", "rm", "passing", "--yes")
 
-    def test_a_wrong_command_line_is_reported_as_json_on_request(self):
+    def test_a_wrong_command_line_is_reported_as_json_with_the_json_flag(self):
         for words in (["nosuch"], [], ["get"], ["get", "k", "--level", "most"], ["scan", "--limit", "-1"], ["get", "k", "--table="], ["get", "k", "--nosuch"],
                       ["get", "k", "-e", "a:b:c"]):
             with self.subTest(words):
@@ -262,10 +263,11 @@ class Writes(WithCrdtTable):
         self.assertEqual(self.cli("remove", "once", "--request-id", ID).returncode, 1, "another write of the key")
         self.assert_usage_error("put", "once", "v", "--request-id", "12", saying=["16 bytes"])
 
-    def test_an_update_that_may_have_happened_says_how_to_try_again(self):
+    def test_an_update_with_an_unknown_outcome_prints_the_request_id_for_a_retry(self):
         with StubNode(put=hang, remove=hang, put_if=hang, ring=lambda _: RingResponse(status=1)) as node:
             def sent(*words):
-                """On a busy machine, the CLI may not even reach the node within a short timeout."""
+                """Runs a command against the hanging node with ever longer timeouts, because on a busy machine the CLI may not even
+                connect within a short one."""
                 for timeout in ("100ms", "1s", "10s"):
                     done = Cli(endpoints=node.endpoint)(*words, "--timeout", timeout)
                     if b"cannot reach any node" not in done.stdout + done.stderr:
@@ -324,7 +326,7 @@ class Terminals(unittest.TestCase):
         self.assertEqual(process.wait(), 0, out)
         return out.decode()
 
-    def test_a_line_of_progress_fits_the_terminal_and_needs_no_escape_codes(self):
+    def test_the_progress_line_fits_the_terminal_and_uses_no_escape_codes(self):
         with Workspace() as workspace:
             daemon = workspace.daemon().start()
             self.environment = Cli(daemon).environment
@@ -356,13 +358,13 @@ class CtrlC(unittest.TestCase):
             found = next(int(line.split()[1], 16) for line in status if line.startswith(mask))
         return found >> (signal.SIGINT - 1) & 1
 
-    def test_ctrl_c_ends_data_commands_with_130(self):
+    def test_ctrl_c_ends_data_commands_with_exit_code_130(self):
         with StubNode(get=hang, put=hang, remove=hang, scan=hang, ring=hang) as node:
             for words in (["get", "k"], ["put", "k", "v"], ["remove", "k"], ["scan"], ["export"], ["update", "k", "--increment", "1"]):
                 before = len(node.calls)
                 self.ends_with_130([*words, "-e", node.endpoint, "--admin", "127.0.0.1:1"], lambda _: len(node.calls) > before)
 
-    def test_ctrl_c_ends_commands_that_wait_for_a_node_or_for_input_with_130(self):
+    def test_ctrl_c_ends_commands_that_wait_for_a_node_or_for_input_with_exit_code_130(self):
         with socket.create_server(("127.0.0.1", 0)) as mute:
             admin = "127.0.0.1:%d" % mute.getsockname()[1]
             for words in ("status", "ring", "table list", "plugin list", "config show", "key explain k", "repair", "verify", "scrub", "job list", "put k -"):
@@ -383,7 +385,7 @@ class CtrlC(unittest.TestCase):
             self.assertEqual(os.waitstatus_to_exitcode(status), -signal.SIGINT)
             self.assertEqual(len(node.calls), 1)
 
-    def test_ctrl_c_ends_a_playground_that_is_not_ready_with_130(self):
+    def test_ctrl_c_ends_a_playground_that_is_still_starting_with_exit_code_130(self):
         with Workspace() as workspace:
             idle = workspace.file("idle", "#!/bin/sh\nexec sleep 60\n")
             os.chmod(idle, 0o755)
@@ -402,7 +404,7 @@ class Completion(WithCrdtTable):
         return done.stdout.split()
 
     @unittest.skipUnless(shutil.which("fish"), "fish is not installed")
-    def test_fish_describes_the_words(self):
+    def test_fish_completes_commands_and_options_with_their_descriptions(self):
         script = "source '%s/packaging/completion/ashlar.fish'; complete -C $argv[1]" % ROOT
         for line, found in (("ashlar ge", "get\tPrint"), ("ashlar put --level=qu", "--level=quorum"),
                             ("ashlar put --if-a", "--if-absent\tWrite only")):
@@ -410,13 +412,13 @@ class Completion(WithCrdtTable):
                                   env={**self.cli.environment, "PATH": os.path.dirname(ASHLAR) + ":" + os.environ["PATH"]})
             self.assertTrue(done.stdout.startswith(found), done)
 
-    def test_bash_adds_a_slash_to_files_only(self):
+    def test_bash_adds_a_slash_to_a_directory_but_not_to_a_command_of_the_same_name(self):
         os.makedirs(self.workspace.file("here/backup"))
         self.types("bash --norc --noprofile", "source '%s/packaging/completion/ashlar.bash'; cd '%s'" % (ROOT, self.workspace.file("here")),
                    ("ashlar back", "ashlar backup "), ("ashlar import back", "ashlar import backup/"))
 
     @unittest.skipUnless(shutil.which("zsh"), "zsh is not installed")
-    def test_zsh_completes_the_words(self):
+    def test_zsh_completes_commands_options_and_values(self):
         self.types("zsh -f", "fpath=('%s/packaging/completion' $fpath); autoload -U compinit; compinit -u -D" % ROOT,
                    ("ashlar ge", "ashlar get "), ("ashlar put --level=quo", "--level=quorum "), ("ashlar put --if-a", "--if-absent "))
 
@@ -444,7 +446,7 @@ class Completion(WithCrdtTable):
         os.waitpid(process, 0)
         os.close(terminal)
 
-    def test_it_continues_after_an_endpoint(self):
+    def test_completion_still_works_after_an_endpoint_with_colons(self):
         for options in ("", "-e 127.0.0.1:7311 ", "--endpoints=127.0.0.1:7311 ", "-e [::1]:7311,a:1 --admin 127.0.0.1:7312 ", "--json "):
             with self.subTest(options):
                 self.assertEqual(self.complete("ashlar " + options + "ge"), ["get"])
@@ -458,7 +460,7 @@ class Completion(WithCrdtTable):
             # The node has a second to answer, which may be too short on a busy machine.
             self.assertEqual(wait_until("tables for " + line, lambda whole=whole: self.complete(whole)), ["default"], line)
 
-    def test_it_knows_every_option_of_every_command(self):
+    def test_completion_offers_every_option_of_every_command(self):
         verbs = self.complete("ashlar ")
         self.assertIn("import", verbs)
         for verb in verbs:

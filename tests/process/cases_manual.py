@@ -1,4 +1,5 @@
-"""The examples of the README and the application developer's pages do what they show, and every page names real commands and settings."""
+"""The examples in the README and in the pages for application developers print what they show, and every command and setting that a
+page names exists."""
 
 import glob
 import os
@@ -24,7 +25,7 @@ release_only = unittest.skipIf(SANITIZER != "none", "what the manual says is jud
 
 @release_only
 class Tutorials(unittest.TestCase):
-    """Each begins with a new playground, as its reader does."""
+    """Runs each tutorial in a new playground, as its reader would."""
 
     def setUp(self):
         self.workspace = Workspace()
@@ -35,11 +36,11 @@ class Tutorials(unittest.TestCase):
         self.assertIn(". %s/env\n" % kept, text)
         return terminal.follow(text, replace={kept: terminal.kept}, actions={r"\. ": terminal.run, **actions})
 
-    def test_the_readme(self):
+    def test_the_first_example_of_the_readme_prints_what_it_shows(self):
         with manual.Playground(self.workspace) as terminal:
             self.assertGreaterEqual(self.follow(terminal, manual.page(README, "A first put and get")), 3)
 
-    def test_getting_started(self):
+    def test_the_getting_started_page_prints_what_it_shows(self):
         text = manual.page("docs/getting_started.md")
         with manual.Playground(self.workspace) as terminal:
             def restart(command):
@@ -48,11 +49,12 @@ class Tutorials(unittest.TestCase):
 
             ran = self.follow(terminal, text, kill=lambda _: os.kill(terminal.nodes["n3"]["process"], signal.SIGKILL), ashlard=restart)
             self.assertGreaterEqual(ran, 10)
-            # Readers run the first program again and again: more often than a key may have siblings.
+            # Readers rerun the first program many times. Run it more often than a key may have siblings, to show that it does not
+            # accumulate them.
             program, = (block.text for block in manual.blocks(text) if block.language == "python")
             terminal.sample("python", "for _ in range(120):\n" + textwrap.indent(re.sub("  # .*", "", program), "    "))
 
-    def test_a_playground_takes_the_plugins_that_getting_started_chooses(self):
+    def test_a_playground_starts_with_the_plugins_that_getting_started_chooses(self):
         options = re.search(r"ashlar playground (--set .*)", manual.page("docs/getting_started.md", "Choose the plugins"))[1].split()
         with manual.Playground(self.workspace, *options) as terminal:
             for setting, value in (option.split("=") for option in options[1::2]):
@@ -61,7 +63,7 @@ class Tutorials(unittest.TestCase):
 
 @release_only
 class Pages(unittest.TestCase):
-    """These pages use different tables, so they share a playground."""
+    """Runs the examples of these pages in one shared playground, since the pages use different tables."""
 
     @classmethod
     def setUpClass(cls):
@@ -70,23 +72,24 @@ class Pages(unittest.TestCase):
     def follow(self, name, at_least, replace=None):
         self.assertGreaterEqual(self.terminal.follow(manual.page(name), replace), at_least)
 
-    def test_consistency(self):
+    def test_consistency_examples_print_what_the_page_shows(self):
         self.follow("docs/consistency.md", 2)
 
-    def test_data_model(self):
+    def test_data_model_examples_print_what_the_page_shows(self):
         self.follow("docs/data_model.md", 16)
 
-    def test_clients(self):
+    def test_clients_examples_print_what_the_page_shows(self):
         self.follow("docs/clients.md", 1)
 
-    def test_crdt(self):
+    def test_crdt_examples_print_what_the_page_shows(self):
         self.follow("docs/crdt.md", 7)
 
-    def test_change_feed(self):
+    def test_change_feed_examples_print_what_the_page_shows(self):
         self.follow("docs/change_feed.md", 7)
 
-    def test_linearizable_tables(self):
-        # The page settles a write whose ID the reader has from an error message. Here it is the page's first write.
+    def test_linearizable_tables_examples_print_what_the_page_shows(self):
+        # The page runs `ashlar settle` with a request ID that a reader would copy from an error message. Give the page's first
+        # write a fresh ID and use that one instead.
         shown = re.search(r"--request-id (\w+)", manual.page("docs/linearizable_tables.md"))[1]
         fresh = "%012x%s%s" % (time.time_ns() // 10**6, b"ms".hex(), secrets.token_hex(8))
         self.follow("docs/linearizable_tables.md", 9, {shown: fresh, "12A ann --if-absent": "12A ann --if-absent --request-id " + fresh})
@@ -102,17 +105,17 @@ class CommandLines(unittest.TestCase):
                 count += len(list(manual.command_lines(manual.page(name))))
         self.assertGreater(count, 150)
 
-    def test_mistakes_are_found(self):
+    def test_the_check_reports_unknown_commands_and_options(self):
         text = "Run `ashlar table make x`.\n\n    $ sudo ashlar get x --levle all\n    ashlar --admin n1 status --json | ashlar keys init\n"
         self.assertEqual([miss.split()[0] for miss in manual.unknown_names(text)], ["--levle", "keys", "make"])
 
 
 class Comparison(unittest.TestCase):
-    def test_what_may_differ(self):
+    def test_output_matches_despite_other_addresses_ids_times_and_omitted_lines(self):
         self.assertTrue(manual.matches("n1  10.0.0.1:7311  756265080c7aef40  5 s\n", "n1 127.0.0.1:15708 e0c86bcf0ea67faa 915 ms\n"))
         self.assertTrue(manual.matches("first\n...\nlast: ...\n", "first\nsecond\n\nthird\nlast: anything\n"))
 
-    def test_what_may_not(self):
+    def test_output_with_other_names_lines_or_exact_numbers_does_not_match(self):
         self.assertFalse(manual.matches("n1 alive\n", "n2 alive\n"))
         self.assertFalse(manual.matches("first\n", "first\nsecond\n"))
         self.assertFalse(manual.matches("...\nthird\n...\n", "first\nsecond\n"))
@@ -129,7 +132,7 @@ class Configurations(unittest.TestCase):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
 
-    def test_those_of_the_manual_are_taken_without_a_warning(self):
+    def test_the_example_configurations_of_the_manual_are_accepted_without_a_warning(self):
         examples = []
         for page in PAGES:
             with open(page, encoding="utf-8") as text:
@@ -137,14 +140,14 @@ class Configurations(unittest.TestCase):
         self.assertGreaterEqual(len(examples), 3)
         for example in examples:
             if "apiVersion" in example or "volumeMounts" in example:
-                continue  # for Kubernetes: cases_container runs the first
+                continue  # This is a Kubernetes manifest, not the configuration of a node.
             with self.subTest(example):
                 text = textwrap.dedent(example).replace("/etc/ashlar/node.pem", self.keys_for(example))
                 done = self.ashlard("--check-config", self.workspace.file("example.yaml", text))
                 self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "ok\n", ""))
 
     def keys_for(self, example):
-        """The file of a node of this name and cluster."""
+        """Returns the path of a certificate bundle for the node and cluster that the example names."""
         names = dict(re.findall(r"(cluster|node):\n +name: ([\w-]+)", example))
         folder, node = self.workspace.file("keys-of-" + names.get("cluster", "ashlar")), names.get("node", "any")
         if not os.path.exists(folder):

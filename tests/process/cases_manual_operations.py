@@ -19,8 +19,8 @@ def on_loopback(text):
 
 
 def typed(text):
-    """Returns the commands that the code blocks of a text show without a prompt, and that need neither another machine nor
-    root."""
+    """Returns the `ashlar` and `export` commands that the code blocks of a text show without a prompt. Other commands may need root
+    or another machine."""
     return [line for block in manual.blocks(on_loopback(text)) for line in block.text.splitlines() if line.startswith(("ashlar ", "export "))]
 
 
@@ -31,7 +31,7 @@ def settings_in(text):
 
 
 def commit(terminal, plan):
-    """Runs a plan and the command that it prints, and waits until the data has moved."""
+    """Runs a `cluster plan` command and the `cluster commit` command that it prints, and waits until rebalancing has finished."""
     printed = wait_until("an accepted plan", lambda: re.search(r"ashlar cluster commit \w+", terminal.run(plan)[1]))
     terminal.check(printed[0])
     terminal.check("ashlar cluster status", "no rebalancing in progress (epoch 1)\n")
@@ -45,7 +45,7 @@ class WithWorkspace(unittest.TestCase):
 
 @release_only
 class Procedures(WithWorkspace):
-    """Each machine in the manual is an address in 127.0.0.0/8, with the ports of the manual."""
+    """Follows the manual's procedures with its ports, and with a loopback address in place of each machine."""
 
     def setUp(self):
         super().setUp()
@@ -66,7 +66,7 @@ class Procedures(WithWorkspace):
         return process
 
     def settings(self, number, **sections):
-        """The configuration of install.md, adapted to the node shop-NUMBER."""
+        """Returns the configuration from install.md, adapted to the node shop-NUMBER."""
         settings = settings_in(self.forming)
         settings["node"] = settings["node"].replace("1", str(number))
         settings["listen"] = settings["listen"].replace("127.0.0.1", "127.0.0.%d" % number)
@@ -80,7 +80,7 @@ class Procedures(WithWorkspace):
         for line in chosen:
             self.terminal.check(line)
 
-    def test_form_a_cluster_add_a_node_and_restore_after_losing_every_disk(self):
+    def test_the_manual_forms_a_cluster_adds_a_node_and_restores_after_losing_every_disk(self):
         terminal, backups = self.terminal, {"/backup/shop": self.workspace.file("backups")}
         self.type(typed(self.forming), "ashlar cert")
         nodes = [self.start(number, self.settings(number)) for number in (1, 2, 3)]
@@ -107,7 +107,7 @@ class Procedures(WithWorkspace):
         self.assertEqual(terminal.follow(manual.page("docs/backup.md", "Restore a whole cluster"), backups), 1)
         terminal.check("ashlar get ann --table orders", "tea\n")
 
-    def test_a_standalone_node_becomes_the_first_of_three(self):
+    def test_the_manual_grows_a_standalone_node_into_a_cluster_of_three(self):
         terminal = self.terminal
         terminal.check("export ASHLAR_ENDPOINTS=127.0.0.1:7311 ASHLAR_ADMIN=127.0.0.1:7312")
         alone = self.start(1, {"node": "  name: shop-1\n"})  # The default name on a host called shop-1.
@@ -128,7 +128,7 @@ class Procedures(WithWorkspace):
 
 @release_only
 class Transcripts(WithWorkspace):
-    def test_the_transcripts_that_need_only_a_running_cluster(self):
+    def test_the_transcripts_of_the_operator_pages_match_a_running_cluster(self):
         with manual.Playground(self.workspace, "--waiting", "1") as terminal:
             for name, count in ("operations", 1), ("import_export", 6), ("tls", 3):
                 self.assertEqual(terminal.follow(manual.page("docs/%s.md" % name)), count, name)
@@ -137,7 +137,7 @@ class Transcripts(WithWorkspace):
             terminal.check("ashlar cluster status", "...\nn4 is waiting to join...\n")
             self.assertEqual(terminal.follow(scaling, actions=actions), 3)
 
-    def test_the_commands_that_change_a_table(self):
+    def test_the_commands_of_the_manual_for_changing_a_table_succeed(self):
         with manual.Playground(self.workspace, "--nodes", "5") as terminal:
             terminal.check("ashlar table create orders")
             lines = typed(manual.page("docs/operations.md", "Change a table"))
@@ -145,14 +145,14 @@ class Transcripts(WithWorkspace):
             for line in lines:
                 terminal.check(line)
 
-    def test_the_transcripts_of_the_troubleshooting_page(self):
+    def test_the_transcripts_of_the_troubleshooting_page_match_the_real_output(self):
         with manual.Playground(self.workspace) as terminal:
             whole = manual.page("docs/troubleshooting.md")
             self.assertEqual(terminal.follow(manual.section(whole, "Repair corrupt blocks")), 1)
             os.kill(terminal.nodes["n3"]["process"], signal.SIGKILL)
             self.assertEqual(terminal.follow(whole.split("\n## ")[0]), 1)
 
-    def test_the_transcripts_of_the_access_control_page(self):
+    def test_the_transcripts_of_the_access_control_page_match_the_real_output(self):
         with manual.Playground(self.workspace, "--secure") as terminal:
             os.symlink(os.path.dirname(terminal.environment["ASHLAR_TLS_DIR"]), terminal.directory + "/ashlar-keys")
             sharing = manual.page("docs/access_control.md", "Share a cluster")

@@ -1,5 +1,5 @@
-"""The in-memory stores of the client libraries (memory://) answer like a real node. The programs of tests/clients/README.md send
-the same calls to both."""
+"""The in-memory stores of the client libraries (memory://) respond like a real node. Each library's test program
+(tests/clients/README.md) sends the same calls to both."""
 
 import os
 import random
@@ -98,7 +98,7 @@ TABLES = {"t": {}, "hits": {"resolver": "crdt"}, "latest": {"resolver": "last_wr
           "seats": {"resolver": "serial"}, "clocks": {"resolver": "vector_clock"}}
 BAD_TABLES = [{"name": "Carts"}, {"name": ""}, {"name": "c" * 49}, {"name": "a b", "group_by": "/"}, {"name": "new", "resolver": "none"},
               {"name": "new", "group_by": "ab"}, {"name": "t", "resolver": "none"}, {"name": "new", "resolver": "crdt", "ttl_s": 60}]
-# ASHLAR_SEED and ASHLAR_RUNS choose other random cases, or more of them.
+# Set ASHLAR_SEED for other random cases, and ASHLAR_RUNS for more of them.
 SEED, RUNS = int(os.environ.get("ASHLAR_SEED", 1)), int(os.environ.get("ASHLAR_RUNS", 4))
 
 
@@ -181,7 +181,7 @@ class Memory(unittest.TestCase):
                 out[case, at, one["do"], str(one)[:200]] = sorted(answer["ok"]) if unordered else timeless(answer)
         return out
 
-    def test_the_entry_limit_can_be_raised(self):
+    def test_the_entry_size_limit_can_be_raised_in_the_memory_url(self):
         for name, command in programs():
             with self.subTest(name):
                 program = Program(command)

@@ -29,7 +29,7 @@ def is_current(report):
 
 
 def is_following(report):
-    """While writes keep coming, the lag need never be 0."""
+    """Returns whether the mirror has finished its snapshot and reports no problem. Its lag may never reach 0 while writes keep coming."""
     return report["state"] == "following" and report["lag_ms"] is not None and "problem" not in report
 
 
@@ -55,7 +55,7 @@ class TwoClusters(unittest.TestCase):
     def assert_equal_tables(self, table):
         self.assertEqual(exported(self.target, table), exported(self.source, table))
 
-    def test_every_kind_of_table(self):
+    def test_every_kind_of_table_is_mirrored_exactly(self):
         plain = [["put ann/a 1", "put ann/b 2 --ttl 1h", "put gone 3", "put --hex ff00 fe", "put brief 4 --ttl 1s"],
                  ["put ann/a 5 --ttl 2h", "put ann/b 2", "remove gone"]]
         siblings = [["put twins a", "put twins b --blind --ttl 1h", "put same a", "put same a --blind"],
@@ -77,7 +77,7 @@ class TwoClusters(unittest.TestCase):
         for table in ("serial", "crdt"):
             self.assertEqual(ok(self.target, "export", "-t", table), ok(self.source, "export", "-t", table))
 
-    def test_a_check_repairs_and_each_share_removes_only_its_own_keys(self):
+    def test_a_check_repairs_the_target_and_each_feed_share_removes_only_its_own_keys(self):
         self.create("parts", "--group-by", "/")
         ok(self.target, "table", "create", "parts", "--no-blind-puts")
         fill(self.source, "parts", ["%d/kept" % number for number in range(40)])
@@ -95,12 +95,12 @@ class TwoClusters(unittest.TestCase):
         ok(self.target, "table", "alter", "parts", "--no-mirror-target")
         for line in ("put 1/kept wrong", "remove 2/kept", "put extra x"):
             ok(self.target, *line.split(), "-t", "parts")
-        # These differences look like data that the source has lost.
+        # The mirror takes these differences for data that the source has lost, so the loss must be accepted first.
         checked = self.mirror("parts", "--accept-loss", self.refusal("parts", "--check").split("--accept-loss ")[1].split()[0])
         self.assertEqual((checked["written"], checked["removed"]), (2, 1))
         self.assert_equal_tables("parts")
 
-    def test_links_that_would_destroy_data_are_refused(self):
+    def test_links_between_tables_that_would_form_a_loop_or_overwrite_a_mirror_are_refused(self):
         for table in ("loop", "second"):
             self.create(table)
         ok(self.source, "put", "a", "1", "-t", "loop")
@@ -110,7 +110,7 @@ class TwoClusters(unittest.TestCase):
         ok(self.target, "follow", "loop", *into(self.west), "--into-table", "third", "--until-caught-up")
         self.assertIn(b"one direction", self.target("follow", "third", *into(self.east), "--into-table", "loop", "--force").stderr)
         self.assertIn("mirror of another table", self.refusal("second", "--into-table", "loop", "--force"))
-        # After a failover, the manual's steps reverse the direction.
+        # Removing the mirror's progress records, as the manual describes for a failover, allows the opposite direction.
         ok(self.target, "remove", "loop/", "--prefix", "--yes", "-t", "ashlar-mirrors")
         ok(self.target, "put", "b", "2", "-t", "loop")
         ok(self.target, "follow", "loop", *into(self.east), "--force", "--until-caught-up")
@@ -148,7 +148,7 @@ class TwoClusters(unittest.TestCase):
         fill(self.source, "roomy", ["new-%d" % number for number in range(50)])
         self.assertEqual(self.mirror("roomy")["written"], 50)
 
-    def test_readers_never_see_a_part_of_a_set(self):
+    def test_readers_of_the_target_never_see_a_partly_copied_set(self):
         self.create("sets", "--resolver", "crdt")
         ok(self.source, "import", "-", "-t", "sets", stdin=json.dumps({"key": "s", "kind": "set", "value": json.dumps(list(map(str, range(1000))))}).encode())
         self.mirror("sets")
@@ -168,7 +168,7 @@ class TwoClusters(unittest.TestCase):
         wait_until("the last state", lambda: 1003 in sizes)
         self.assertLessEqual(set(sizes), {1000, 1001, 1002, 1003})
 
-    def test_the_role_of_a_table_is_shown_but_not_exported(self):
+    def test_the_role_of_a_mirror_target_is_shown_by_describe_but_not_exported(self):
         self.create("role")
         self.assertIn(b"is not a mirror target", self.source("table", "promote", "role").stderr)
         self.mirror("role")
@@ -199,14 +199,14 @@ class TwoClusters(unittest.TestCase):
         ok(self.source, "put", "a", "1", "-t", "standby")
         first.wait_report("the write", lambda report: report["written"] == 1)
 
-    def test_a_promotion_knows_at_once_that_the_copy_is_complete(self):
+    def test_a_promotion_right_after_catching_up_reports_that_the_copy_has_every_write(self):
         self.create("fresh")
         mirror = Background(self, self.source, "follow", "fresh", *into(self.west), "--lease", "1h")
         mirror.wait_for("the record", lambda: re.search(rb'"synced_us":[1-9]', self.target("get", "fresh/1/1", "-t", "ashlar-mirrors").stdout))
         self.assertIn("which has every write", ok(self.target, "table", "promote", "fresh"))
         self.assertEqual(mirror.ended()[0], 6)
 
-    def test_a_mirror_that_starts_at_a_connection_limit_waits(self):
+    def test_a_mirror_that_starts_at_a_connection_limit_retries_until_it_is_admitted(self):
         busy = self.workspace.daemon("busy", limits__connections_per_address=8, limits__handshake_timeout="1 h").start()
         self.create("patient")
         ok(self.source, "put", "a", "1", "-t", "patient")
@@ -235,7 +235,7 @@ class TwoClusters(unittest.TestCase):
                 wrong = ",".join(["127.0.0.1:%d" % closed.getsockname()[1]] * count)
                 self.assertIn(b"at the target: cannot reach any node", self.source("follow", "patient", "--into", wrong).stderr)
 
-    def test_the_target_has_its_own_certificates(self):
+    def test_the_target_can_use_other_tls_settings_than_the_source(self):
         for words in (["init"], ["node", "north"]):
             keys(self.workspace, *words)
         north = self.workspace.daemon("north", security__mode="required", security__bundle=self.workspace.file("keys/node-north.pem")).start()

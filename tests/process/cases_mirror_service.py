@@ -10,7 +10,7 @@ UNIT = "ashlar-mirror@orders"
 
 
 class Service(unittest.TestCase):
-    """The machine's own node is the target, and a playground is the source."""
+    """The node of the test machine is the mirror's target, and a playground is its source."""
 
     def setUp(self):
         if reason := reason_against():
@@ -38,7 +38,7 @@ class Service(unittest.TestCase):
     def state(self, name):
         return self.ok(f"systemctl show --value --property {name} {UNIT}")
 
-    def test_it_mirrors_is_restarted_after_a_crash_and_stays_down_after_a_promotion(self):
+    def test_the_unit_mirrors_restarts_after_a_crash_and_stays_down_after_a_promotion(self):
         addresses = self.ok(". /root/source/env && env | grep -E '^ASHLAR_(ENDPOINTS|ADMIN)='")
         self.machine.write("/etc/ashlar/mirror-orders.env", addresses + "\n")
         self.assertNotEqual(self.machine("systemctl", "start", UNIT).returncode, 0, "without --into it would log the table's data")

@@ -1,7 +1,7 @@
-"""Clusters that mix released and current nodes: rings, forwarded writes, contexts, hints, and an upgrade under load.
+"""Clusters that mix released and current nodes: forming a ring, forwarded writes, causal contexts, hints, and an upgrade under load.
 
-The released programs are made by tools/released. These cases run the last release, unless ASHLAR_RELEASED names the build directory of
-another. The other files named cases_mixed_*.py run earlier releases, and test the features that those lack.
+tools/released builds the released programs. These cases use the last release, unless ASHLAR_RELEASED names the build directory of
+another one. The other cases_mixed_*.py files use earlier releases, and test the features that those releases lack.
 """
 
 import contextlib
@@ -33,12 +33,13 @@ NOT_UNDERSTOOD = ("refused_malformed", "refused_protocol", "refused_parts", "acc
 
 
 def load_tests(_loader, cases, _pattern):
-    """Skips all cases in a run that precedes tools/released. Meson has a separate suite for them."""
+    """Loads no cases if ASHLAR_RELEASED is "later", which means that the old releases are not built yet and a separate Meson suite
+    runs these cases."""
     return unittest.TestSuite() if os.environ.get("ASHLAR_RELEASED") == "later" else cases
 
 
 class Mixed(unittest.TestCase):
-    old = OLD  # The build that OLD stands for in this class.
+    old = OLD  # The release that OLD means in this class. Subclasses override it.
 
     def setUp(self):
         self.need(self.old)
@@ -77,7 +78,7 @@ class Mixed(unittest.TestCase):
             self.assertEqual(refused, {}, "at n%d" % (number + 1))
 
     def serves(self, cluster, options=QUORUM):
-        """Each node creates a table and writes an entry, which every node then reads and updates."""
+        """Checks that each node can create a table and write an entry, which every node can then read and update."""
         for writer in range(len(cluster)):
             table, value = "by-%d" % writer, b"first"
             with cluster.operator(writer) as operator:
@@ -95,7 +96,7 @@ class Mixed(unittest.TestCase):
 
 
 class Serving(Mixed):
-    def test_a_ring_of_one_old_node_and_two_new_ones(self):
+    def test_a_ring_of_one_old_node_and_two_new_ones_serves_and_restores_a_backup(self):
         cluster = self.cluster(OLD, NEW, NEW)
         self.serves(cluster)
         backups = cluster.workspace.file("backups")
@@ -111,18 +112,18 @@ class Serving(Mixed):
             read = store.get(GetRequest(table="again", key=b"cup", options=ALL))
             self.assertEqual([version.value for version in read.values], [b"by 2"])
 
-    def test_a_ring_of_two_old_nodes_and_a_new_one(self):
+    def test_a_ring_of_two_old_nodes_and_a_new_one_serves_requests(self):
         self.serves(self.cluster(NEW, OLD, OLD))
 
-    def test_two_data_centres_with_an_old_node_and_a_new_one_each(self):
+    def test_two_data_centres_with_an_old_and_a_new_node_each_serve_requests(self):
         self.serves(self.cluster(OLD, NEW, NEW, OLD, dcs=2, replicator__use="datacentre_aware"),
                     RequestOptions(consistency=Consistency(level=constants.LEVEL_EACH_QUORUM)))
 
 
 class Tokens(Mixed):
-    """A client may pass a context, page token or request ID from one node to any other."""
+    """A client may pass a causal context, page token or request ID from one node to any other."""
 
-    def test_counters_add_up_through_old_nodes_and_new_ones(self):
+    def test_counter_increments_through_old_and_new_nodes_add_up(self):
         cluster = self.cluster(NEW, OLD, NEW)
         with cluster.operator(0) as operator:
             operator.create_table(admin.CreateTableRequest(name="merging", resolver="crdt"))
@@ -136,7 +137,7 @@ class Tokens(Mixed):
                 self.assertEqual([version.value for version in read.values], [b"66"])
         self.equal(cluster)
 
-    def test_tokens_from_old_nodes_work_on_new_nodes_and_vice_versa(self):
+    def test_contexts_page_tokens_and_request_ids_pass_between_old_and_new_nodes(self):
         cluster = self.cluster(OLD, NEW, OLD)
         tables = {name: (name, 3) for name in ("dotted_version_vector", "vector_clock", "last_write_wins")}
         tables["passed_on"] = "dotted_version_vector", 1  # With one replica, the other nodes must forward the writes.
@@ -171,7 +172,7 @@ class Tokens(Mixed):
         self.assertEqual(there(), [[b"both"]] * 2)
         put(taken, b"next", context=put(given, b"c", overwrite=True))
         self.assertEqual(there(), [[b"next"]] * 2)
-        if siblings:  # Only these resolvers compare contexts.
+        if siblings:  # With last_write_wins, a conditional put does not compare contexts.
             taken.put_if(PutIfRequest(table=table, key=key, value=b"if", expected=read(given).context, options=ALL))
             self.assertEqual(there(), [[b"if"]] * 2)
         self.assertTrue(taken.remove(RemoveRequest(table=table, key=key, context=read(given).context, options=ALL)).found)
@@ -191,7 +192,7 @@ class Tokens(Mixed):
         self.assertEqual((len(found), set(found)), (len(keys), keys))
 
     def request_ids(self, given, taken, key):
-        """A put that is retried on another node is applied once."""
+        """Checks that a put that is retried on another node is applied once."""
         request = PutRequest(table="default", key=key, value=b"once", options=RequestOptions(
             request_id=os.urandom(16), consistency=Consistency(level=constants.LEVEL_ALL)))
         for store in (given, taken, given):
@@ -202,7 +203,7 @@ class Tokens(Mixed):
 class Hints(Mixed):
     def test_hints_are_delivered_from_old_nodes_to_new_ones_and_vice_versa(self):
         cluster = self.cluster(OLD, NEW, OLD)
-        for absent in (1, 2):  # First old nodes keep hints for a new node, and then both kinds keep hints for an old node.
+        for absent in (1, 2):  # With n2 down, old nodes keep hints for a new node. With n3 down, an old and a new node keep hints for an old one.
             cluster.kill(absent)
             wait_until("it to be down", lambda: cluster.standing(0, absent).state == "down")
             keys = [b"hint-%d-%03d" % (absent, number) for number in range(60)]
@@ -265,7 +266,7 @@ class Upgrade(Mixed):
     long = True  # run.py starts long classes first.
     can_go_back = OLD == LATEST  # Whether a downgrade works even after all nodes were upgraded.
 
-    def test_a_rolling_upgrade_and_downgrade_under_load(self):
+    def test_a_rolling_upgrade_and_downgrade_under_load_loses_no_write(self):
         cluster = self.cluster(OLD, OLD, OLD)
         with cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"held", value=b"read before", options=ALL))
@@ -312,7 +313,8 @@ class Upgrade(Mixed):
         self.equal(cluster)
 
     def tries_the_old_programs(self, cluster, number):
-        """The old release must either serve data that the new one wrote or refuse it with an error, and must not damage it."""
+        """Starts the old release on data that the new one wrote. It must either serve or refuse to start with an error, and must
+        not damage the data."""
         daemon = cluster.daemons[number]
         self.assertEqual(cluster.terminate(number), 0)
         daemon.run_by(self.old)
@@ -348,7 +350,7 @@ class Latest(Mixed):
             with cluster.store(reader) as store:
                 self.assertEqual(lost(store, [b"by 0", b"by 1", b"by 2"], ALL), [])
 
-    def test_a_follower_continues_at_the_other_release_without_a_snapshot(self):
+    def test_a_follower_switches_between_old_and_new_nodes_without_a_snapshot(self):
         cluster = self.cluster(OLD, NEW, OLD)
         position = cluster.workspace.file("position")
         made = Cli(cluster.daemons[1])("table", "create", "events", "--changes", "1h")

@@ -1,4 +1,5 @@
-"""Watches and change feeds beside a node of 0.8.0, which has neither, and mirrors beside the last release (cases_mixed.py)."""
+"""Watches and change feeds in a cluster with a node of 0.8.0, which supports neither, and mirrors with the last release (see
+cases_mixed.py)."""
 
 from cases_feed import caught_up
 from cases_mirror import QUICKLY, into, is_current
@@ -11,7 +12,7 @@ from harness import Cli, Workspace, wait_until
 class Feeds(Beside08):
     old = OLD
 
-    def test_a_watch_works_and_a_feed_waits_for_the_upgrade(self):
+    def test_a_watch_works_with_an_old_node_but_a_feed_is_refused_until_it_is_upgraded(self):
         cluster = self.cluster(NEW, NEW, OLD)
         new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[2])
         self.assertRegex(new("table", "alter", "default", "--changes", "1h").stderr.decode(), "requires version 0.11.0 or later.*n3")
@@ -35,7 +36,7 @@ class Feeds(Beside08):
         self.ok(old, "put", "flag", "downgraded", "--level", "all")
         all_see("present\tflag\tdowngraded")
 
-    def test_the_target_of_a_mirror_may_be_older(self):
+    def test_the_target_of_a_mirror_may_run_an_older_release(self):
         workspace = self.enterContext(Workspace())
         source, older = Cli(workspace.daemon("east").start()), workspace.daemon("west")
         older.run_by(OLD)
@@ -64,7 +65,7 @@ class Mirrors(Mixed):
             daemon.start()
         return Cli(self.east), Cli(self.west)
 
-    def test_an_older_mirror_works_until_a_promotion(self):
+    def test_a_mirror_run_by_the_released_cli_works_until_its_target_is_promoted(self):
         source, target = self.start(NEW)
         older = Cli(self.east, build=self.old)
         for table in ("promoted", "upgraded"):
@@ -94,7 +95,7 @@ class Mirrors(Mixed):
                 self.assertEqual(exported(target, table), exported(source, table))
         self.assertIn(b"ashlar remove serial/ --prefix", target("table", "promote", "serial").stderr)
 
-    def test_a_target_is_protected_once_its_last_node_is_upgraded(self):
+    def test_a_mirror_target_refuses_other_writers_once_its_last_node_is_upgraded(self):
         cluster = self.cluster(NEW, NEW, OLD)
         first = cluster.daemons[0]
         source, target = Cli(cluster.workspace.daemon("east").start()), Cli(first)

@@ -1,4 +1,5 @@
-"""Key groups, lists and touches beside a node of 0.6.0, which has none of them (see cases_mixed.py)."""
+"""Key groups, range scans and gets that extend a TTL, in a cluster with a node of 0.6.0, which supports none of them (see
+cases_mixed.py)."""
 
 import os
 import unittest
@@ -20,7 +21,7 @@ class BesideAnOlderNode(unittest.TestCase):
             daemon.run_by(BUILD)
         return out.start()
 
-    def test_groups_and_touches_wait_for_its_upgrade(self):
+    def test_key_groups_and_ttl_extensions_work_only_after_the_old_node_is_upgraded(self):
         cluster = self.cluster()
         cli = Cli(cluster.daemons[0])
         self.assertRegex(cli("table", "create", "carts", "--group-by", "/").stderr.decode(), "requires version 0.8.0 or later.*n3")

@@ -1,4 +1,4 @@
-"""Today's client libraries with a node of 0.8.0, which can neither wait for a write nor serve a change feed."""
+"""The current client libraries with a node of 0.8.0, which supports neither wait_for_write nor change feeds."""
 
 from cases_libraries import Program, programs
 from cases_mixed import OLD, load_tests  # noqa: F401
@@ -16,7 +16,7 @@ class WithoutWaits(Beside08):
         program.ask("connect", nodes=[node.endpoint], timeout_ms=30_000, values="text")
         return program
 
-    def test_watches_and_lock_waiters_poll_and_a_feed_names_the_release_that_it_needs(self):
+    def test_watches_and_lock_waiters_fall_back_to_polling_and_a_feed_names_the_required_release(self):
         node = self.enterContext(Workspace()).daemon()
         node.run_by(self.old)
         node.start()

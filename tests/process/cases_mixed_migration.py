@@ -1,4 +1,4 @@
-"""Engine conversions and renamed tables beside nodes of 0.8.0 (cases_mixed.py)."""
+"""Engine conversions and table renames in a cluster with nodes of 0.8.0 (see cases_mixed.py)."""
 
 from cases_mixed import NEW, OLD, load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
@@ -12,7 +12,7 @@ KEYS = [b"key-%d" % number for number in range(300)]
 class Migrations(Beside08):
     old = OLD
 
-    def test_released_nodes_follow_a_rename(self):
+    def test_old_nodes_apply_a_rename_that_a_new_node_makes(self):
         cluster = self.cluster(NEW, OLD, OLD)
         new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[1], build=OLD)
         self.ok(old, "table", "create", "carts")
@@ -35,7 +35,7 @@ class Migrations(Beside08):
             self.assertEqual(self.ok(cli, "get", "-t", "carts", "ann/tea"), "new")
         self.equal(cluster)
 
-    def test_a_node_is_converted_beside_released_ones_and_downgraded_again(self):
+    def test_a_node_changes_its_engine_among_old_nodes_and_can_be_converted_back_and_downgraded(self):
         cluster = self.cluster(OLD, OLD, OLD)
         daemon = cluster.daemons[0]
         with cluster.store(0) as store:

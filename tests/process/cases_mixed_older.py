@@ -1,4 +1,5 @@
-"""Today's nodes beside those of 0.6.0, which lack several features, and of 0.2.0, which are rejected (see cases_mixed.py)."""
+"""Current nodes in a cluster with nodes of 0.8.0, of 0.6.0, which lacks several features, and of 0.2.0, which is rejected (see
+cases_mixed.py)."""
 
 import os
 
@@ -117,7 +118,7 @@ class Serial(Mixed):
 class Keys(UnderLoad, Mixed):
     old = V0_6
 
-    def test_certificates_and_the_ca_are_renewed_beside_an_old_node_that_needs_a_reload(self):
+    def test_certificates_and_the_ca_can_be_renewed_with_an_old_node_that_must_be_told_to_reload(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)
@@ -132,7 +133,7 @@ class Keys(UnderLoad, Mixed):
         self.assertRegex(said, r"from the latest step:\s+clients of n1 \(its version does not report clients; upgrade it\)")
         cluster.wait_settled()
 
-    def test_permissions_wait_for_the_last_upgrade_and_old_clients_work_while_the_cluster_is_restricted(self):
+    def test_permissions_need_all_nodes_upgraded_and_old_clients_work_in_a_restricted_cluster(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)

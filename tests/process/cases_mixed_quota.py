@@ -1,4 +1,4 @@
-"""Quotas and deletion protection beside a node of 0.8.0, which has neither (cases_mixed.py)."""
+"""Quotas and deletion protection in a cluster with a node of 0.8.0, which supports neither (see cases_mixed.py)."""
 
 from cases_mixed import NEW, OLD, load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
@@ -9,7 +9,7 @@ from harness import Cli, wait_until
 class Quotas(Beside08):
     old = OLD
 
-    def test_quotas_wait_for_the_upgrade_and_also_apply_to_the_released_cli(self):
+    def test_quotas_need_all_nodes_upgraded_and_then_apply_to_the_released_cli_too(self):
         cluster = self.cluster(NEW, NEW, OLD)
         cli = Cli(cluster.daemons[0])
         for words in ("alter", "default", "--quota-bytes", "1"), ("create", "more", "--deletion-protection"):

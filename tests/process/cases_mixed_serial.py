@@ -1,4 +1,4 @@
-"""Serial tables, key groups and permissions in clusters of today's nodes and those of 0.8.0 (see cases_mixed.py)."""
+"""Serial tables, key groups and permissions in clusters that mix current nodes with nodes of 0.8.0 (see cases_mixed.py)."""
 
 import json
 
@@ -30,7 +30,7 @@ class Beside08(Mixed):
 
 
 class NodeDiscovery(Beside08):
-    def test_a_backup_finds_the_new_nodes_and_names_the_old_one(self):
+    def test_a_backup_discovers_the_new_nodes_and_reports_the_old_one_as_missing(self):
         cluster = self.cluster(NEW, NEW, OLD)
         first, _, old = cluster.daemons
         words = ("backup", "create", "--to", cluster.workspace.file("discovered"))
@@ -41,7 +41,7 @@ class NodeDiscovery(Beside08):
 
 
 class Doubling(Beside08):
-    def test_doubling_waits_for_the_upgrade_and_survives_a_downgrade(self):
+    def test_doubling_the_partitions_needs_all_nodes_upgraded_and_survives_a_downgrade(self):
         cluster = self.cluster(NEW, NEW, OLD)
         keys = [b"doubled-%03d" % number for number in range(200)]
         self.fill(cluster, keys)
@@ -91,7 +91,7 @@ class SerialTables(Beside08):
                     self.assertTrue(resting[key].stored, "a context of one release holds in the other")
         rivals.judge()
 
-    def test_increments_wait_for_the_upgrade_and_counters_survive_a_downgrade(self):
+    def test_increments_need_all_nodes_upgraded_and_counters_survive_a_downgrade(self):
         cluster = self.cluster(NEW, NEW, OLD)
         table = seats.create(cluster, "seats")
 
@@ -119,7 +119,7 @@ class SerialTables(Beside08):
         cluster.kill(2)
         for number, key in enumerate(names):
             self.assertTrue(table.put_if(key, b"ann", at=number % 2).stored)
-        # The node that missed the writes must learn them from the new node alone.
+        # n3 missed the writes. With n1 down, it must learn them from the new node n2 alone.
         cluster.kill(0)
         cluster.restart(2)
         for key in names:
@@ -164,7 +164,7 @@ class Commands(Beside08):
             self.assertEqual(listed(cli, "carts-%d" % number, "--prefix", "ann/"), DAYS)
             self.assertEqual(self.ok(cli, "get", "-t", "seats-%d" % number, "12A"), "ann")
 
-    def test_a_crdt_table_with_a_ttl_stays_usable_and_can_be_restored(self):
+    def test_an_old_crdt_table_with_a_ttl_stays_usable_after_an_upgrade_and_can_be_restored(self):
         cluster = self.cluster(OLD)
         cli, place = Cli(cluster.daemons[0]), cluster.workspace.file("backups")
         self.ok(cli, "table", "create", "hits", "--resolver", "crdt", "--ttl", "12h")
@@ -178,8 +178,8 @@ class Commands(Beside08):
                     ASHLAR_PLUGINS_DIRECTORY=plugin_directory(NEW))
             self.assertEqual(self.ok(cli, "get", "-t", "hits", "page"), "4")
 
-    def test_different_reported_versions_are_no_problem(self):
-        """This release reports 0.6.0, although it can do what 0.8.0 can."""
+    def test_a_cluster_whose_nodes_report_different_versions_is_healthy(self):
+        """Release 0.8.0 reports its version as 0.6.0."""
         cluster = self.cluster(OLD, NEW, NEW)
         for build in NEW, V0_8:
             versions = []
@@ -235,7 +235,7 @@ class Permissions(UnderLoad, Beside08):
 
 
 class LostMajorityOfOlderNodes(Recovering, Beside08):
-    def test_survivors_upgrade_first_and_older_nodes_that_return_are_ignored(self):
+    def test_recovery_from_a_lost_majority_needs_upgraded_survivors_and_ignores_old_nodes_that_return(self):
         cluster = self.cluster(NEW, OLD, OLD, OLD, OLD)
         self.ok(cluster, "table", "create", "wide", "--replicas", "5")
         cluster.wait_table("wide")
@@ -261,7 +261,7 @@ class LostMajorityOfOlderNodes(Recovering, Beside08):
         self.nothing_lost(cluster, KEYS, "wide")
         self.assertFalse(cluster.knows(0, "theirs"))
 
-    def test_half_of_the_nodes_recover_although_one_survivor_is_older(self):
+    def test_recovery_from_the_loss_of_half_the_nodes_works_although_one_survivor_is_older(self):
         cluster = self.cluster(NEW, OLD, OLD, OLD)
         self.fill_table(cluster, "default")
         self.apply(cluster, *self.lose(cluster, 2), "--allow", "no-majority", "--allow", "few-nodes")

@@ -77,7 +77,7 @@ class Metrics(unittest.TestCase):
             done = subprocess.run(["promtool", *words], input=given, capture_output=True, text=True)
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
 
-    def test_every_counter_and_every_name_in_the_dashboard_and_rules_is_a_metric(self):
+    def test_every_counter_is_described_and_every_metric_in_the_dashboard_and_rules_exists(self):
         cli = Cli(self.cluster.daemons[2])
         self.assertEqual(cli("table", "alter", "default", "--quota-bytes", "1GiB").returncode, 0)
         wait_until("the usage of the quota", lambda: any(name == "ashlar_table_quota_bytes" for name, _ in metrics(self.cluster.daemons[2])))
@@ -116,7 +116,7 @@ class ReleasedNames(unittest.TestCase):
 
 
 class FromTheStart(unittest.TestCase):
-    """Metrics that are useful only if they exist from the start and stay stable."""
+    """Metrics that must exist as soon as a node has started, and report consistent values."""
 
     @classmethod
     def setUpClass(cls):
@@ -124,7 +124,7 @@ class FromTheStart(unittest.TestCase):
         cls.addClassCleanup(cls.workspace.close)
         cls.daemon = cls.workspace.daemon(listen__http="127.0.0.1:0").start()
 
-    def test_every_counter_of_an_alert_begins_at_0(self):
+    def test_every_counter_that_an_alert_uses_is_exported_as_0_from_the_start(self):
         found = metrics(self.workspace.daemon("fresh", listen__http="127.0.0.1:0").start())
         with open(RULES, encoding="utf-8") as rules:
             used = set(re.findall(r"\b(ashlar_\w+_total)\{([^}]*)\}", rules.read()))
@@ -142,7 +142,7 @@ class FromTheStart(unittest.TestCase):
         self.assertEqual(len(seen), 1, seen)
         self.assertLess(abs(seen.pop() - time.time()), 3600)
 
-    def test_syncs_of_the_log_are_counted_with_their_times(self):
+    def test_syncs_of_the_commit_log_are_counted_with_their_durations(self):
         def syncs():
             return metrics(self.daemon)["ashlar_log_sync_duration_seconds_count", ""]
 
@@ -163,7 +163,7 @@ class FromTheStart(unittest.TestCase):
         cluster = Cluster(self.workspace, 3, **QUICK).start()
 
         def told():
-            """Returns the health according to the status and to the metric, which may lag by a moment."""
+            """Returns the health from `ashlar status` and the value of the metric ashlar_problem, which may lag behind it by a moment."""
             found = Cli(cluster.daemons[0]).json("status")[1]
             return found["health"], metrics(cluster.daemons[0])["ashlar_problem", ""]
 
@@ -192,7 +192,7 @@ class Pages(unittest.TestCase):
         self.assertEqual(ask(port, "/metrics", "POST")[0], 405)
 
     def test_a_starting_node_is_alive_but_not_ready(self):
-        """A named pipe without a writer blocks the start, as replaying a long commit log would."""
+        """The test replaces an engine file with a named pipe, which blocks the start as replaying a long commit log would."""
         daemon = self.node().start()
         self.assertEqual(daemon.terminate(), 0)
         daemon.settings["listen.http"] = "127.0.0.1:%d" % daemon.http_port
@@ -243,7 +243,7 @@ class Pages(unittest.TestCase):
             for key in keys:
                 store.put(PutRequest(table="default", key=key, value=value_of(key), options=QUORUM))
 
-        # While another owner is unreachable the rebuild cannot finish, so the reason can be read without a race.
+        # Pause another replica, so that the rebuild of n3 cannot finish before the test has seen it on /ready.
         cluster.terminate(2)
         cluster.pause(1)
         cluster.restart(2)
@@ -267,7 +267,7 @@ class Pages(unittest.TestCase):
         daemon.start()
         wait_until("the node to be ready", lambda: ask(daemon.http_port, "/ready")[0] == 200)
 
-    def test_a_load_balancer_learns_of_a_shutdown_before_clients_do(self):
+    def test_a_stopping_node_reports_not_ready_while_it_still_serves_clients(self):
         daemon = self.node(node__stop_delay="1 h").start()
         wait_until("the node to be ready", lambda: ask(daemon.http_port, "/ready")[0] == 200)
         daemon.process.send_signal(signal.SIGTERM)
@@ -280,8 +280,8 @@ class Pages(unittest.TestCase):
         asked_at = 0.0
 
         def asked_again():
-            """Signals every five seconds, because a signal soon after the first is ignored and one too many ends the process at
-            once."""
+            """Sends SIGTERM at most every five seconds and returns whether the node is shutting down. A signal soon after the first
+            is ignored, and one too many ends the process at once."""
             nonlocal asked_at
             if time.monotonic() - asked_at > 5:
                 daemon.process.send_signal(signal.SIGTERM)
@@ -306,7 +306,7 @@ class Pages(unittest.TestCase):
                 one.sendall(noise)
                 self.assertTrue(one.recv(100).startswith(b"HTTP/1.1 " + status))
 
-    def test_without_a_free_descriptor_a_scraper_waits_until_there_is_one(self):
+    def test_a_scrape_waits_while_the_node_is_out_of_descriptors_and_then_succeeds(self):
         daemon = self.node().start()
         files = "/proc/%d/fd" % daemon.process.pid
         most = resource.prlimit(daemon.process.pid, resource.RLIMIT_NOFILE)
@@ -335,7 +335,7 @@ class Ports(unittest.TestCase):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
 
-    def test_nodes_with_the_default_http_port_run_side_by_side(self):
+    def test_nodes_that_find_the_default_http_port_in_use_start_without_it(self):
         nodes = [self.workspace.daemon("n%d" % number).start() for number in range(3)]
         without = [node for node in nodes if node.http_port is None]
         self.assertGreaterEqual(len(without), 2)
@@ -381,7 +381,8 @@ class Ports(unittest.TestCase):
         self.assertIn("insecure_without_tls", said)
 
 
-# The defaults of Debian's package, whose HTTP mode does not suit Thrift.
+# The `defaults` section of Debian's HAProxy package. Its HTTP mode does not suit Thrift, so the manual's configuration must
+# override it.
 HAPROXY_DEFAULTS = """defaults
     mode http
     timeout connect 5000

@@ -1,4 +1,5 @@
-"""The Node.js and Go libraries with real nodes: their own tests, a node that hangs, a name for several nodes, and ASHLAR_TLS_BUNDLE."""
+"""The Node.js and Go libraries with real nodes: their own test suites, a node that hangs, a host name with several addresses, and
+ASHLAR_TLS_BUNDLE."""
 
 import base64
 import itertools
@@ -34,16 +35,16 @@ class OnThreeNodes(EachLibrary):
         return done.stdout
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
-    def test_node(self):
+    def test_node_js_library_passes_its_own_tests(self):
         self.own_tests("node", "node", "test/in-memory.js")
         self.assertIn("requests a turn", self.own_tests("node", "node", "test/with-nodes.js"))
 
     @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go(self):
+    def test_go_library_passes_its_own_tests(self):
         self.assertIn("requests a turn", self.own_tests("go", "go", "test", "-v", "-count=1", "-run", "TestNodes", ".", **go_alone()))
 
-    def test_a_lock_waiter_leaves_a_node_that_hangs(self):
-        """Its wait there would time out only after 70 seconds, which is longer than a program may take for `finish`."""
+    def test_a_lock_waiter_switches_to_another_node_when_its_node_hangs(self):
+        """The call to the hanging node would time out only after 70 seconds, which is longer than the test waits for the result."""
         names = [daemon.name for daemon in self.cluster.daemons]
         for name, command in both():
             with self.subTest(name):
@@ -60,8 +61,8 @@ class OnThreeNodes(EachLibrary):
                 wait_until("the release", lambda: other("remove", "-t", "serial", key).returncode == 0)
                 self.assertEqual([list(one) for one in program.ask("finish")], [["ok"]])
 
-    def test_a_lock_waiter_in_a_crowd_leaves_a_node_that_hangs(self):
-        """It reads the key after each pause, and the node hangs before a read."""
+    def test_a_lock_waiter_that_polls_switches_to_another_node_when_its_node_hangs(self):
+        """The lock changes hands so often that the waiter polls instead of waiting for a write. The node hangs between two polls."""
         names = [daemon.name for daemon in self.cluster.daemons]
         for name, command in both():
             with self.subTest(name):
@@ -124,7 +125,8 @@ class Bundle(unittest.TestCase):
         return [pathlib.Path(folder, name).read_text() for name in ("authority.crt", "client.crt", "client.key")]
 
     def outcome(self, command, bundle, folder, **options):
-        """Returns the error of `connect`, or else the result of a get."""
+        """Connects with these values of ASHLAR_TLS_BUNDLE and ASHLAR_TLS_DIR. Returns the error of `connect`, or else the result of
+        a get."""
         program = Program(["env", "ASHLAR_TLS_BUNDLE=" + bundle, "ASHLAR_TLS_DIR=" + folder, *command])
         try:
             said = program.told({"do": "connect", "nodes": [self.daemon.endpoint], "timeout_ms": 30_000, **options})
@@ -132,7 +134,7 @@ class Bundle(unittest.TestCase):
         finally:
             program.stop()
 
-    def test_each_form_of_the_bundle_takes_precedence_over_the_directory(self):
+    def test_each_encoding_of_the_bundle_is_accepted_and_takes_precedence_over_the_directory(self):
         ca, certificate, key = self.parts(self.right)
         text = key + self.parts(self.others)[0] + certificate + ca
         forms = (ca + certificate + key, " \n" + text.replace("\n", "\r\n") + " ", text.replace("\n", "\\n"), text.replace("\n", "\\r\\n"),

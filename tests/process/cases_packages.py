@@ -1,8 +1,8 @@
-"""The packages in minimal root file systems: installation, the service, removal, purging, and an upgrade and downgrade under
-load.
+"""Tests the Debian packages in minimal root file systems: installation, the service, removal, purging, and an upgrade and downgrade
+under load.
 
-tools/package builds the packages and runs these cases with ASHLAR_PACKAGES=all. The value "short" selects those that tools/check
-has time for.
+tools/package builds the packages and runs these cases with ASHLAR_PACKAGES=all. tools/check sets it to "short", which selects only
+the quick cases.
 """
 
 import contextlib
@@ -26,7 +26,7 @@ CONFIGURATION = "/etc/ashlar/ashlar.yaml"
 
 
 def load_tests(_loader, cases, _pattern):
-    """An ordinary run of the process tests skips all of these cases."""
+    """Loads no cases unless ASHLAR_PACKAGES is set."""
     return unittest.TestSuite() if WANTED == "no" else cases
 
 
@@ -98,7 +98,7 @@ class Installed(Packages):
         self.assertEqual((os.listdir(engine), os.listdir(root.file("/etc/ashlar"))), ([], []))
         self.assertNotIn("ashlar-server", root.run("dpkg-query", "--show"))
 
-    def test_they_contain_the_manual_and_the_changelog(self):
+    def test_the_packages_contain_the_manual_and_the_changelog(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
         for package in ("ashlar", "ashlar-server"):
@@ -110,28 +110,28 @@ class Installed(Packages):
             for page in [*named, "README.md", "internals/protocols.md"]:
                 self.assertTrue(os.path.exists(root.file(pages + page)), page)
 
-    def test_they_have_few_dependencies(self):
+    def test_the_packages_depend_on_neither_thrift_nor_qt(self):
         """Debian's Thrift library would pull in Qt, which is larger than everything else together."""
         words = ["--no-" + kind for kind in ("recommends", "suggests", "conflicts", "breaks", "replaces", "enhances")]
         found = run("apt-cache", "depends", "--recurse", *words, *needed(debs(PACKAGES, "ashlar", "ashlar-server")))
         self.assertIn("\nlibzmq5\n", "\n" + found)
         self.assertNotRegex(found, "(?m)^lib(qt5|thrift)")
 
-    def test_only_the_package_of_the_rocksdb_engine_needs_its_library(self):
+    def test_only_the_package_of_the_rocksdb_engine_depends_on_librocksdb(self):
         engine, = debs(PACKAGES, "ashlar-storage-engine-rocksdb")
         for deb in debs(PACKAGES):
             self.assertEqual("librocksdb" in field(deb, "Depends"), deb == engine, deb)
             self.assertEqual("storage_engine_rocksdb.so" in run("dpkg-deb", "--contents", deb), deb == engine, deb)
 
     @unittest.skipIf(WANTED == "short", "tools/package --test prepares a root with the library")
-    def test_one_package_and_one_setting_select_rocksdb(self):
+    def test_rocksdb_works_after_installing_its_package_and_changing_one_setting(self):
         root = Root(self.workspace, over="rocksdb")
         root.install(debs(PACKAGES, "ashlar", "ashlar-server", "ashlar-storage-engine-rocksdb"))
         root.write(CONFIGURATION, root.read(CONFIGURATION) + "storage_engine: {use: rocksdb}\n")
         self.serves(root)
         self.assertTrue(os.path.exists(root.file("/var/lib/ashlar/engine/CURRENT")))
 
-    def test_a_plugin_for_another_contract_is_not_installed_beside_it(self):
+    def test_a_plugin_package_that_needs_an_unsupported_contract_cannot_be_installed(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar-server"))
         contracts = field(debs(PACKAGES, "ashlar-server")[0], "Provides").split(", ")
@@ -204,7 +204,7 @@ class Service(Packages):
         self.assertNotEqual(booted("systemctl", "is-active", "ashlard").stdout, "active\n")
         self.assertEqual(self.install(booted), "active", "anew, with the data and configuration that stayed")
 
-    def test_a_machine_that_only_restores_runs_no_node(self):
+    def test_a_masked_service_is_not_started_by_the_installation(self):
         booted = self.boot()
         command = re.search(r"^ +sudo (systemctl mask \S+)$", manual_section("install", "Install a node"), re.M).group(1)
         self.assertEqual(booted(*command.split()).returncode, 0)
@@ -244,9 +244,9 @@ class Tool(unittest.TestCase):
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Offered(Packages):
-    def test_apt_installs_them_from_a_web_server_with_the_commands_of_the_manual(self):
+    def test_apt_installs_the_packages_from_a_web_server_with_the_commands_of_the_manual(self):
         root = Root(self.workspace, over="curl")
-        os.remove(root.file("/etc/apt/sources.list"))  # No mirror is reachable.
+        os.remove(root.file("/etc/apt/sources.list"))  # Debian's mirrors are not reachable from the tests.
         root.write("/etc/apt/apt.conf.d/no-terminal", 'Dpkg::Use-Pty "false";\n')
         said = root.run("bash", "-ec", self.offer().lines("apt install"))
         self.assertNotRegex(said, "(?m)^[WE]: ")
@@ -255,8 +255,8 @@ class Offered(Packages):
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Author(Packages):
-    def test_the_template_becomes_a_package_that_loads(self):
-        """The root has only ashlar-dev and the tools that it recommends."""
+    def test_the_plugin_template_builds_into_a_package_that_the_server_loads(self):
+        """The plugin is built in a root file system that has only ashlar-dev and the tools that it recommends."""
         root = Root(self.workspace, over="author")
         root.install(debs(PACKAGES, "ashlar-dev"))
         root.run("cp", "-r", "/usr/share/ashlar/template", "/root/plugin")
@@ -278,7 +278,7 @@ class Author(Packages):
 
 class Application(Packages):
     def test_the_cpp_example_builds_with_its_package_alone(self):
-        """Except in a short run, the root has neither Thrift nor Boost headers."""
+        """The root file system has neither Thrift nor Boost headers, unless ASHLAR_PACKAGES is "short"."""
         root = Root(self.workspace, over=None if WANTED == "short" else "application")
         root.install(debs(PACKAGES, "libashlar-client-dev", "ashlar", "ashlar-server"))
         shutil.copytree(os.path.join(ROOT, "docs", "examples", "cpp"), root.file("/root/cart"))
@@ -359,7 +359,7 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
         return status.epoch > 0 and len(status.nodes) == 3 and all(
             node.state == "alive" and node.hints_owed == 0 for node in status.nodes)
 
-    def test_a_rolling_upgrade_and_downgrade_under_load(self):
+    def test_a_rolling_upgrade_and_downgrade_of_the_packages_under_load_loses_no_write(self):
         self.released = debs(RELEASED)
         today = debs(PACKAGES, "ashlar", "ashlar-server")
         nodes = [self.node(number) for number in range(3)]
@@ -372,8 +372,7 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
         traffic = Traffic([lambda at=at: contextlib.closing(Client(endpoints[at:] + endpoints[:at])) for at in range(3)], "upgrade")
 
         def turn(node, packages):
-            """The node keeps running while the packages are unpacked and is then restarted once, as the package scripts would
-            do."""
+            """Installs the packages while the node runs and then restarts it once, as the package scripts would."""
             node.install(packages)
             self.assertEqual(node.stop(), 0)
             node.start()

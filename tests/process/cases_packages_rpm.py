@@ -27,13 +27,13 @@ Its files, for rpm to find what packages need.
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Rpm(Packages):
-    """The root has an RPM database, and none of the libraries that differ between distributions."""
+    """The root file system has an RPM database, but none of the libraries that differ between distributions."""
 
     def rpm(self, root, *words):
         return run("rpm", "--root", root.path, "--force-debian", *words)
 
     def register(self, root):
-        """Registers the root's existing files as a package, so that rpm itself checks the dependencies."""
+        """Registers the existing files of the root file system as a package, so that rpm can check the dependencies against them."""
         tree, spec = self.workspace.file("bare"), self.workspace.file("bare.spec")
         libraries = "/usr/lib/x86_64-linux-gnu"
         os.makedirs(tree + libraries)
@@ -68,13 +68,13 @@ class Rpm(Packages):
         self.assertFalse(os.path.exists(root.file("/usr/sbin/ashlard")))
         self.assertTrue(os.path.exists(root.file("/var/lib/ashlar/ledger")))
 
-    def test_dnf_installs_them_from_a_web_server_with_the_commands_of_the_manual(self):
+    def test_dnf_installs_the_packages_from_a_web_server_with_the_commands_of_the_manual(self):
         root = Root(self.workspace)
         self.register(root)
         os.makedirs(root.file("/etc/yum.repos.d"))
         *written, install = self.offer().lines("dnf install").splitlines()
         root.run("bash", "-ec", "\n".join(written))
-        # The root has no dnf of its own.
+        # Run the host's dnf, because the root file system has none.
         run(*install.split(), "--installroot", root.path, "--releasever", "1", "--setopt", "reposdir=" + root.file("/etc/yum.repos.d"))
         self.assertIn("Key ID", self.rpm(root, "--query", "--info", "ashlar-libs"), "what the others need has come with them, signed")
         self.serves(root)

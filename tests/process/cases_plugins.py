@@ -31,7 +31,7 @@ class NodeByNode(WholeCluster):
         return path
 
     def compiled(self, **changes):
-        """The cases share the plugins that they have compiled."""
+        """Compiles the resolver `greatest` with these changes to its source and returns its path. Later calls reuse the result."""
         name = "-".join(["greatest", *changes])
         module = self.cluster.workspace.file(name + ".so")
         if os.path.exists(module):
@@ -45,7 +45,7 @@ class NodeByNode(WholeCluster):
         subprocess.run(["g++", "-std=c++20", "-shared", "-fPIC", "-fvisibility=hidden", "-ffp-contract=off",
                         "-Wl,--version-script=" + names, "-I" + ROOT + "/interfaces", "-I" + BUILD + "/interfaces/generated",
                         self.cluster.workspace.file(name + ".cc", text), "-lxxhash", "-o", module],
-                       check=True, timeout=10 * PATIENCE_S)  # A build of everything else may be running at the same time.
+                       check=True, timeout=10 * PATIENCE_S)  # Allow extra time, because the rest of the project may be compiling meanwhile.
         os.chmod(module, 0o755)
         return module
 
@@ -75,7 +75,7 @@ class NodeByNode(WholeCluster):
 
     def test_a_resolver_is_added_upgraded_and_removed_under_load(self):
         first, second = self.folder("first"), self.folder("second", version='"1.1.0"')
-        traffic = Traffic(self.cluster.stores(0), "plugins")  # The traffic goes to the node that is restarted last.
+        traffic = Traffic(self.cluster.stores(0), "plugins")  # The traffic goes to n1, which keeps running until the traffic has ended.
         try:
             self.restart(2, first)
             self.cluster.wait_settled()
@@ -116,7 +116,7 @@ class NodeByNode(WholeCluster):
         everywhere = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL))
         with self.cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"kept", value=b"yes", options=everywhere))
-            for number in range(3):  # Writes of one key by several coordinators must be joined when the log is replayed.
+            for number in range(3):  # Write one key through several coordinators, so that replaying the commit log would need the resolver to merge the versions.
                 with self.cluster.store(number) as other:
                     other.put(PutRequest(table="auctions", key=b"lot-7", value=b"%04d" % number, options=everywhere))
         self.ok("table", "drop", "auctions", "--yes")
@@ -133,7 +133,7 @@ class NodeByNode(WholeCluster):
         self.cluster.restart(number)
         self.cluster.wait_settled()
 
-    def test_a_node_with_another_plugin_format_is_reported_as_rejected_not_as_down(self):
+    def test_a_node_whose_plugin_has_another_data_format_is_reported_as_rejected_not_as_down(self):
         first, other = self.folder("one-format"), self.folder("another-format", format="(name), 2}")
         self.roll(first)
         cli = Cli(self.cluster.daemons[0])

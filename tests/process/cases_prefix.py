@@ -29,9 +29,9 @@ class Prefix(unittest.TestCase):
             self.assertEqual(done.returncode, 0, "%s\n%s" % (" ".join(command), done.stdout))
         return done.stdout
 
-    def test_an_installation_serves_and_builds_plugins_wherever_it_is_moved(self):
+    def test_a_moved_installation_still_serves_and_builds_plugins(self):
         staged, prefix = self.workspace.file("staged"), self.workspace.file("elsewhere/ashlar")
-        # tools/test starts the tests once the programs are built, and builds the other targets meanwhile.
+        # Wait for the build, because tools/test starts the tests once the programs exist and builds the other targets meanwhile.
         listed = json.loads(self.run_all(["meson", "introspect", "--installed", BUILD]))
         targets = json.loads(self.run_all(["meson", "introspect", "--targets", BUILD]))
         linked = {one["filename"][0] for one in targets if one["type"] in ("executable", "shared module", "shared library")}
@@ -45,7 +45,8 @@ class Prefix(unittest.TestCase):
         libraries = next(path for path, folders, _ in os.walk(prefix) if "pkgconfig" in folders)
 
         installed = {"PATH": prefix + "/bin:" + os.environ["PATH"], "PKG_CONFIG_PATH": libraries + "/pkgconfig"}
-        # Seeds with frequent ring changes take minutes, because the template's partitioner makes many claims.
+        # Choose simulator seeds with few ring changes. Those take minutes, because the template's partitioner divides the ring into
+        # many ranges.
         few_seeds = "--seed 2 --seeds 4"
         for kind in KINDS:
             project = self.workspace.file(kind)
@@ -93,7 +94,7 @@ class Prefix(unittest.TestCase):
             self.assertIn(said, done.stderr)
         self.assertFalse(os.path.exists(self.workspace.file("mine")))
 
-    def test_a_project_takes_the_contracts_from_a_git_repository(self):
+    def test_a_plugin_project_can_get_the_contracts_as_a_git_subproject(self):
         project = self.workspace.file("plugin")
         shutil.copytree(TEMPLATE, project)  # The template is a complete project.
         os.mkdir(project + "/subprojects")

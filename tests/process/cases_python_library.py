@@ -1,4 +1,4 @@
-"""The Python library's expiry times, its credentials in ASHLAR_TLS_BUNDLE, and its admin calls to a name with several addresses."""
+"""The Python library's expiry times, its credentials in ASHLAR_TLS_BUNDLE, and its admin calls to a host name with several addresses."""
 
 import asyncio
 import base64
@@ -64,7 +64,7 @@ class Expiry(unittest.TestCase):
             wait_until("the expiry", lambda: "short" not in table)
             self.assertRaisesRegex(ashlar.Rejected, "whole number", store.create_table, "new", ttl=1.5, admin=self.node.admin_endpoint)
 
-    def test_a_touch_is_exact(self):
+    def test_a_touch_extends_the_ttl_with_millisecond_precision(self):
         """A touch extends the TTL by a quarter more than was requested."""
         for store in self.stores:
             table = store.table("default")
@@ -73,7 +73,7 @@ class Expiry(unittest.TestCase):
             table.get("touched", touch=3600.2)
             self.assertTrue(before - 0.1 < table.get("touched").expires.timestamp() - 4500.25 < time.time() + 0.1)
 
-    def test_older_nodes_get_the_seconds_rounded_up(self):
+    def test_older_nodes_get_a_fractional_ttl_rounded_up_to_seconds(self):
         for ttl, seconds, milliseconds in (60, 60, 0), (60.0, 60, 0), (0, 0, 0), (1.1, 2, 1100), (0.00001, 1, 1), (0.9999, 1, 0), (2.0004, 3, 2001):
             self.assertEqual(ttl_fields(ttl, 1, 2), i64(1, seconds) + (i64(2, milliseconds) if milliseconds else b""), ttl)
 
@@ -105,7 +105,7 @@ class Bundle(unittest.TestCase):
         with mock.patch.dict(os.environ, ASHLAR_TLS_BUNDLE=bundle, ASHLAR_TLS_DIR=folder):
             return library.connect(self.node.endpoint, timeout=30, **options)
 
-    def test_every_form_works(self):
+    def test_every_order_and_encoding_of_the_bundle_is_accepted(self):
         text = self.ca + self.own + self.key
         forms = ["".join(order) for order in itertools.permutations((self.ca, self.own, self.key))]
         forms += [self.other_ca + text + self.ca, "\n " + text.replace("\n", "\r\n"), text.replace("\n", "\\n"), text.replace("\n", "\\r\\n"),
@@ -121,12 +121,12 @@ class Bundle(unittest.TestCase):
                 self.assertTrue(store.ping())
         self.assertTrue(asyncio.run(self.connect(text, library=ashlar.aio).ping()))
 
-    def test_an_option_takes_precedence_and_an_empty_variable_is_ignored(self):
+    def test_an_option_takes_precedence_over_the_bundle_and_an_empty_bundle_is_ignored(self):
         for store in self.connect("damaged", tls=self.folder), self.connect(" \n", self.folder):
             with store:
                 self.assertTrue(store.ping())
 
-    def test_a_bad_bundle_is_explained_and_not_quoted(self):
+    def test_a_bad_bundle_is_explained_without_quoting_its_contents(self):
         text = self.ca + self.own + self.key
         for bundle, why in (("secret-tëa", "neither PEM"), (self.ca + self.own, "one private key, but has 0"), (text + read(self.workspace.file("other.key")), "has 2"),
                             (self.own + self.key, "no CA"), (self.ca + self.other_ca + self.key, "no certificate that matches"), (text[:-40], "incomplete"),
@@ -136,7 +136,7 @@ class Bundle(unittest.TestCase):
                 self.connect(bundle, self.folder)
             self.assertNotRegex(str(refused.exception), r"secret|[A-Za-z0-9+/]{20}")
 
-    def test_the_key_is_left_in_no_file_on_systems_without_memfd(self):
+    def test_the_private_key_is_left_in_no_file_on_systems_without_memfd(self):
         for descriptors in "/proc/self/fd", "/nowhere":
             with (tempfile.TemporaryDirectory() as folder, mock.patch("tempfile.tempdir", folder), mock.patch("ashlar._bundle.DESCRIPTORS", descriptors),
                   mock.patch("os.memfd_create", side_effect=PermissionError, create=True), self.connect(self.ca + self.own + self.key) as store):

@@ -1,6 +1,6 @@
-"""What the Python library's locks cost when the waiters are spread over many stores.
+"""Counts the requests of the Python library's locks when the waiters are spread over many client objects (stores).
 
-The number of polls depends on the time that passes, so the library's steps run against its in-memory store on a simulated clock.
+The number of polls depends on the time that passes, so the library runs against its in-memory store on a simulated clock.
 """
 
 import heapq
@@ -19,7 +19,7 @@ from ashlar._locks import Lease  # noqa: E402
 from ashlar._rules import Try  # noqa: E402
 from ashlar._waits import NEXT_WRITE  # noqa: E402
 
-LATENCY, TURN = 0.001, 0.01  # In seconds.
+LATENCY, TURN = 0.001, 0.01  # The mean latency of a request and the time for which a worker holds the lock, in seconds.
 
 
 class Cost(unittest.TestCase):
@@ -55,7 +55,7 @@ class Cost(unittest.TestCase):
 
     def respond(self, steps, request):
         good, bad = self.answer(request.frame(request.span))
-        self.requests += NEXT_WRITE not in good  # A real node would hold this call open, whereas the in-memory store is polled.
+        self.requests += NEXT_WRITE not in good  # Do not count wait_for_write. A real node would hold that call open, whereas the in-memory store is polled.
         self.advance(steps, (good, bad))
 
     def run_all(self, workers):
@@ -66,7 +66,7 @@ class Cost(unittest.TestCase):
             action()
 
     def work(self, table, turns, times=1, delay=0.0):
-        """Takes the lock `times` times, and records when each turn began and ended."""
+        """Takes the lock `times` times, and appends the start and end of each hold to `turns`."""
         yield delay
         for _ in range(times):
             lease = Lease(table._calls, "job", 3600, None)
@@ -76,7 +76,7 @@ class Cost(unittest.TestCase):
             yield from lease.release()
             turns.append((began, self.now))
 
-    def test_a_turn_costs_at_most_15_requests_with_100_waiters(self):
+    def test_taking_the_lock_costs_at_most_15_requests_with_100_waiters(self):
         for stores in 1, 4, 20, 100:
             with self.subTest(stores):
                 tables, turns = self.begin(stores), []
@@ -85,12 +85,12 @@ class Cost(unittest.TestCase):
                 self.assertLessEqual(self.requests / 100, 15)
                 self.assertLess(max(later[0] - earlier[1] for earlier, later in zip(turns, turns[1:])), 0.7)
 
-    def test_a_lone_waiter_wakes_at_once(self):
+    def test_a_single_waiter_gets_the_lock_as_soon_as_it_is_released(self):
         turns = []
         self.run_all(self.work(table, turns) for table in self.begin(2))
         self.assertLess(turns[1][0] - turns[0][1], 10 * LATENCY)
 
-    def test_a_busy_store_does_not_starve_another(self):
+    def test_the_waiters_of_a_busy_store_do_not_starve_those_of_another(self):
         (busy, other), turns = self.begin(2), []
         self.run_all([*(self.work(busy, [], times=40) for _ in range(5)), self.work(other, turns, delay=0.1)])
         self.assertLess(turns[0][0], 1)

@@ -35,7 +35,7 @@ if not os.fork():
     os._exit(lock.held)
 print(os.wait()[1], lock.held, loop.run_until_complete(jobs.get("forked-task")).exists)
 """
-# The child closes all descriptors as a daemon does, and its own files reuse their numbers.
+# A program whose child closes all descriptors, as a daemon does, and then opens files that reuse their numbers.
 DAEMON = """
 import ashlar, ashlar.aio, asyncio, gc, os
 jobs, async_jobs = ashlar.connect(timeout=30).table("jobs"), ashlar.aio.connect(timeout=30).table("jobs")
@@ -68,12 +68,12 @@ class Locks(unittest.TestCase):
         return store.table("jobs")
 
     def check_turns(self, tokens):
-        """A waiter also checks twice a second that its node still responds. Those slow calls are not counted, because their
-        number depends on the elapsed time."""
+        """Asserts that 100 holders got increasing fencing tokens, at a cost of at most 15 requests each. Calls that waited are not
+        counted: a waiter renews its wait twice a second, so their number depends on the elapsed time."""
         self.assertEqual((len(set(tokens)), tokens), (100, sorted(tokens)))
         self.assertLessEqual(sum(event.seconds < 0.4 for event in self.events), 15 * 100)
 
-    def test_a_turn_costs_few_requests_with_100_threads(self):
+    def test_a_turn_at_the_lock_costs_few_requests_with_100_threads(self):
         jobs, tokens = self.table(), []
 
         def work(_):
@@ -85,7 +85,7 @@ class Locks(unittest.TestCase):
             list(results)
         self.check_turns(tokens)
 
-    def test_a_turn_costs_few_requests_with_100_tasks(self):
+    def test_a_turn_at_the_lock_costs_few_requests_with_100_asyncio_tasks(self):
         jobs, tokens = self.table(ashlar.aio), []
 
         async def work():
@@ -97,7 +97,7 @@ class Locks(unittest.TestCase):
         asyncio.run(crowd())
         self.check_turns(tokens)
 
-    def test_waiters_of_many_stores_take_turns(self):
+    def test_waiters_in_many_stores_each_get_the_lock_once(self):
         tables, tokens = [self.table() for _ in range(8)], []
 
         def work(at):
@@ -107,7 +107,7 @@ class Locks(unittest.TestCase):
             list(threads.map(work, range(24)))
         self.assertEqual((len(set(tokens)), tokens), (24, sorted(tokens)))
 
-    def test_a_waiter_polls_only_while_the_lock_passes_between_stores(self):
+    def test_a_waiter_polls_only_while_the_lock_keeps_passing_between_other_stores(self):
         waiter, polls = LockWaiter(self.table()._calls, b"rivals", 30), []
         for rival in None, b"a", b"a", b"b", None, b"c", b"c", None:
             waiter.observe(rival)
@@ -151,9 +151,9 @@ class Locks(unittest.TestCase):
             for one in waiters:
                 self.assertIsInstance(one.exception(PATIENCE_S), ashlar.Rejected)
 
-    def test_a_waiter_leaves_a_node_that_hangs(self):
-        """The waiter must give up on the node long before its timeout. The test checks the timeout that it sets, not the elapsed
-        time."""
+    def test_a_waiter_switches_to_another_node_when_its_node_hangs(self):
+        """The waiter must give up on the node long before the store's timeout. The test checks the timeout that the waiter sets on
+        its call, not the elapsed time."""
         for library in ashlar, ashlar.aio:
             with self.subTest(library.__name__):
                 self.setUp()
@@ -181,7 +181,7 @@ class Locks(unittest.TestCase):
         finally:
             self.cluster.resume(self.nodes.index(node))
 
-    def test_a_waiter_that_polls_leaves_a_node_that_hangs(self):
+    def test_a_waiter_that_polls_switches_to_another_node_when_its_node_hangs(self):
         jobs, allowed = self.table(), []
         self.table(on_call=None).put("polled", b"of another", ttl=3600)
         jobs._calls.core.report = lambda request, *_: request.name == b"get" and allowed.append((request.node, request.span))
@@ -199,9 +199,9 @@ class Locks(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
-    def test_a_child_does_not_release_its_parents_lock(self):
+    def test_a_child_process_does_not_release_its_parents_lock(self):
         for program in CHILD_LEAVES_THE_LOCK, CHILD_RELEASES_WITH_ASYNCIO:
             self.assertEqual(self.run_python(program), "0 True True\n")
 
-    def test_a_daemon_keeps_the_files_that_reuse_its_parents_descriptors(self):
+    def test_a_daemonised_child_keeps_the_files_that_reuse_its_parents_descriptors(self):
         self.assertEqual(self.run_python(DAEMON), "0\n")

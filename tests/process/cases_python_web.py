@@ -42,7 +42,8 @@ def work_on(session, path):
 
 
 class Sessions:
-    """`ask` returns the body of the response, the cookie that it sets, and whether it varies with the cookie."""
+    """Cases for both ASGI and Flask. A subclass defines `ask`, which returns the body of a response, the cookie that it sets, and
+    whether it has the header `Vary: Cookie`."""
 
     def setUp(self):
         self.events = []
@@ -50,20 +51,20 @@ class Sessions:
     def options(self, down):
         return {"nodes": "127.0.0.1:%d" % closed_port(), "timeout": 0.1} if down else {"nodes": node.endpoint, "timeout": 30, "on_call": self.events.append}
 
-    def test_only_the_application_with_the_same_key_accepts_a_session(self):
+    def test_only_the_application_with_the_same_secret_key_accepts_a_session(self):
         cookie = self.ask(self.app("shop"), "/login")[1]
         for key in "admin", None:
             self.assertEqual(self.ask(self.app(key, adopt_unbound=True), "/", cookie)[0], "nobody")
             self.assertNotEqual(self.ask(self.app(key), "/login", cookie)[1], cookie)
         self.assertEqual(self.ask(self.app("shop"), "/", cookie)[0], "ann")
 
-    def test_a_session_without_a_key_is_adopted_only_on_request_and_only_once(self):
+    def test_a_session_without_a_secret_key_is_adopted_only_on_request_and_by_only_one_application(self):
         cookie = self.ask(self.app(None), "/login")[1]
         apps = [self.app(None), self.app("shop"), self.app("shop", adopt_unbound=True), self.app("admin", adopt_unbound=True), self.app("shop")]
         self.assertEqual([self.ask(app, "/", cookie)[0] for app in apps], ["ann", "nobody", "ann", "nobody", "ann"])
 
-    def test_a_write_by_an_older_library_does_not_unbind_a_session(self):
-        """An older library keeps only the fields of a session record that it knows."""
+    def test_a_write_by_an_older_library_keeps_a_session_bound_to_its_secret_key(self):
+        """The test imitates an older library, which drops the fields of a session record that it does not know."""
         created, adopted = (self.ask(self.app(key), "/login")[1] for key in ("shop", None))
         self.ask(self.app("shop", adopt_unbound=True), "/", adopted)
         with ashlar.connect(node.endpoint, timeout=30) as store:
@@ -71,7 +72,7 @@ class Sessions:
                 store.table("sessions", values=json).update(cookie.partition("=")[2], lambda old: {"life": old["life"], "keys": old["keys"]})
                 self.assertEqual([self.ask(app, "/", cookie)[0] for app in (self.app("admin", adopt_unbound=True), self.app("shop"))], ["nobody", "ann"])
 
-    def test_cookies_with_the_same_name_and_different_paths(self):
+    def test_cookies_with_the_same_name_and_different_paths_have_separate_sessions(self):
         for keys in ("shop", "shop"), ("shop", "admin"):
             shop, admin = self.app(keys[0]), self.app(keys[1], path="/admin")
             outer, inner = self.ask(shop, "/login")[1], self.ask(admin, "/login")[1]
@@ -84,7 +85,7 @@ class Sessions:
         self.assertEqual(self.ask(app, "/public", cookie), ("public", "", False))
         self.assertRaises(ashlar.Unavailable, self.ask, app, "/", cookie)
 
-    def test_a_response_that_used_the_session_varies_with_the_cookie(self):
+    def test_a_response_that_used_the_session_has_a_vary_cookie_header(self):
         self.assertEqual(self.ask(self.app("shop"), "/"), ("nobody", "", True))
 
 
@@ -134,7 +135,7 @@ class Asgi(Sessions, unittest.TestCase):
             self.assertEqual([self.ask(both, "/admin", cookies)[0] for cookies in (inner + "; " + outer, inner)], ["ann"] * 2)
 
     @needs("fastapi", "httpx")
-    def test_static_files_at_the_root_or_in_a_mounted_application_cost_no_read(self):
+    def test_static_files_at_the_root_or_in_a_mounted_application_do_not_read_the_session(self):
         from fastapi import FastAPI, Request
         from fastapi.staticfiles import StaticFiles
         from fastapi.testclient import TestClient
@@ -155,7 +156,7 @@ class Asgi(Sessions, unittest.TestCase):
             self.assertEqual((client.get(path).status_code, bool(self.events)), (200, reads), path)
 
     @needs("fastapi", "httpx", "itsdangerous")
-    def test_static_files_and_a_mounted_application_with_starlettes_own_middleware(self):
+    def test_a_mounted_application_can_use_starlettes_own_middleware_and_static_files_read_no_session(self):
         from fastapi import FastAPI
         from fastapi.staticfiles import StaticFiles
         from fastapi.testclient import TestClient
@@ -194,7 +195,7 @@ class Flask(Sessions, unittest.TestCase):
         app.add_url_rule("/dump", "dump", lambda: json.dumps(flask.session._get_current_object()))
         self.assertEqual([self.ask(app, "/dump", cookie)[0] for cookie in (self.ask(app, "/login")[1], "session=unknown")], ['{"user": "ann"}', "{}"])
 
-    def test_a_session_moves_from_a_fallback_key_to_the_current_one(self):
+    def test_a_session_moves_from_a_fallback_secret_key_to_the_current_one(self):
         cookie, app = self.ask(self.app("old"), "/login")[1], self.app("new")
         app.config["SECRET_KEY_FALLBACKS"] = ["old"]
         self.assertEqual([self.ask(one, "/", cookie)[0] for one in (app, self.app("new"), self.app("old"))], ["ann", "ann", "nobody"])
@@ -202,7 +203,7 @@ class Flask(Sessions, unittest.TestCase):
 
 @needs("django")
 class Django(unittest.TestCase):
-    def test_only_the_application_with_the_same_key_accepts_a_session(self):
+    def test_only_the_application_with_the_same_secret_key_accepts_a_session(self):
         configure_django()
         from ashlar.django import SessionStore
         from django.test import override_settings
@@ -225,7 +226,8 @@ class Examples(unittest.TestCase):
         return names
 
     def check_limiter(self, client, ask):
-        """An operator has set the counter with a put, so it has no expiry until the next increment."""
+        """Sets the client's counter to 99 and asserts that only one more request is admitted. The put leaves the counter without a
+        TTL, so the next increment must add one."""
         with ashlar.connect(node.endpoint, timeout=30) as store:
             store.table("limits").put(client, b"99")
         admitted, refused = ask(), ask()
@@ -233,14 +235,14 @@ class Examples(unittest.TestCase):
         self.assertIn(int(refused.headers["Retry-After"]), range(3000, 3601))
 
     @needs("django")
-    def test_the_rate_limiter_in_django(self):
+    def test_the_django_rate_limiter_rejects_requests_over_the_limit(self):
         configure_django()
         names = self.run_example("docs/recipes.md", "django")
         middleware = names["rate_limit"](lambda _: names["HttpResponse"]())
         self.check_limiter("of-django", lambda: middleware(types.SimpleNamespace(META={"REMOTE_ADDR": "of-django"})))
 
     @needs("fastapi", "httpx")
-    def test_the_rate_limiter_in_fastapi(self):
+    def test_the_fastapi_rate_limiter_rejects_requests_over_the_limit(self):
         from fastapi.testclient import TestClient
         app = self.run_example("docs/recipes.md", "fastapi")["app"]
         app.get("/")(lambda: "hello")

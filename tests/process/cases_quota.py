@@ -1,4 +1,5 @@
-"""Quotas, deletion protection and fair shares of a node, with real nodes, the command line and the client libraries."""
+"""Quotas, deletion protection and the limits that keep one table from monopolising a node, with real nodes, the CLI and the client
+libraries."""
 
 import json
 import unittest
@@ -14,7 +15,7 @@ FULL = "has reached its quota"
 
 
 def put(store, table, number, **more):
-    """Each of these keys counts as 1,024 bytes."""
+    """Writes a key that counts as exactly 1,024 bytes towards the quota."""
     store.put(PutRequest(table=table, key=b"k%04d" % number, value=bytes(955), overwrite=True, **more))
 
 
@@ -58,7 +59,7 @@ class OnOneNode(Commands):
         self.wait_used(cli, "hits", keys * 1024)
         return cli
 
-    def test_a_full_table_recovers_by_removals_and_by_expiry_with_either_engine(self):
+    def test_a_full_table_accepts_writes_again_after_removals_or_expiry_with_either_engine(self):
         for engine in "lsm", "memory":
             with self.subTest(engine):
                 daemon = self.workspace.daemon(engine, storage_engine__use=engine, listen__http="127.0.0.1:0").start()
@@ -80,7 +81,7 @@ class OnOneNode(Commands):
                     put(store, "hits", 100, ttl_s=1)
                     wait_until("room after an expiry", lambda: not is_rejected(store, "hits"))
 
-    def test_the_quota_and_the_protection_survive_a_restart_and_a_crash(self):
+    def test_the_quota_and_the_deletion_protection_survive_a_restart_and_a_crash(self):
         daemon = self.workspace.daemon().start()
         self.full_table(daemon, "--deletion-protection")
         for stop in daemon.terminate, daemon.kill:
@@ -102,7 +103,7 @@ class OnOneNode(Commands):
         self.ok(cli, "update", "-t", "sets", "tags", "--remove", "a")
         self.assertIn('["b"]', self.ok(cli, "get", "-t", "sets", "tags"))
 
-    def test_a_table_over_its_quota_is_restored_whole_and_exports_carry_the_settings(self):
+    def test_a_table_over_its_quota_is_restored_completely_and_exports_carry_the_quota(self):
         old = self.full_table(self.workspace.daemon("old").start(), "--deletion-protection", keys=3000)
         place, export = self.workspace.file("backups"), self.workspace.file("hits.jsonl")
         self.ok(old, "backup", "create", "--to", place)
@@ -162,7 +163,7 @@ class WithLibraries(libraries.EachLibrary):
     def test_a_quota_error_reaches_the_application_without_a_retry(self):
         self.check_errors(None)
 
-    def test_released_libraries_report_it_too(self):
+    def test_released_libraries_also_report_a_quota_error_without_a_retry(self):
         self.check_errors(libraries.released_programs(self.workspace))
 
     def test_a_lock_in_a_full_table_is_renewed_and_released_but_no_new_one_is_taken(self):
@@ -181,7 +182,7 @@ class WithLibraries(libraries.EachLibrary):
 
 
 class WithAHangingNode(Commands):
-    def test_one_table_takes_neither_all_slots_nor_all_scan_memory(self):
+    def test_one_table_cannot_use_up_all_request_slots_or_all_scan_memory(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = Cluster(workspace, 3, limits__requests_in_flight=200, partitioner__equal_partitions__partitions=16, **UNHURRIED).start()

@@ -64,7 +64,7 @@ class Recipes(unittest.TestCase):
         definitions = code_of(heading).rstrip().rpartition("\n\n")[0]
         return [self.run_code(definitions)[function] for _ in range(count)]
 
-    def test_each_prints_what_the_page_says(self):
+    def test_each_recipe_prints_what_the_page_says(self):
         self.assertEqual(list(RECIPES), ["Rate limiter", "Stock", "Unique name", "Job lock"])
         for heading in RECIPES:
             with self.subTest(heading), contextlib.redirect_stdout(io.StringIO()) as printed:
@@ -94,13 +94,13 @@ class Recipes(unittest.TestCase):
         self.assertEqual(sum(at_once(lambda number: clients[number]("pot", 2), 16)), 10)
         self.assertEqual(stock["pot"], b"1")
 
-    def test_one_user_gets_a_name(self):
+    def test_one_of_many_concurrent_users_gets_a_unique_name(self):
         clients = self.clients("Unique name", "claim", 16)
         first = at_once(lambda number: clients[number]("Eve", "user-%d" % number), 16)
         self.assertEqual(sum(first), 1)
         self.assertEqual(at_once(lambda number: clients[number]("eve", "user-%d" % number), 16), first)
 
-    def test_a_job_does_not_overlap_with_itself(self):
+    def test_a_job_under_the_job_lock_does_not_overlap_with_itself(self):
         clients, tokens, skipped = self.clients("Job lock", "run_exclusively", 8), [], threading.Semaphore(0)
 
         def job(token):

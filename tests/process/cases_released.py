@@ -107,10 +107,11 @@ class FirstReleasedData(Released):
     playground_tables = 2
 
     def check_node(self, daemon, prefix, tables):
-        """Checks what else the release has stored on a single node. Its expected files begin with `prefix`."""
+        """Lets a subclass check the features that its release added to the single node. The files with the expected data begin with
+        `prefix`."""
 
     def check_playground(self, cluster, tables):
-        """Checks what else the release has stored in the playground."""
+        """Lets a subclass check the features that its release added to the three-node playground."""
 
     def unpack(self, name):
         unpack(name, self.workspace, os.path.join(DATA, self.commit))
@@ -126,7 +127,7 @@ class FirstReleasedData(Released):
         self.assertEqual(daemon.terminate(), 0)
         daemon.start()
         self.whole(daemon, tables)
-        # A new write supersedes the siblings that the release wrote.
+        # A new write must be able to supersede the siblings that the old release wrote.
         with Store(daemon.client_port) as store:
             for table in ("t_dotted_version_vector", "t_vector_clock"):
                 read = store.get(GetRequest(table=table, key=b"siblings"))
@@ -143,7 +144,7 @@ class FirstReleasedData(Released):
         self.one_node("killed")
 
     def playground(self, archive, name):
-        """Unpacks the directory of a playground to where a Cluster named "playground" looks for it."""
+        """Unpacks the directory of a playground to the place where a Cluster named "playground" looks for it."""
         self.unpack(archive)
         folder = self.workspace.file("playground")
         os.rename(self.workspace.file(name), folder)
@@ -168,12 +169,12 @@ class FirstReleasedData(Released):
         cluster.wait_settled()
         for daemon in cluster.daemons:
             self.whole(daemon, tables)
-        # After another restart, node 3 has all the data on its own.
+        # Restart node 3 alone, to show that the hints have given it all the data.
         for number in (0, 1, 2):
             self.assertEqual(cluster.terminate(number), 0)
         cluster.daemons[2].start()
         wait_until("an answer of node 3 alone", lambda: Cli(cluster.daemons[2])("scan", "-t", "sums", "--level", "one").returncode == 0)
-        # A serial table needs a majority at every consistency level.
+        # Skip the serial table, which needs a majority at every consistency level.
         self.whole(cluster.daemons[2], {name: entries for name, entries in tables.items() if name != "seats"}, "--level", "one")
         cluster.heal()
         for daemon in cluster.daemons:
@@ -224,7 +225,7 @@ class SecondReleasedData(FirstReleasedData):
 
 
 class ThirdReleasedData(FirstReleasedData):
-    """The data of release 0.6.0, for which there is no directory of a single node."""
+    """The data of release 0.6.0. tests/released has no single-node directory for this release."""
 
     commit = "6073c339"
     playground_tables = 4
@@ -272,7 +273,7 @@ class ReleasedBackups(Released):
 
 class NewerData(unittest.TestCase):
     def test_a_file_with_a_newer_format_is_refused_with_the_version_that_reads_it(self):
-        """Format 900 means release 0.9.0, for every kind of file."""
+        """The test writes the format number 900, which stands for release 0.9.0, into each kind of file."""
         with Workspace() as workspace:
             unpack("one-node", workspace)
             for name, place in (("ledger", 8), ("engine/current", 8), ("engine/manifest-*", 8), ("engine/log-*", 8), ("engine/table-*", -12)):
@@ -283,7 +284,7 @@ class NewerData(unittest.TestCase):
                     with open(path, "r+b") as file:
                         content = bytearray(file.read())
                         content[place:place + 4] = (900).to_bytes(4, "little")
-                        content[place - 1] ^= 1 if place < 0 else 0  # A newer SSTable also has a different checksum.
+                        content[place - 1] ^= 1 if place < 0 else 0  # Also change the checksum in an SSTable's footer, as a newer format would.
                         file.seek(0)
                         file.write(content)
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)
@@ -304,7 +305,7 @@ class ReleasedInterfaces(unittest.TestCase):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
 
-    def test_a_configuration_with_every_setting_starts_a_node(self):
+    def test_a_released_configuration_with_every_setting_still_starts_a_node(self):
         daemon = self.workspace.daemon()
         apart = {name: daemon.settings[name] for name in ("node.data_directory", "listen.clients", "listen.admin", "plugins.directory")}
         apart["listen.http"] = "127.0.0.1:0"  # Another node may be using the default port.
@@ -315,7 +316,7 @@ class ReleasedInterfaces(unittest.TestCase):
         self.assertEqual(len(warnings), 10, "one for each setting that was renamed")
 
     def released_lines(self, name):
-        """Yields the lines of each release's file, each with a CLI for a new node of its own."""
+        """Yields (release, CLI, line) for each line of the file `name` of every release. Each release gets a new node."""
         for path in sorted(glob.glob(os.path.join(DATA, "*", name))):
             release = os.path.basename(os.path.dirname(path))
             cli = Cli(self.workspace.daemon(release).start())
@@ -365,7 +366,7 @@ class ReleasedInterfaces(unittest.TestCase):
         daemon = self.workspace.daemon(plugins__directory=plugins, partitioner__use="first_byte", partitioner__first_byte__pieces=8,
                                        storage_engine__use="notebook", listen__http="127.0.0.1:0").start()
         self.assertIn("cuts keys by their first byte", daemon.log())
-        self.assertIn("77 log records replayed (7700 bytes)", daemon.log())  # The engine reports these figures in its statistics.
+        self.assertIn("77 log records replayed (7700 bytes)", daemon.log())  # The test plugin reports these made-up figures in its statistics.
         with Store(daemon.client_port) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea"))
             self.assertEqual(store.get(GetRequest(table="default", key=b"cup")).values[0].value, b"tea")
@@ -376,19 +377,19 @@ class ReleasedInterfaces(unittest.TestCase):
     def test_released_plugins_compile_against_the_current_headers_and_work(self):
         self.serve_with(self.build_released_plugins(INTERFACES))
 
-    def test_modules_that_were_built_for_0_2_0_are_loaded(self):
+    def test_plugins_built_for_0_2_0_are_loaded(self):
         self.serve_with(self.build_released_plugins(self.headers_of("db5f110")))
 
-    def test_modules_that_were_built_for_0_4_0_are_loaded(self):
+    def test_plugins_built_for_0_4_0_are_loaded(self):
         self.serve_with(self.build_released_plugins(self.headers_of("f2ee9161")))
 
-    def test_modules_that_were_built_for_0_6_0_are_loaded(self):
+    def test_plugins_built_for_0_6_0_are_loaded(self):
         self.serve_with(self.build_released_plugins(self.headers_of("6073c339")))
 
-    def test_modules_that_were_built_for_0_8_0_are_loaded(self):
+    def test_plugins_built_for_0_8_0_are_loaded(self):
         self.serve_with(self.build_released_plugins(self.headers_of("bcba4cb4")))
 
-    def test_an_earlier_module_with_another_abi_is_refused_by_name(self):
+    def test_a_plugin_built_with_another_cpp_abi_is_refused_with_its_file_name(self):
         plugins = self.build_released_plugins(self.headers_of("bcba4cb4"), "-D_GLIBCXX_USE_CXX11_ABI=0")
         daemon = self.workspace.daemon(plugins__directory=plugins, storage_engine__use="notebook")
         daemon.launch()

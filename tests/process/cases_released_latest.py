@@ -47,7 +47,7 @@ class DataOf08(cases_released.SecondReleasedData):
     def check_playground(self, cluster, tables):
         for daemon in cluster.daemons:
             self.check_group(Cli(daemon), "orders", tables, "k0042/", 10)
-        # Node 3 was down during the last writes of the release, and must now form a majority with one other node.
+        # Node 3 was down during the last writes of the old release. Stop node 1, so that every majority includes node 3.
         self.assertEqual(cluster.terminate(0), 0)
         self.check_serial(Seats(cluster, "seats"), b"12A", at=2)
 
@@ -110,7 +110,7 @@ class BackupOf011(BackupOf08):
 
 
 class Alone:
-    """Lets Seats use a single node as if it were a cluster."""
+    """Wraps a single node, so that the helper seats.Seats can use it like a cluster."""
 
     def __init__(self, daemon):
         self.daemon = daemon

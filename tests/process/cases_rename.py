@@ -25,7 +25,7 @@ class Renames(WholeCluster):
         self.ok("table", "create", table, *options)
         self.cluster.wait_table(table)
 
-    def test_a_running_application_follows_its_name_through_three_resolvers(self):
+    def test_a_running_application_follows_a_table_name_that_is_swapped_to_tables_with_other_resolvers(self):
         self.create("carts")
         store = ashlar.connect([daemon.endpoint for daemon in self.cluster.daemons], timeout=30)
         self.addCleanup(store.close)
@@ -60,7 +60,7 @@ class Renames(WholeCluster):
         self.assertEqual(set(reads), {True})
         self.assertEqual(self.ok("get", "-t", "old-0", "ann/tea"), "0")
 
-    def test_a_node_that_was_down_gets_the_name_and_its_hints(self):
+    def test_a_node_that_was_down_during_a_rename_gets_the_new_name_and_its_hints(self):
         self.create("before")
         self.cluster.kill(2)
         self.ok("put", "-t", "before", "key", "value")

@@ -1,4 +1,5 @@
-"""A node is cut off from its peers but not from the client. A write that the library retries on another node is applied once."""
+"""A node is cut off from its peers but not from the client. A write that the library sends to that node and then retries on another
+must be applied only once."""
 
 import concurrent.futures
 import os
@@ -24,7 +25,8 @@ class RepeatedByTheLibrary(WholeCluster):
         return store
 
     def stays(self, afterwards, expected):
-        """Each key has its own client, which does not know yet that the node is cut off."""
+        """Writes each key while n3 is cut off, calls `afterwards` on it, and asserts that the key still has the value `expected`
+        after the network has healed. Each key has its own client, which does not know yet that n3 is cut off."""
         keys = ["%s-%d" % (self._testMethodName, number) for number in range(KEYS)]
         repeated = set()
 
@@ -57,7 +59,7 @@ class RepeatedByTheLibrary(WholeCluster):
             table = self.connect(consistency="all", timeout=20).table("default", values="text", merge=" and ".join)
             self.assertEqual({key: table.get(key).value for key in keys}, dict.fromkeys(keys, expected))
 
-    def test_a_removed_value_does_not_come_back(self):
+    def test_a_removed_value_does_not_come_back_when_the_first_attempt_arrives_late(self):
         self.stays(lambda table, key: table.remove(key), None)
 
     def test_a_replaced_value_does_not_return_as_a_sibling_after_a_hundred_later_writes(self):

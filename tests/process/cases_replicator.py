@@ -1,5 +1,5 @@
-"""The replicator is changed under load. Clients notice nothing, and nodes start whichever replicator their configuration
-names."""
+"""The cluster's replicator plugin is changed under load. Clients notice nothing, and a node starts even if its configuration names
+the other replicator."""
 
 import json
 import os
@@ -32,8 +32,7 @@ class OtherReplicator(ChangingCluster):
             return {share.name: share.held_ppm for share in operator.ownership(admin.OwnershipRequest()).shares}
 
     def wait_local(self, node, serves):
-        """Waits until a node serves LOCAL_QUORUM requests, or rejects them as invalid. The node may be the last to learn of a
-        change."""
+        """Waits until a node serves LOCAL_QUORUM requests if `serves` is true, or else rejects them as invalid."""
         def is_so():
             with self.cluster.store(node) as store:
                 try:
@@ -44,7 +43,7 @@ class OtherReplicator(ChangingCluster):
         wait_until("n%d %s local requests" % (node + 1, "to serve" if serves else "to refuse"), is_so)
 
     def planned(self, *words):
-        """Returns the plan. Retries until all nodes have reported, within two seconds, whether they have the replicator."""
+        """Returns the plan. Retries if a node did not report in time whether it has the new replicator plugin."""
         def answer():
             told = self.told("--json", "cluster", "plan", *words)
             return None if b"did not report whether" in told.stderr else told
@@ -53,7 +52,7 @@ class OtherReplicator(ChangingCluster):
         return json.loads(told.stdout)
 
     def rewrite(self, node, pattern, line):
-        """Changes the configuration of a node."""
+        """Replaces the first match of `pattern` in the configuration of a node."""
         config = self.cluster.daemons[node].config
         with open(config, encoding="utf-8") as file:
             text, changes = re.subn(pattern, line, file.read(), count=1)
@@ -101,7 +100,7 @@ class OtherReplicator(ChangingCluster):
         self.cluster.restart(node)
         self.cluster.wait_settled()
 
-    def test_waiting_nodes_accept_the_members_whichever_replicator_they_are_configured_with(self):
+    def test_nodes_waiting_to_join_connect_to_the_members_whichever_replicator_they_are_configured_with(self):
         def waiting(name, replicator):
             daemon = self.cluster.newcomer(name, **{**self.settings, "replicator__use": replicator}, cluster__join="manual",
                                            node__datacentre="dc1").start()
@@ -120,7 +119,7 @@ class OtherReplicator(ChangingCluster):
         for daemon in daemons + self.cluster.daemons:
             self.assertNotRegex(daemon.log(), r"node n[1-4] .* is incompatible with cluster")
 
-    def test_a_node_that_lacks_the_plugin_is_reported(self):
+    def test_a_replicator_change_is_refused_while_a_node_lacks_the_plugin(self):
         self.assertIn("does not have the plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
         self.assertIn("cannot be combined with other changes", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))
         # Use a copy, because other cases need all the plugins.

@@ -38,7 +38,7 @@ class Repository(unittest.TestCase):
             os.mkdir(self.workspace.file(folder), 0o700)
         self.keyring = self.workspace.file("gnupg")
         self.addCleanup(subprocess.run, ["gpgconf", "--kill", "all"], env=self.environment())
-        # The root has this machine's programs, but empty databases for dpkg, rpm and apt.
+        # The test's root file system has this machine's programs, but empty databases for dpkg, rpm and apt.
         with mock.patch.object(roots, "LOWEST", "/"):
             self.root = Root(self.workspace)
         for place in "/var/lib/dpkg", "/var/lib/rpm", "/etc/yum.repos.d", "/etc/apt/sources.list.d", "/etc/apt/keyrings":
@@ -86,7 +86,7 @@ class Repository(unittest.TestCase):
         self.assertIn("ashlar-server-1.3", self.root.run("rpm", "--query", "ashlar-server"))
         self.root.run("apt-get", "install", "--yes", "--allow-downgrades", "ashlar-server=1.2")
 
-    def test_another_build_needs_a_higher_version_and_then_is_an_upgrade(self):
+    def test_a_rebuilt_package_is_published_only_with_a_higher_version_and_then_upgrades_the_old_one(self):
         def published():
             return {path: path.read_bytes() for path in pathlib.Path(self.workspace.file("web")).rglob("*") if path.is_file()}
 

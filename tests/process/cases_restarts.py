@@ -25,8 +25,8 @@ def cli_of(cluster, *numbers):
 
 
 def rolling_restart(cluster, cli, restart, *options, stable_for="0s"):
-    """Runs a rolling restart. The test owns the daemons, so the shell command only asks the test to call `restart` and waits for
-    it."""
+    """Runs `ashlar cluster rolling-restart` and returns its exit code and report. The test owns the daemons, so the restart command
+    only writes a request file and waits while the test calls `restart`."""
     asked = pathlib.Path(cluster.workspace.file("restart"))
     command = 'echo "$ASHLAR_NODE $ASHLAR_HOST" >{0}.new; mv {0}.new {0}; while [ -e {0} ]; do sleep 0.05; done'.format(asked)
     with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", "--wait", str(PATIENCE_S),
@@ -65,14 +65,14 @@ class SafeToStop(WholeCluster):
         self.assertEqual((code, report["safe"], report["lasting"], report["reasons"]),
                          (1, False, True, ["table default would have no quorum: some keys need 2 of 3 replicas, but only 1 would remain"]))
 
-    def test_a_crash_counts_before_the_failure_detector_has_noticed_it(self):
+    def test_a_crash_makes_a_stop_unsafe_before_the_failure_detector_has_noticed_it(self):
         self.cluster.kill(2)
         code, text = self.check("n2")
         self.assertEqual(code, 1, text)
         self.assertRegex(text, r"only 1 would remain \(n3 (did not respond|is down)\)")
         self.assertEqual(self.check("n3", "--wait", "60s")[0], 0)
 
-    def test_a_table_with_one_replica_must_be_named(self):
+    def test_a_table_with_one_replica_makes_a_stop_unsafe_unless_it_is_ignored(self):
         self.assertEqual(self.cli("table", "create", "scratch", "--replicas", "1").returncode, 0)
         self.addCleanup(self.cli, "table", "drop", "scratch", "--yes")
         code, text = self.check("n2")
@@ -80,7 +80,7 @@ class SafeToStop(WholeCluster):
         self.assertRegex(text, "(?s)table scratch would have no quorum.*--ignore-table")
         self.assertEqual(self.check("n2", "--ignore-table", "scratch", "--wait", "60s")[0], 0)
 
-    def test_a_table_with_one_replica_does_not_end_the_wait_for_the_other_tables(self):
+    def test_a_table_with_one_replica_does_not_cut_short_the_wait_for_the_other_tables(self):
         self.assertEqual(self.cli("table", "create", "scratch", "--replicas", "1").returncode, 0)
         self.addCleanup(self.cli, "table", "drop", "scratch", "--yes")
         self.cluster.kill(2)
@@ -115,7 +115,7 @@ class SafeToStop(WholeCluster):
                          [5, 5, 5, 2, 2])
         self.assertEqual([self.cli("cluster", "rolling-restart", *words).returncode for words in ([], ["--dry-run", "--from", "n9"])], [2, 5])
 
-    def test_a_node_that_has_caught_up_has_the_writes_that_it_missed(self):
+    def test_a_node_that_reports_caught_up_has_the_writes_that_it_missed(self):
         def status_of(path):
             try:
                 with urllib.request.urlopen("http://%s%s" % (self.cluster.layout["nodes"][2]["http"], path), timeout=PATIENCE_S) as page:

@@ -1,4 +1,4 @@
-"""A restore only fills gaps. Whatever applications write before, during or after it is newer than the backup, and is kept."""
+"""A restore only adds missing keys. Whatever applications write before, during or after it is newer than the backup, and is kept."""
 
 import json
 import os
@@ -188,7 +188,7 @@ class OnOneNode(Restores):
         self.assertIn(b"1 replaced a different value, 1 removed keys were restored", over.stdout)
         self.assertEqual(self.ok(self.cli, "get", "-t", "latest", "key-2").stdout.strip(), b"old 2")
 
-    def test_a_table_in_use_since_the_backup_gets_missing_keys_only_when_asked(self):
+    def test_a_table_in_use_since_the_backup_is_restored_only_with_keep_existing_or_overwrite(self):
         cli = Cli(self.old)
         self.ok(cli, "delete", "-t", "carts", "key-5")
         refused = self.ok(cli, "backup", "restore", "--from", self.place, "-t", "carts", code=1)

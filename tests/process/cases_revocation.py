@@ -28,9 +28,8 @@ def date_in(seconds):
 
 
 def before_expiry(prepare, *margins_s):
-    """Calls `prepare` with a moment that lies the first margin ahead, and returns that moment and the result.
-
-    If it fails because a busy machine has let the moment pass, it is called again with the next margin."""
+    """Calls `prepare` with an expiry time that lies `margins_s[0]` seconds ahead, and returns that time and the result. If
+    `prepare` fails because a busy machine let the time pass, it is called again with the next margin."""
     for margin_s in margins_s:
         moment = int(time.time()) + margin_s
         try:
@@ -41,7 +40,7 @@ def before_expiry(prepare, *margins_s):
 
 
 def console_status(daemon, tls, ticket):
-    """Returns the HTTP status of a route that needs a ticket."""
+    """Returns the HTTP status of a console request that needs a login ticket."""
     with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", daemon.http_port, timeout=PATIENCE_S, context=tls)) as web:
         web.request("POST", "/api/v1/list", '{"table": "default"}',
                     {"Content-Type": "application/json", "Authorization": "Bearer " + ticket})
@@ -97,7 +96,7 @@ class SeveralCommonNames(WithCompanyCa):
             with Store(self.daemon.client_port, tls=self.root.context(self.root.issue("person", subject=subject))) as store:
                 self.assertEqual(store.hello(HelloRequest()).user, user, subject)
 
-    def test_revoking_a_user_name_stops_one_user_and_revoking_the_container_stops_all(self):
+    def test_revoking_a_user_name_stops_one_user_and_revoking_a_shared_common_name_stops_all(self):
         self.start()
         dba, intern = (self.root.issue(name, subject="/DC=example/CN=Users/CN=" + name) for name in ("dba", "intern"))
         self.revoke("--name intern")
@@ -108,7 +107,7 @@ class SeveralCommonNames(WithCompanyCa):
 
 
 class Chains(WithCompanyCa):
-    def test_a_revoked_ca_stops_its_certificates_on_all_ports(self):
+    def test_certificates_of_a_revoked_ca_are_rejected_on_all_ports(self):
         self.start()
         honest = self.intermediate("honest")
         other = honest.with_chain(honest.issue("ann"))
@@ -129,7 +128,7 @@ class Chains(WithCompanyCa):
             self.assertEqual(console_status(self.daemon, self.root.context(other), ticket), 403)
             self.assertIsNone(self.refusal(other))
 
-    def test_a_ca_above_a_trusted_one_can_be_revoked(self):
+    def test_a_ca_above_a_trusted_intermediate_ca_can_be_revoked(self):
         upper = self.intermediate("upper")
         lower = self.intermediate("lower", upper)
         bundle = self.root.bundle()
@@ -150,7 +149,7 @@ class Chains(WithCompanyCa):
         self.cannot("node-node1.pem", "cert revoke --force --certificate " + own.certificate, "is in the chain of node certificates")
         self.assertIsNone(self.refusal(second))
 
-    def test_a_node_below_a_revoked_ca_is_cut_off(self):
+    def test_a_node_whose_ca_is_revoked_is_cut_off(self):
         shutil.rmtree(self.root.folder)
         cluster = SecureCluster(self.workspace, "required", **SETTINGS)
         root = Authority(self.workspace.file("root"), cluster.name)
@@ -179,7 +178,8 @@ class Expiry(WithCompanyCa):
             for refusals in connections.values():
                 self.assertEqual(refusals(), [None] * 3)
             return connections, tickets
-        # With more than a minute, the node would close the idle connections in advance.
+        # Keep the margin under a minute. With a longer one, the node would close the idle connections before the certificates
+        # expire.
         moment, (connections, tickets) = before_expiry(connect, 8, 55)
         wait_until("the end", lambda: time.time() >= moment + 1)
         for name, refusals in connections.items():
@@ -229,7 +229,7 @@ class Expiry(WithCompanyCa):
         before_expiry(restart, 12, 40, 100)
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
 
-    def test_no_longer_trusting_a_ca_ends_console_links(self):
+    def test_no_longer_trusting_a_ca_invalidates_the_console_links_of_its_users(self):
         old = Authority(self.workspace.file("old"), "old")
         bundle = self.root.bundle()
         without_old = read(bundle)
@@ -253,7 +253,7 @@ class RevocationLists(WithCompanyCa):
     def serials(self):
         return sorted(entry.split(":")[1] for entry in self.entries())
 
-    def test_a_list_replaces_the_previous_one_and_keeps_other_revocations(self):
+    def test_a_revocation_list_replaces_the_previous_one_and_keeps_other_revocations(self):
         self.start()
         thief, filed = self.root.issue("thief"), self.root.issue("filed")
         self.revoke("--serial AB --certificate " + filed[1])
@@ -282,7 +282,7 @@ class RevocationLists(WithCompanyCa):
         self.apply(["A2"], 7)
         self.assertEqual(self.serials(), ["A2", "B2", "B3", "C1"])
 
-    def test_a_delta_adds_to_its_base_and_releases_what_was_on_hold(self):
+    def test_a_delta_crl_adds_to_its_base_and_releases_certificates_that_were_on_hold(self):
         self.start()
         held, never = self.root.issue("held", serial="A1"), self.root.issue("never", serial="A4")
         self.apply(["A1", "A2"], 1)

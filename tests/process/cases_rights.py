@@ -21,7 +21,8 @@ NOT_AUTHORIZED = constants.ERROR_NOT_AUTHORIZED
 
 
 def refusal_of(call, request):
-    """Returns why the call is not authorised, or None if it is, even if it fails for another reason."""
+    """Makes the call and returns the error message if it is refused as not authorised. Returns None if it succeeds or fails for
+    another reason."""
     try:
         call(request)
     except StoreError as error:
@@ -57,7 +58,8 @@ class WithUsers(UnderLoad):
         return client_context(self.workspace.file("keys/client-" + user))
 
     def run_as(self, user, line, daemon=None, **more):
-        """Runs the CLI with the certificate of `user`, which is the name of a client or the bundle file of a node."""
+        """Runs the CLI with the certificate of `user`, which is the name of a client or the bundle file of a node. Returns the exit
+        code and the output."""
         folder = self.workspace.file("keys/" + (user if user.endswith(".pem") else "client-" + user))
         words = shlex.split(line) + (["--dir", self.workspace.file("keys")] if line.startswith(("cert ", "keys ")) else [])
         done = Cli(daemon or self.daemon)("--tls-dir", folder, *words, **more)
@@ -204,7 +206,7 @@ class Restricting(WithUsers):
         self.assertEqual(self.does("admin", "acl --json"), saved)
         self.cannot("ann", "get k", "'ann' may not read")
 
-    def test_mistakes_are_reported_with_a_remedy(self):
+    def test_mistakes_in_grants_and_restrictions_are_reported_with_a_remedy(self):
         daemon = self.one_node("web")
         self.does("web", "put k v")
         self.cannot("admin", "table alter default --restricted", "this might deny access to web")
@@ -231,7 +233,7 @@ class Restricting(WithUsers):
 
 
 class Tools(WithUsers):
-    """Each tool needs only the permission for its own job."""
+    """Backup, restore, import and export need only the permissions for their own job."""
 
     PLUGINS = {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
 
@@ -352,7 +354,7 @@ class Thieves(WithUsers):
                 self.assertEqual(refusal_of(store.get, self.GET) is None, name == "honest", name)
 
     def test_revoking_one_client_leaves_many_other_connections_open(self):
-        """ASHLAR_DEEP=1 opens 10,000 connections."""
+        """The test opens 100 connections, or 10,000 if ASHLAR_DEEP is set."""
         count = 10000 if os.environ.get("ASHLAR_DEEP") else 100
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         daemon = self.one_node("web", "thief", limits__connections="12000", limits__connections_per_address="12000")

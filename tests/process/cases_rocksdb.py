@@ -96,7 +96,7 @@ class OneNode(Case):
             load.join()
             load.check(self, daemon.start().client_port)
 
-    def test_tables_have_sizes_and_quotas(self):
+    def test_table_sizes_are_reported_and_quotas_are_enforced(self):
         daemon = self.node(memtable_bytes="256 KiB")
         self.ok(daemon, "table", "create", "small", "--quota-bytes", "1MiB")
 
@@ -114,7 +114,7 @@ class OneNode(Case):
             self.assertEqual(daemon.terminate(), 0)
             daemon.start()
 
-    def test_damage_is_never_served_and_raises_the_alert(self):
+    def test_corrupt_data_is_never_served_and_shows_in_the_metrics_and_a_scrub(self):
         daemon = self.node()
         keys = keys_of(b"key", 3000)
         with Store(daemon.client_port) as store:
@@ -161,7 +161,7 @@ class Purge(Case):
     long = True
 
     def test_tombstones_are_purged(self):
-        """A node keeps tombstones for at least a minute longer than its longest timeout."""
+        """The test lowers the timeouts, because a node keeps tombstones for at least a minute longer than its longest request timeout."""
         limits = {"limits__" + name: "5s" for name in ("tombstone_grace", "request_timeout", "request_timeout_max")}
         daemon = self.node(sweep_interval="200ms", more=limits)
         keys = keys_of(b"key", 300)
@@ -176,7 +176,7 @@ class Purge(Case):
 class FullDisk(Case):
     long = True
 
-    def test_a_start_on_a_full_disk_recovers_without_a_restart(self):
+    def test_a_node_started_on_a_full_disk_serves_reads_and_resumes_writes_once_there_is_space(self):
         daemon = self.node(disk_mib=48, disk_reserve_bytes="8 MiB")
         keys = keys_of(b"key", 3000)
         with Store(daemon.client_port) as store:

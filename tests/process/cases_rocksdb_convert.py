@@ -1,4 +1,4 @@
-"""Nodes go from lsm to rocksdb and back. The extended check `rocksdb` runs these cases by setting ASHLAR_ROCKSDB=1."""
+"""Converts nodes from lsm to rocksdb and back. The extended check `rocksdb` runs these cases by setting ASHLAR_ROCKSDB=1."""
 
 import os
 import random

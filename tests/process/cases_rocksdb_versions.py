@@ -1,4 +1,5 @@
-"""Which versions of RocksDB the build accepts. These cases need no RocksDB, because the build knows it only through pkg-config."""
+"""Tests which versions of RocksDB the build accepts. These cases need no RocksDB, because they fake the pkg-config file from which
+the build reads the version."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""How a test run ends when it is stopped, or cannot print."""
+"""Tests how the test runner ends when it gets a signal or cannot write its output."""
 
 import glob
 import os
@@ -14,7 +14,7 @@ SOURCES = ("tests/runner",)  # Listed so that tests/passed.py runs these cases a
 
 
 class Interruptions(unittest.TestCase):
-    def test_sigterm_leaves_no_directory(self):
+    def test_sigterm_leaves_no_temporary_directory_behind(self):
         with tempfile.TemporaryDirectory() as folder:
             environment = os.environ | {"TMPDIR": folder, "ASHLAR_PASSED": "no", "ASHLAR_PARTS": folder + "/parts"}
             run = subprocess.Popen([sys.executable, os.path.join(ROOT, "tests/process/run.py"), "cases_repair.KeptTrees", "cases_increment.Increments"],
@@ -25,7 +25,7 @@ class Interruptions(unittest.TestCase):
             self.assertEqual(run.wait(PATIENCE_S), -signal.SIGTERM)
             wait_until("the removal of the directories", lambda: not glob.glob(folder + "/ashlar-test.*"))
 
-    def test_a_full_output_device_ends_the_run_with_one_line(self):
+    def test_a_full_output_device_ends_the_run_with_a_one_line_error(self):
         program = "import pathlib, sys, time, progress; progress.Progress(pathlib.Path(sys.argv[1]), 0).say('text'); time.sleep(600)"
         with tempfile.NamedTemporaryFile() as parts, open("/dev/full", "w", encoding="ascii") as full:
             done = subprocess.run([sys.executable, "-B", "-c", program, parts.name], cwd=os.path.join(ROOT, "tests/runner"), stdout=full,

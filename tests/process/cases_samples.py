@@ -12,7 +12,7 @@ LIBRARIES = ["clients/%s/README.md" % name for name in ("python", "node", "go")]
 MANUAL = ["docs/%s.md" % name for name in ("getting_started", "clients", "consistency", "data_model", "crdt", "linearizable_tables", "change_feed",
                                            "recipes", "import_export", "migration")]
 PAGES = ["README.md", *MANUAL, *LIBRARIES]
-# These commands start, kill or inspect nodes, or need an ID from an earlier error. cases_manual.py runs them.
+# The commands to skip. They start, kill or inspect nodes, or need an ID from an earlier error, and cases_manual.py runs them.
 LEFT_OUT = dict.fromkeys((r"\. ", "kill", "ashlard", "ashlar status", "ashlar settle"), lambda _: None)
 
 
@@ -40,11 +40,11 @@ class Samples(unittest.TestCase):
                 for command in sorted(set(tables_in_prose(name)) - created):
                     terminal.check(command)
                     created.add(command)
-                # Apart from one type argument, the TypeScript samples are JavaScript.
+                # Run the TypeScript samples as JavaScript, which only requires removing one type argument.
                 ran = terminal.follow(manual.page(name), {"```ts": "```js", "<string[]>": "", "ttl=60": "ttl=3600"}, LEFT_OUT)
                 self.assertTrue(ran or name in LIBRARIES[1:], name)
 
-    # The two orders have each page both before and after every other.
+    # Between them, the next two cases run each page both before and after every other page.
 
     def test_the_samples_work_from_the_first_page_to_the_last(self):
         self.follow(PAGES)

@@ -84,7 +84,7 @@ class Calls(WithSeats):
         self.assertFalse(self.seats.put_if(b"stale", b"late", fresh).stored)
         self.assertEqual(self.seats.values(b"stale"), [])
 
-    def test_the_context_of_a_read_that_found_nothing_replaces_nothing(self):
+    def test_a_write_based_on_a_missing_key_fails_once_the_key_exists(self):
         nothing = self.seats.get(b"free").context
         self.assertTrue(self.seats.put_if(b"free", b"ann", nothing, at=1).stored)
         self.assertFalse(self.seats.put_if(b"free", b"bob", nothing, at=2).stored)
@@ -172,21 +172,21 @@ class Calls(WithSeats):
     def test_key_explain_names_the_leader(self):
         self.seats.put(b"explained", b"value")
         first, second, third = self.seats.owners(b"explained")
-        # On a busy machine, a node is occasionally considered down.
+        # Retry, because on a busy machine the leader may briefly be considered down.
         wait_until("all to name the first owner", lambda: {self.seats.explain(b"explained", at)["leader"] for at in range(3)} == {"n%d" % (first + 1)})
         wait_until("it in words", lambda: "the key's leader is n%d" % (first + 1) in self.ok("key", "explain", "--table", "seats", "explained"))
         self.assertNotIn("leader", seats.Seats(self.cluster, "default").explain(b"explained"))
         self.cluster.kill(first)
         wait_until("the next one", lambda: self.seats.explain(b"explained", third)["leader"] == "n%d" % (second + 1))
 
-    def test_many_clients_on_few_keys_see_one_order(self):
+    def test_many_clients_on_few_keys_produce_a_linearizable_history(self):
         rivals = Rivals(self, self.cluster.daemons, "seats", keys=2, count=12)
         rivals.wait("some hundred calls", lambda: all(len(calls) > 200 for calls in rivals.calls.values()))
         rivals.judge()
 
 
 class Repeats(WithSeats):
-    def test_a_write_is_recognised_by_its_id_on_every_node_after_later_writes_and_restarts(self):
+    def test_a_retried_write_is_recognised_by_its_id_on_every_node_after_later_writes_and_restarts(self):
         won, lost, replaced, removed = (new_id() for _ in range(4))
         first = self.seats.put_if(b"again", b"ann", options=named(won))
         self.assertFalse(self.seats.put_if(b"again", b"bob", options=named(lost, True)).stored)
@@ -224,14 +224,14 @@ class Repeats(WithSeats):
                 self.assertFalse(self.seats.put_if(b"settled", b"bob", at=at, options=named(unsent)).stored, "though the seat is free")
                 self.assertFalse(self.seats.settle(b"settled", unsent, at).stored)
                 self.assertEqual(self.seats.values(b"settled", at), [])
-            self.cluster.kill(leader)  # The next leader must know the outcomes too.
+            self.cluster.kill(leader)  # Kill the leader for the second round, because the next leader must know the outcomes too.
 
     def test_a_write_older_than_the_request_history_is_not_applied_again(self):
         old = new_id()
         self.seats.put(b"busy", b"old", options=named(old))
         for turn in range(80):
             self.seats.put(b"busy", b"%d" % turn)
-        # Replicas keep the dropped records of a busy key in memory, so only a restart of all of them loses the record.
+        # Records that drop out of a key's request history stay in the replicas' memory, so restart all replicas to lose them.
         for number in range(3):
             self.cluster.kill(number)
         self.cluster.heal()
@@ -247,7 +247,7 @@ class Copies(WithSeats):
     keys = [b"seat-%02d" % number for number in range(30)]
 
     def filled(self, table):
-        """The first key is removed, and the second expires."""
+        """Creates a serial table with all of `keys`, then removes the first key and gives the second a TTL."""
         out = seats.create(self.cluster, table)
         for key in self.keys:
             out.put(key, b"old " + key)
@@ -264,7 +264,7 @@ class Copies(WithSeats):
         self.assertGreaterEqual(now.values[0].written_us, was.values[0].written_us, "a token that was given out stays below the next")
         self.assertEqual([copy.put_if(self.keys[1], b"next", now.context).stored for _ in range(2)], [True, False])
 
-    def test_an_export_is_imported_as_a_serial_table_and_replaces_as_a_put_does(self):
+    def test_an_export_is_imported_as_a_serial_table_and_overwrites_existing_values(self):
         table, file = self.filled("exported"), self.workspace.file("exported.jsonl")
         self.ok("export", "--table", "exported", "--output", file)
         self.ok("import", file, "--table", "imported", "--create-table")
@@ -275,7 +275,7 @@ class Copies(WithSeats):
         self.assertEqual(version.value, b"old " + self.keys[2])
         self.assertGreater(version.written_us, later.written_us)
 
-    def test_a_restore_makes_a_serial_table_and_fills_only_gaps(self):
+    def test_a_restore_creates_a_serial_table_and_keeps_existing_values(self):
         table, place = self.filled("saved"), self.workspace.file("backups")
         self.ok("backup", "create", "--to", place)
         self.ok("backup", "restore", "--from", place, "--table", "saved", "--into", "restored")

@@ -39,7 +39,7 @@ class Leader(WithSeats):
             rivals.wait_served("after it woke")
         rivals.judge()
 
-    def test_each_node_is_killed_in_turn_and_then_all_at_once(self):
+    def test_histories_stay_linearizable_when_each_node_is_killed_in_turn_and_then_all_at_once(self):
         rivals = self.rivals(b"killed")
         for victims in [0], [1], [2], [0, 1, 2]:
             for number in victims:
@@ -64,7 +64,8 @@ class Leader(WithSeats):
                                                               options=RequestOptions(timeout_ms=500, request_id=request_id)))):
                 failure = self.refusal(call, request)
                 self.assertIn(failure.error_code, (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT), failure.detail)
-        # Only the old leader may have stored the write. Once the others have decided that it was not applied, it never is.
+        # Only the old leader can have stored the write. Once the other nodes have settled it as not applied, it must never take
+        # effect.
         self.cluster.kill(leader)
         for number in others:
             self.cluster.restart(number)
@@ -74,7 +75,7 @@ class Leader(WithSeats):
 
 
 class FullDisks(unittest.TestCase):
-    def test_one_full_disk_stops_nothing_and_two_stop_writes_until_there_is_room(self):
+    def test_one_full_disk_does_not_stop_writes_but_two_do_until_there_is_room(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = Cluster(workspace, 3, storage_engine__lsm__disk_reserve_bytes="8 MiB", **WithSeats.settings)
@@ -117,7 +118,7 @@ class Changing(ChangingCluster):
         self.seats = seats.create(self.cluster.start(), "seats")
 
     def rivals(self):
-        """Starts the competing clients, and also writes some keys that must stay unchanged."""
+        """Starts the competing clients, and writes 40 other keys that nobody touches until judge() checks them."""
         self.resting = {key: self.seats.put_if(key, key) for key in (b"resting-%d" % number for number in range(40))}
         out = Rivals(self, self.cluster.daemons, "seats", keys=8)
         out.wait_served("at first")
@@ -137,7 +138,7 @@ class Changing(ChangingCluster):
 
 
 class Moves(Changing):
-    def test_a_node_joins_and_another_leaves(self):
+    def test_histories_stay_linearizable_while_a_node_joins_and_another_leaves(self):
         rivals = self.rivals()
         rivals.daemons.append(self.add_node("n4"))
         for words in ("--join", "n4"), ("--leave", "n2"):
@@ -145,14 +146,14 @@ class Moves(Changing):
             self.wait_moved("the end of " + words[0])
             rivals.wait_served("after " + words[0])
         self.assertEqual(self.members(), {"n1", "n3", "n4"})
-        # Now every majority includes the new node.
+        # Kill the node that left and one old member, so that every majority includes the new node.
         self.cluster.kill(1)
         self.cluster.kill(2)
         self.judge(rivals, 0)
 
 
 class Disks(Changing):
-    def test_a_leader_starts_from_an_older_copy_and_then_with_an_empty_disk(self):
+    def test_histories_stay_linearizable_when_the_leader_returns_with_an_outdated_and_then_an_empty_disk(self):
         rivals = self.rivals()
         leader, second, third = self.seats.owners(rivals.keys[0])
         node, copy = self.cluster.daemons[leader], self.workspace.file("copy")
@@ -175,7 +176,7 @@ class Disks(Changing):
         self.cluster.restart(leader)
         wait_until("its old place", lambda: all(status.epoch > epoch for status in self.cluster.statuses()))
         self.is_whole_again(leader)
-        # Now every majority includes the rebuilt node.
+        # Kill another replica, so that every majority includes the rebuilt node.
         self.cluster.kill(second)
         self.judge(rivals, third)
 
@@ -183,7 +184,7 @@ class Disks(Changing):
 class GivenUp(Changing):
     nodes = 5
 
-    def test_one_dead_node_can_be_removed_but_a_majority_of_replicas_needs_consent(self):
+    def test_removing_one_dead_replica_works_but_removing_a_majority_needs_allow_lost_writes(self):
         rivals = self.rivals()
         lost = [number for number in self.seats.owners(rivals.keys[0]) if number != 0][:2]
         dead = [word for number in lost for word in ("--dead", "n%d" % (number + 1))]
@@ -205,7 +206,7 @@ class GivenUp(Changing):
 class MajorityGivenUp(Changing):
     nodes = 5
 
-    def test_the_table_serves_again_with_the_data_of_the_last_replica(self):
+    def test_after_removing_a_majority_of_replicas_the_table_serves_the_data_of_the_last_one(self):
         first = self.seats.put_if(b"last", b"ann")
         wait_until("all owners to have it", lambda: len({str(one.get("entry")) for one in self.seats.explain(b"last")["replicas"][:3]}) == 1)
         lost = [number for number in self.seats.owners(b"last") if number != 0][:2]

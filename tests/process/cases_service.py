@@ -81,7 +81,7 @@ class Service(unittest.TestCase):
         shown = self.ashlar("config", "show", "node.data_directory").stdout
         self.assertRegex(shown, r"/var/lib/ashlar +" + CONFIG, "it reads what was written")
 
-    def test_it_serves_as_an_unprivileged_user_and_reports_its_health(self):
+    def test_installed_service_serves_as_an_unprivileged_user_and_reports_its_health(self):
         self.start()
         self.serves()
         process = "/proc/%s/" % self.fact("MainPID")
@@ -92,7 +92,7 @@ class Service(unittest.TestCase):
         wait_until("its health", lambda: "serving: all consistency levels are available" in self.fact("StatusText"))
         self.assertEqual(self.machine("stat", "-c", "%U %a", "/var/lib/ashlar").stdout, "ashlar 700\n")
 
-    def test_the_journal_has_levels_and_fields(self):
+    def test_the_journal_entries_have_priorities_and_structured_fields(self):
         self.start()
         self.assertEqual(self.ashlar("table", "create", "orders").returncode, 0)
         self.wait_journal(r"^table 'orders' created, id \d+\n$", "ASHLAR_TABLE=orders", "ASHLAR_NODE=machine")
@@ -133,7 +133,7 @@ class Service(unittest.TestCase):
             self.assertEqual(made.returncode, 0, made.stderr)
         return "--tls-dir", "/root/keys/client-admin"
 
-    def test_its_keys_are_refused_if_other_users_can_read_them(self):
+    def test_key_files_are_refused_if_other_users_can_read_them(self):
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.machine("install", "-o", "ashlar", "-m", "600", "/root/keys/node-machine.pem", own)
         self.secured(own)
@@ -147,7 +147,7 @@ class Service(unittest.TestCase):
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
     def test_keys_installed_by_root_are_given_to_the_service_user(self):
-        """The owner is changed at a start and at a reload, but not for a file outside /etc/ashlar, which others may share."""
+        """The unit changes the owner at a start and at a reload, but not for a file outside /etc/ashlar, which other programs may share."""
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.addCleanup(self.machine, "rm", "-f", own)
         self.machine("install", "-m", "600", "/root/keys/node-machine.pem", own)
@@ -163,7 +163,7 @@ class Service(unittest.TestCase):
         self.machine("systemctl", "start", "ashlard")
         self.assertEqual(self.machine("stat", "-c", "%U", "/root/keys/node-machine.pem").stdout, "root\n")
 
-    def test_it_may_run_as_another_user(self):
+    def test_installed_service_may_run_as_another_user(self):
         """The user is changed as with `systemctl edit ashlard`, and changed back. The node keeps its data."""
         self.assertEqual(self.machine("useradd", "--system", "--user-group", "dba").returncode, 0)
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
@@ -181,7 +181,7 @@ class Service(unittest.TestCase):
                                  (user + "\n") * 3)
                 self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_its_keys_may_be_a_systemd_credential(self):
+    def test_key_files_may_be_a_systemd_credential(self):
         client = self.client_with_keys()
         credential = "LoadCredential=node.pem:/root/keys/node-machine.pem"
         tried = self.machine("systemd-run", "--wait", "--pipe", "--property=User=ashlar", "--property=" + credential,
@@ -195,8 +195,9 @@ class Service(unittest.TestCase):
         self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_its_own_cli_and_health_check_work_with_certificates_of_another_ca(self):
-        """They work even if the certificate is only for servers and has expired, because a restart would not fix that."""
+    def test_key_files_of_another_ca_work_for_the_local_cli_and_the_health_check(self):
+        """The CLI and the health check must work even with an expired certificate that is valid only for servers, because
+        restarting the node would not fix that."""
         with tempfile.TemporaryDirectory() as folder:
             own = Authority(folder + "/own")
             key, certificate = own.issue("machine", "node", "serverAuth", begins="20200101000000Z", ends="20210101000000Z")
@@ -217,7 +218,7 @@ class Service(unittest.TestCase):
         done = self.machine("systemd-analyze", "verify", "--man=no", "/usr/local/lib/systemd/system/ashlard.service")
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
-    def test_all_nodes_of_a_machine_share_one_memory_limit_and_the_commands_of_the_manual(self):
+    def test_all_nodes_of_a_machine_share_a_memory_limit_and_obey_the_reload_command_of_the_manual(self):
         self.addCleanup(self.machine, "rm", "-rf", "/etc/ashlar/nodes", "/var/lib/ashlar")
         self.addCleanup(self.machine, "systemctl", "disable", "--now", "ashlar.target", "ashlard@2")
         self.machine("rm", "-rf", "/var/lib/ashlar")
@@ -235,13 +236,13 @@ class Service(unittest.TestCase):
         for node in "machine", "machine-n2":
             wait_until("the reload of " + node, lambda: "was reloaded" in self.machine("sh", "-c", "%s ASHLAR_NODE=%s" % (log, node)).stdout)
 
-    def test_it_waits_for_the_clock(self):
+    def test_installed_service_starts_after_the_clock_is_synchronised(self):
         self.assertLess({"time-set.target", "time-sync.target"}, set(self.fact("After").split()))
 
     def test_a_reload_needs_no_kill_program(self):
         self.start()
         self.configure("limits:\n  idle_timeout: 8 min\n")
-        # This program belongs to the package procps.
+        # Hide /usr/bin/kill. It belongs to the package procps, which may not be installed.
         self.assertEqual(self.machine("mount", "--bind", "/dev/null", "/usr/bin/kill").returncode, 0)
         try:
             self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
@@ -250,7 +251,7 @@ class Service(unittest.TestCase):
         self.assertIn("8 min", self.ashlar("config", "show", "limits.idle_timeout").stdout)
 
     def lay(self, script):
-        """Runs a script that sets up another directory layout for this test only."""
+        """Runs a script that sets up another directory layout, which is removed after the test."""
         self.addCleanup(self.machine, "sh", "-c", "rm -rf /var/lib/ashlar /data /home/*")
         done = self.machine("sh", "-ec", "rm -rf /var/lib/ashlar; mkdir -p -m 755 /data; mkdir -p -m 700 /home/me; " + script)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -277,7 +278,7 @@ class Service(unittest.TestCase):
         self.assertEqual(self.ashlar("get", "k").stdout, "v")
 
     def steps(self, directory):
-        """Follows the manual's steps for this directory: the command, and the lines for the unit."""
+        """Follows the manual's steps for using this data directory: runs the command that creates it, and adds the lines to the unit."""
         section = manual_section("operations", "Use another data directory")
         command = re.search(r"^ +sudo (install .*) /data/ashlar$", section, re.M).group(1)
         lines = next(line for line in section.splitlines() if directory + "`" in line)
@@ -292,7 +293,7 @@ class Service(unittest.TestCase):
                 self.keeps_its_data_in(directory)
                 self.machine("systemctl", "stop", "ashlard")
 
-    def test_the_engine_directory_may_be_a_link_after_the_same_steps(self):
+    def test_the_engine_directory_may_be_a_link_to_a_directory_prepared_as_in_the_manual(self):
         self.steps("/data/ashlar")
         self.machine("install", "-d", "-o", "ashlar", "-g", "ashlar", "-m", "700", "/var/lib/ashlar")
         self.machine("ln", "-s", "/data/ashlar", "/var/lib/ashlar/engine")
@@ -300,7 +301,7 @@ class Service(unittest.TestCase):
         self.serves()
         self.assertNotEqual(self.machine("ls", "/data/ashlar").stdout, "")
 
-    def test_a_stop_is_clean(self):
+    def test_a_stop_of_the_service_shuts_the_node_down_cleanly(self):
         self.start()
         self.serves()
         self.assertEqual(self.machine("systemctl", "stop", "ashlard").returncode, 0)
@@ -339,7 +340,7 @@ class Service(unittest.TestCase):
         self.machine("kill", "-ALRM", self.fact("MainPID"))  # Ends the pause before the next attempt.
         wait_until("the next try", lambda: self.fact("ActiveState") == "active")
 
-    def test_two_nodes_find_each_other_by_name(self):
+    def test_two_nodes_find_each_other_by_host_name(self):
         """The unit's sandbox must allow what ZeroMQ and DNS need."""
         second = self.machine("systemctl", "cat", "ashlard").stdout.replace("/var/lib/ashlar", "/var/lib/second")
         self.machine.write("/etc/systemd/system/second.service", second)
@@ -359,7 +360,7 @@ class Service(unittest.TestCase):
 
 class Unit(unittest.TestCase):
     @unittest.skipIf(shutil.which("systemd-analyze") is None, "needs systemd")
-    def test_the_unit_is_hardened(self):
+    def test_the_unit_has_a_low_exposure_score_in_systemd_analyze(self):
         unit = os.path.join(BUILD, "packaging", "systemd", "ashlard.service")
         most = 14  # The exposure score, in tenths.
         done = subprocess.run(["systemd-analyze", "security", "--offline=yes", "--no-pager", "--threshold=%d" % most, unit],

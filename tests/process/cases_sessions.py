@@ -63,7 +63,7 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
         self.request(slow, add="cart", wait=lambda: self.request(ann, life=True))
         self.assertIn("Expires", slow["set"])
 
-    def test_a_partitioned_cookie(self):
+    def test_a_partitioned_cookie_keeps_its_attribute_when_it_is_set_and_deleted(self):
         if not hasattr(self.app.session_interface, "get_cookie_partitioned"):
             self.skipTest("Flask has them since 3.1: tools/frameworks runs this")
         with mock.patch.dict(self.app.config, SESSION_COOKIE_PARTITIONED=True):
@@ -75,14 +75,14 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
 
 class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
     word = "ashlar.starlette"
-    test_the_released_library_shares_the_table = None  # The released library has no adapter for Starlette.
-    test_a_node_is_killed = None  # The adapter makes the same calls as that of Flask.
+    test_the_released_library_can_read_and_change_the_same_sessions = None  # The released library has no adapter for Starlette.
+    test_a_node_can_be_killed_without_losing_a_session = None  # The adapter makes the same calls as Flask's, which runs this case.
 
     @unittest.skipUnless(all(map(importlib.util.find_spec, ("fastapi", "httpx"))), "there is no FastAPI here: tools/frameworks runs this")
-    def test_the_example_of_the_readme(self):
-        super().test_the_example_of_the_readme()
+    def test_the_example_of_the_readme_works(self):
+        super().test_the_example_of_the_readme_works()
 
-    def test_the_arguments_of_starlettes_own_middleware(self):
+    def test_the_arguments_of_starlettes_own_middleware_are_honoured(self):
         self.app = self.made(secret_key="tea", session_cookie="sid", max_age=1200, path="/shop", same_site="strict", https_only=True, domain="shop.example")
         ann = self.visitor(add="name")
         self.assertRegex(ann["set"], r"^sid=[\w-]{75}; Max-Age=1200; Path=/shop; HttpOnly; SameSite=strict; Domain=shop.example; Secure$")
@@ -110,7 +110,7 @@ session["old"] = session.pop("cart")
 session.save()
 """]
 
-    def test_the_cookie_of_a_slow_request_keeps_remember_me(self):
+    def test_the_cookie_of_a_slow_request_keeps_the_longer_lifetime_that_another_request_set(self):
         ann = self.visitor(add="name")
         slow = self.client(ann)
         self.request(slow, add="cart", wait=lambda: self.request(ann, life=48_000))
@@ -125,7 +125,7 @@ session.save()
             self.assertTrue(session.exists(session.session_key))
         self.assertFalse(session.exists(session.session_key))
 
-    def test_its_async_methods(self):
+    def test_the_async_methods_save_cycle_and_flush_a_session(self):
         from ashlar.django import SessionStore
         if not hasattr(SessionStore, "aset"):
             self.skipTest("Django has them since 5.1: tools/frameworks runs this")
@@ -142,7 +142,7 @@ session.save()
             return [*found, await SessionStore(second).aload()]
         self.assertEqual(asyncio.run(use()), [False, "ann", {}])
 
-    def test_as_with_other_engines_sessions_are_saved_loaded_and_expired(self):
+    def test_sessions_are_saved_loaded_and_expired_as_with_other_django_engines(self):
         import datetime
         from ashlar.django import SessionStore
         from django.contrib.sessions.backends.base import UpdateError
@@ -167,7 +167,7 @@ session.save()
         over["when"] = datetime.date(2026, 1, 1)
         self.assertRaises(TypeError, over.save)  # JSON cannot serialise a date.
 
-    def test_a_date_of_expiry_is_preserved(self):
+    def test_an_expiry_given_in_seconds_or_as_a_date_sets_the_ttl(self):
         import datetime
         from ashlar.django import SessionStore
         from django.utils import timezone
@@ -201,7 +201,7 @@ store.load(process.argv[1], (why, session) => {
 })
 """, "--"]
 
-    def test_a_cookie_that_lasts_until_the_browser_closes(self):
+    def test_a_session_whose_cookie_has_no_expiry_is_stored_for_about_a_day(self):
         ann = self.visitor(add="name", expires="false")
         self.assertEqual((self.request(ann), self.life_of(ann)), ({"name": "x"}, 1.25 * 86400))
 
@@ -216,7 +216,7 @@ store.load(process.argv[1], (why, session) => {
         time.sleep(0.1)
         self.assertEqual(self.request(ann), {})
 
-    def test_all_length_and_clear(self):
+    def test_all_length_and_clear_affect_only_live_express_sessions(self):
         def store(call):
             return json.loads(self.ask({}, "/store/" + call))
         store("clear")
@@ -227,7 +227,7 @@ store.load(process.argv[1], (why, session) => {
         self.request(self.client(ann), add="cart", wait=lambda: store("clear"))
         self.assertEqual((store("length"), self.request(ann), self.table.get("of-flask").value), (0, {}, b'{"life": 60, "keys": {}}'))
 
-    def test_the_example_of_the_readme(self):
+    def test_the_example_of_the_readme_works(self):
         with open(os.path.join(NODE, "README.md"), encoding="utf-8") as text:
             example, = re.findall(r"```javascript\n(.*?)```", text.read(), re.DOTALL)
         port, browser = closed_port(), {}
@@ -247,4 +247,5 @@ class ExpressResaves(Express):
     """By default, express-session saves a session at every request, even if it has not changed."""
 
     resave = "true"
-    test_a_node_is_killed = test_the_example_of_the_readme = test_the_released_library_shares_the_table = test_all_length_and_clear = None
+    test_a_node_can_be_killed_without_losing_a_session = test_the_example_of_the_readme_works = None
+    test_the_released_library_can_read_and_change_the_same_sessions = test_all_length_and_clear_affect_only_live_express_sessions = None

@@ -1,4 +1,4 @@
-"""One host name for several nodes, as a headless service of Kubernetes has, in the command and in the C++ library."""
+"""Tests the CLI and the C++ library with one host name that resolves to several nodes, like a headless service in Kubernetes."""
 
 import contextlib
 import os
@@ -16,7 +16,7 @@ BUILD_TARGET = "daemons"
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
 SOURCES = ("clients/cpp",)  # Listed so that tests/passed.py runs these cases again when the sources change.
 WITH_HOSTS = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"']
-# The resolver sorts addresses by their common prefix with 127.0.0.1, so it returns these in this order.
+# getaddrinfo sorts addresses by their common prefix with 127.0.0.1, so it returns these two in this order.
 FIRST, MEMBER = "127.0.0.2", "127.0.0.4"
 
 
@@ -37,8 +37,8 @@ class SharedName(unittest.TestCase):
         return command_again(lambda: subprocess.run([*self.named, ASHLAR, *words], capture_output=True, env=environment, timeout=2 * PATIENCE_S))
 
     def printed(self, *words):
-        """Runs the CLI and returns its output. It retries, because on a busy machine even the member can miss the two seconds
-        that a greeting may take."""
+        """Runs the CLI and returns its output. Retries if, on a busy machine, even the healthy node misses the two-second limit for
+        the CLI's first call."""
         def run():
             done = self.ashlar(*words)
             return None if b"at %s (no answer)" % MEMBER.encode() in done.stderr else done
@@ -70,7 +70,7 @@ class SharedName(unittest.TestCase):
         self.assertEqual(self.ashlar("put", "cup", "tea", host=MEMBER).returncode, 0)
         wait_until("a get", lambda: self.ashlar("get", "cup").stdout.strip() == b"tea")
         wait_until("the tables", lambda: b"default" in self.ashlar("table", "list").stdout)
-        # The only member cannot be stopped safely, which only that member can tell.
+        # Only the real member can give this answer, so it shows that the waiting node was skipped.
         wait_until("the check", lambda: b"not safe to stop" in self.ashlar("node", "safe-to-stop", "member").stderr)
         self.assert_the_library_reaches_the_member(timeout_ms=30000)
 

@@ -64,7 +64,7 @@ class Signals(unittest.TestCase):
         self.assertEqual(daemon.terminate(), 0)
 
     def test_closed_standard_descriptors_are_not_reused_for_files(self):
-        """The first file that the node opens must not receive its log."""
+        """If descriptor 2 were reused, the node's log would go into the first file that it opens."""
         ready = self.workspace.file("ready")
         for closed in ("2>&-", "<&- >&- 2>&-"):
             with self.subTest(closed):
@@ -110,8 +110,8 @@ class Signals(unittest.TestCase):
         self.assertGreater(len(said), 4096, "the pipe was full")
         self.assertEqual(daemon.terminate(), 0)
 
-    def test_a_second_start_on_a_port_is_refused_at_once(self):
-        """This holds even before the first node listens: of two nodes that start together, one serves."""
+    def test_of_two_nodes_started_together_on_one_port_one_is_refused_at_once(self):
+        """The conflict must be found before either node has loaded its data and begun to listen."""
         endpoint = "127.0.0.1:%d" % closed_port()
         first = self.workspace.daemon("first", listen__clients=endpoint).start()
         self.assertEqual(first.terminate(), 0)

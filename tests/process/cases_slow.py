@@ -46,7 +46,7 @@ def to_all(traceparent=None):
 
 
 def during_pause(daemon, request, seconds=0.6):
-    """Sends a request while the node is stopped, and returns its response."""
+    """Sends a request while the node is paused with SIGSTOP, and returns its response."""
     responses = []
     with daemon.paused():
         wait_until("the node to stop", lambda: pathlib.Path("/proc/%d/stat" % daemon.process.pid).read_text().rpartition(")")[2].split()[0] == "T")
@@ -58,7 +58,7 @@ def during_pause(daemon, request, seconds=0.6):
 
 
 class ThreeNodes(unittest.TestCase):
-    """Each case has a table of its own, whose threshold is above what a busy machine adds to a request."""
+    """Each case has its own table, whose threshold for slow requests is higher than the delays of a busy machine."""
 
     @classmethod
     def setUpClass(cls):
@@ -107,7 +107,7 @@ class ThreeNodes(unittest.TestCase):
         self.assertEqual((status, json.loads(text)["groups"][0]["waited_for"]), (200, "disk of n3"))
         self.assertNotIn("ann/", text, "without a ticket the console shows no key")
 
-    def test_a_batch_is_one_request_whose_slowest_item_has_the_timing(self):
+    def test_a_batch_counts_as_one_slow_request_and_only_its_slowest_item_reports_the_timing(self):
         self.table("batches")
         with self.cluster.store(0, protocol="compact") as store:
             request = MultiPutRequest(table="batches", items=[PutItem(key=b"k%d" % i, value=b"v") for i in range(5)], options=to_all())
@@ -115,13 +115,13 @@ class ThreeNodes(unittest.TestCase):
         self.assertEqual([item.achieved.wait_cause for item in items if item.achieved.server_us], ["disk"])
         self.assertEqual([(row["count"], row["call"]) for row in self.cli.json("slow", "-t", "batches")[1]["groups"]], [(1, "multi_put")])
 
-    def test_a_paused_replica_is_a_stall_and_not_the_network(self):
+    def test_a_paused_replica_is_reported_as_a_stall_and_not_as_a_slow_network(self):
         self.table("stalls")
         with self.cluster.store(0) as store:
             def get():
                 return store.get(GetRequest(table="stalls", key=b"k", options=to_all())).achieved
             get()
-            # A pause that begins between a replica's work and its sending cannot be told from the network.
+            # Retry, because a pause that begins just before the replica sends its response cannot be told from a slow network.
             wait_until("the stall to be named", lambda: during_pause(self.cluster.daemons[1], get).wait_cause == "stall")
         self.assertIn("stalled node n2", [row["waited_for"] for row in self.cli.json("slow", "-t", "stalls")[1]["groups"]])
 
@@ -164,10 +164,10 @@ class PausedCoordinator(unittest.TestCase):
                 counters = {fact.name: fact.text for fact in operator.status(admin.StatusRequest(counters=True)).counters}
             self.assertEqual(counters["request_client_p99_us"], "0", "the latency that paces background work has no part of the pause")
 
-    def test_the_latency_metric_includes_the_pause_and_the_pacing_does_not(self):
+    def test_a_pause_counts_in_the_latency_metric_but_not_in_the_pacing_of_background_work(self):
         self.check()
 
-    def test_the_same_holds_with_io_threads(self):
+    def test_a_pause_is_accounted_for_in_the_same_way_with_io_threads(self):
         self.check(threads__io=1)
 
 
@@ -213,7 +213,7 @@ class Keys(WithTickets):
         self.assertRegex(self.does("admin", "slow"), r"\(dropped\) +put .* -\n")
 
     @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
-    def test_the_page_in_a_browser(self):
+    def test_the_console_page_shows_slow_requests_and_hides_keys_without_a_ticket(self):
         tunnel = Tunnel(self.daemon.http_port, self.tls("auditor"))
         self.addCleanup(tunnel.close)
         page = Browser()
@@ -310,7 +310,7 @@ func main() {
 
 
 class Spans(Project):
-    """The libraries' hooks, and the examples of their READMEs, against a node with a slow disk."""
+    """The libraries' tracing hooks, and the OpenTelemetry examples of their READMEs, against a node with a slow disk."""
 
     @classmethod
     def setUpClass(cls):
@@ -322,19 +322,19 @@ class Spans(Project):
         cls.workspace.file("slow", "")
 
     def check_spans(self, printed, count):
-        """The span names the cause, and its trace ID leads to the request in the report."""
+        """Asserts that each printed span names the slow disk, and that `ashlar slow` finds the request by the span's trace ID."""
         self.assertEqual(len(printed.splitlines()), count)
         for line in printed.splitlines():
             cause, node, trace = line.split()
             self.assertEqual((cause, node), ("disk", "node1"))
             self.assertEqual(Cli(self.daemon).json("slow", "--trace", trace)[1]["slowest"][0]["waited_for"], "disk of node1")
 
-    def test_python(self):
+    def test_python_hooks_get_the_timing_of_a_slow_request(self):
         printed = self.run_in(self.workspace.path, sys.executable, "-c", PYTHON_HOOK, PYTHONPATH=os.path.join(CLIENTS, "python"))
         timing = " ('disk', 'node1', True)"
         self.assertEqual(printed.splitlines(), ["put" + timing, "put_many" + timing, "get None", "put" + timing])
 
-    def test_python_with_opentelemetry(self):
+    def test_python_opentelemetry_spans_name_the_cause_of_a_slow_request(self):
         python = os.environ.get("ASHLAR_OPENTELEMETRY_PYTHON")
         if not python:
             self.skipTest("set ASHLAR_OPENTELEMETRY_PYTHON to a Python that has the package opentelemetry-sdk")
@@ -342,7 +342,7 @@ class Spans(Project):
         self.check_spans(self.run_in(self.workspace.path, python, "-c", PYTHON_SPANS % example, PYTHONPATH=os.path.join(CLIENTS, "python")), 1)
 
     @needs("@opentelemetry/sdk-trace-node")
-    def test_node_with_opentelemetry(self):
+    def test_node_js_opentelemetry_spans_name_the_cause_of_a_slow_request(self):
         example, = examples("node", "mjs")
         folder = self.project("traces")
         shutil.copytree(os.path.join(CLIENTS, "node"), os.path.join(folder, "node_modules", "ashlar"))
@@ -351,7 +351,7 @@ class Spans(Project):
         self.check_spans(self.run_in(folder, "node", "program.mjs"), 2)
 
     @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go(self):
+    def test_go_hooks_get_the_timing_of_a_slow_request(self):
         alone = go_alone()
         folder = self.module(alone)
         self.workspace.file("shop/main.go", GO_HOOK % GO_PATH)

@@ -34,7 +34,7 @@ class SqliteCopy(unittest.TestCase):
             return db.execute(statement).fetchall()
 
     def catch_up(self):
-        """Returns the example's error message, which is empty if it succeeded."""
+        """Runs the example until it has caught up, and returns its error message, which is empty if it succeeded."""
         done = subprocess.run([sys.executable, EXAMPLE, "t", self.file, "--until-caught-up"], env=self.environment, capture_output=True,
                               text=True, timeout=PATIENCE_S, check=False)
         self.assertEqual(done.returncode, 1 if done.stderr else 0, done.stderr)
@@ -69,7 +69,7 @@ class SqliteCopy(unittest.TestCase):
         self.assertIn("cannot follow t: ", self.catch_up())
         self.assertEqual(self.sql("SELECT count(*) FROM live"), [(195,)])
 
-    def test_a_snapshot_that_was_interrupted_still_deletes_what_is_gone(self):
+    def test_an_interrupted_snapshot_still_deletes_keys_that_are_no_longer_in_the_table(self):
         self.assertEqual(self.catch_up(), "")
         self.command("table alter t --changes 0")
         self.table.remove("key-1")

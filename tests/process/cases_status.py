@@ -31,17 +31,17 @@ class Verdict(WholeCluster):
         return said if sentence in said else None
 
     def stands(self, code, health, sentence, *warning):
-        """Returns whether a single run of `status` reports all of this."""
+        """Returns whether one run of `ashlar status` has this exit code, health and verdict, and warnings with these words."""
         found, status = self.status()
         return (found, status["health"]) == (code, health) and sentence in status["verdict"] and all(
             any(word in one for one in status["warnings"]) for word in warning)
 
-    def test_it_reports_which_nodes_are_down_and_which_levels_are_unavailable(self):
+    def test_status_reports_which_nodes_are_down_and_which_levels_are_unavailable(self):
         wait_until("all are well", lambda: self.status()[1]["health"] == "good")
         wait_until("the first line to say so", lambda: self.cli("status").stdout.startswith(b"Healthy: "))
         self.cluster.kill(2)
         wait_until("it to be in doubt", lambda: self.status()[1]["health"] == "warning")
-        # The tables are still available at their default consistency levels.
+        # Only requests at the level `all` fail, so the exit code is still 0.
         wait_until("it to be missed", lambda: self.stands(0, "warning", "all are failing", "n3 is down"))
         wait_until("the first line to warn", lambda: self.cli("status").stdout.startswith(b"Warning: "))
         wait_until("a line about it", lambda: re.search(r"warning node .* is down", self.cluster.daemons[0].log()))

@@ -20,7 +20,7 @@ class ManyTables(ChangingCluster):
                 operator.create_table(admin.CreateTableRequest(name="t%d" % number, replicas=2 if number % 10 == 0 else 3))
 
     def test_applications_see_no_errors_while_nodes_join_leave_and_die(self):
-        # The other tables get no traffic.
+        # Only three of the tables get traffic.
         traffics = {name: PatientTraffic(self.cluster.stores(0), "load", table=name) for name in ("default", "t1", "t99")}
         for traffic in traffics.values():
             self.addCleanup(traffic.join)

@@ -170,8 +170,8 @@ class Required(unittest.TestCase):
             self.assertIn(fault, message)
             self.assertIn("ashlar cert client", message)
 
-    def test_the_log_names_an_address_once_a_minute(self):
-        # A separate node is used, so that its minute begins here and its log is complete once it has stopped.
+    def test_the_log_reports_rejected_connections_from_one_address_only_once_a_minute(self):
+        # Use a new node, so that no earlier rejection counts towards its limit, and so that it can be stopped to flush its log.
         daemon = self.workspace.daemon("quiet", security__mode="required", security__bundle=self.authority.bundle("quiet")).start()
         for _ in range(4):
             with self.assertRaises(StoreError), Store(daemon.client_port, host="127.0.0.1") as store:
@@ -222,7 +222,7 @@ class Modes(unittest.TestCase):
         daemon.settings["limits.handshake_timeout"] = timeout
         self.reload(daemon, "the configuration was reloaded")
 
-    def test_in_mode_both_each_client_chooses(self):
+    def test_in_mode_both_clients_may_connect_with_or_without_tls(self):
         daemon = self.node(security__mode="both", security__bundle=self.authority.bundle(),
                            listen__http="127.0.0.1:0").start()
         for tls in None, self.authority.context(), self.shop:
@@ -230,7 +230,7 @@ class Modes(unittest.TestCase):
                 read_key(store)
             self.assertEqual(ask(daemon.http_port, "/metrics", tls=tls)[0], 200)
 
-    def test_in_mode_off_a_client_with_tls_gets_an_alert_and_the_log_names_the_setting(self):
+    def test_in_mode_off_a_tls_client_gets_a_tls_alert_and_the_log_names_the_setting(self):
         daemon = self.node().start()
         for port in daemon.client_port, daemon.admin_port:
             with self.assertRaisesRegex(ssl.SSLError, "(?i)alert protocol version"):
@@ -256,8 +256,8 @@ class Modes(unittest.TestCase):
                         ask_it()
                     self.assertIn(reason, refused.exception.detail)
                 read_key(proven)
-                # The node closes a refused connection after the handshake timeout. The operator connects before that timeout is
-                # shortened.
+                # The node closes a refused connection only after the handshake timeout, so shorten that timeout. Connect first,
+                # because a handshake may take longer than that on a busy machine.
                 with Operator(daemon.admin_port, tls=self.shop) as watching:
                     watching.status(admin.StatusRequest())
                     self.allow_for_handshakes(daemon, "500 ms")
@@ -376,7 +376,8 @@ class Modes(unittest.TestCase):
         strangers += [raw_connection(daemon.client_port) for _ in range(40)]
         for store in proven:
             read_key(store)
-        # Another authenticated client evicts one of them, and its handshake evicts an unauthenticated connection.
+        # A new authenticated client exceeds the limit. Its handshake evicts an unauthenticated connection, and once it is
+        # authenticated it evicts exactly one idle authenticated connection.
         time.sleep(0.7)
         self.let_in(daemon)
         gone = 0
@@ -389,7 +390,7 @@ class Modes(unittest.TestCase):
         for connection in strangers:
             connection.close()
 
-    def test_a_storm_of_handshakes_is_served_beside_open_connections(self):
+    def test_open_connections_keep_working_during_a_storm_of_handshakes(self):
         daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         with Store(daemon.client_port, tls=self.shop) as open_one, concurrent.futures.ThreadPoolExecutor(16) as threads:
             crowd = [threads.submit(self.reconnect, daemon, 20) for _ in range(16)]
@@ -415,11 +416,11 @@ class Modes(unittest.TestCase):
     def test_an_unfinished_handshake_times_out_and_keeps_nobody_out(self):
         daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         hello = client_hello(self.authority)
-        # This is more than the number of handshakes allowed from one address.
+        # Open more connections than one address may have in the handshake at once.
         halves = [raw_connection(daemon.client_port) for _ in range(200)]
         for number, connection in enumerate(halves):
             connection.sendall(hello if number % 2 else hello[:50])
-        # No handshake times out yet, so these clients get in only because the node evicts unfinished ones.
+        # The handshake timeout is still an hour, so these clients get in only if the node evicts unfinished handshakes.
         served = stalled = 0
         while served < 5:
             began = time.monotonic()

@@ -1,4 +1,4 @@
-"""ASHLAR_TLS_BUNDLE in the command and in the C++ library, and `ashlar cert client --bundle`, which prints it."""
+"""Tests ASHLAR_TLS_BUNDLE in the CLI and in the C++ library, and `ashlar cert client --bundle`, which prints a value for it."""
 
 import base64
 import itertools
@@ -53,7 +53,7 @@ class Bundles(unittest.TestCase):
         self.addCleanup(program.stop)
         return lambda do, **fields: program.ask(do, nodes=[self.node.endpoint], timeout_ms=60000, **fields)
 
-    def test_the_printed_bundle_is_the_clients_files(self):
+    def test_the_printed_bundle_consists_of_the_clients_key_certificate_and_ca(self):
         files = [pathlib.Path(self.folder, "client-web", name) for name in ("client.key", "client.crt", "authority.crt")]
         self.assertEqual(self.bundle, "".join(file.read_text() for file in files))
         self.assertEqual(self.cert("client", "web", "--bundle").stdout, self.bundle, "an existing client keeps its certificate")
@@ -70,7 +70,7 @@ class Bundles(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (1, ""))
         self.assertIn("has been revoked", done.stderr)
 
-    def test_every_order_and_encoding_is_accepted(self):
+    def test_every_order_and_encoding_of_the_bundle_is_accepted(self):
         crlf = self.bundle.replace("\n", "\r\n")
         forms = ["".join(order) for order in itertools.permutations(blocks_of(self.bundle))]
         forms += [" \n\t" + self.bundle + " \n", crlf, self.bundle.replace("\n", "\\n"), self.bundle.replace("\n", "\\r\\n"),
@@ -90,7 +90,7 @@ class Bundles(unittest.TestCase):
         for empty in "", " \n":
             self.assertEqual(self.user(ASHLAR_TLS_BUNDLE=empty, ASHLAR_TLS_DIR=self.admin), "admin")
 
-    def test_commands_with_connections_of_their_own_use_it(self):
+    def test_commands_that_open_their_own_connections_use_the_bundle(self):
         for words in (["put", "k", "v"], ["bench", "--for", "1s", "--keys", "5", "--connections", "1"], ["scrub"]):
             done = self.cli(*words, ASHLAR_TLS_BUNDLE=self.bundle)
             self.assertEqual(done.returncode, 0, (words, done.stderr))

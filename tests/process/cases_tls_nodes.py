@@ -86,7 +86,7 @@ class SecureCluster(Cluster):
 
 class UnderLoad(unittest.TestCase):
     def under_load(self, cluster, change):
-        """Calls `change` while clients read and write, and asserts that they see no error and lose no write."""
+        """Calls `change` while clients read and write, and asserts that the clients see no error and lose no write."""
         def secure(host, port):
             return TSSLSocket(host, port, ssl_context=cluster.tls, validate_callback=lambda *_: None)
         kind = TSocket if cluster.is_plain else secure
@@ -159,14 +159,15 @@ class Nodes(UnderLoad):
 
     def test_untrusted_and_plaintext_nodes_are_refused_with_the_reason(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS).start()
-        probed = cluster.daemons[2]  # None of the refused nodes contacts this one.
+        probed = cluster.daemons[2]  # Probe the ports of n3, which none of the refused nodes contacts. A mere port probe must not be logged.
         for port in probed.peer_port, probed.background_port:
             socket.create_connection(("127.0.0.1", port), PATIENCE_S).close()
         others = Authority(self.workspace.file("others"), cluster.name)
         foreign = cluster.newcomer("foreign", cluster__initial_size=3, security__mode="required", security__bundle=others.bundle("foreign")).start()
         plain = cluster.newcomer("plain", cluster__initial_size=3).start()
         for newcomer, reason in ((foreign, "was issued by an unknown CA"), (plain, "connected without TLS")):
-            # The node logs only a few lines a minute for each address, and a refused node waits half a minute before it retries.
+            # Allow extra time: the node logs only a few lines a minute for each address, and a refused node waits half a minute
+            # before it retries.
             wait_until(reason, lambda reason=reason: reason in cluster.daemons[0].log(), 3 * PATIENCE_S)
             if newcomer is plain:
                 advice = "If they require TLS, .*`ashlar cert node`.* security.mode"
@@ -209,13 +210,14 @@ class Nodes(UnderLoad):
         stolen = client_context(folder + "/client-admin")
 
         def left():
-            """Returns the nodes and clients that do not have the files of the latest step yet."""
+            """Returns the nodes and clients that do not use the files from the latest step of the CA renewal yet."""
             return command.json("cert", "status", "--dir", folder)[1]["left"]
 
         with Store(first.client_port, tls=stolen) as thief:
             self.under_load(cluster, lambda: renew("--all"))
             self.under_load(cluster, lambda: renew("--authority"))
-            # The clients of that load have disconnected, and were last seen with the files of the previous step.
+            # The load's clients have disconnected, and were last seen with the old files. Connect with the new ones, so that only
+            # the thief is left.
             with cluster.store(0):
                 wait_until("all but the thief", lambda: len(left()) == 1)
             self.assertRegex(left()[0], r"^client admin \(uses an older file, connected\)$")

@@ -93,7 +93,7 @@ class Authority:
         return self.at("list.pem")
 
     def with_chain(self, files):
-        """Appends this CA's certificate to one that it has issued, for peers that trust only the root."""
+        """Appends this CA's certificate to a certificate that it has issued, for peers that trust only the root CA."""
         with open(files[1], "a", encoding="ascii") as out:
             out.write(read(self.certificate))
         return files

@@ -43,7 +43,7 @@ def released(directory):
 
 
 def with_aliases(parent, *aliases):
-    """Makes the workspace a chart that contains this one under each alias."""
+    """Turns the workspace `parent` into a chart that has Ashlar's chart as a dependency under each alias."""
     shutil.copytree(CHART, parent.file("charts/ashlar"))
     parent.file("Chart.yaml", yaml.safe_dump({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
         {"name": "ashlar", "version": "*", "alias": alias} for alias in aliases]}))

@@ -17,7 +17,8 @@ from harness import PATIENCE_S, ROOT, clean_environment, wait_until
 PACKAGES = os.path.join(ROOT, "build-packages")
 IMAGE = "ashlar"
 
-# $1 is the container's root, $2 its volume, $3 its host name, $4 its user, and then come the program and its arguments.
+# The script that sets up a container. $1 is its root, $2 its volume, $3 its host name and $4 its user, and the rest is the command
+# to run.
 BEGIN = r"""
 set -e
 root=$1 volume=$2 name=$3 user=$4
@@ -137,7 +138,7 @@ class Container:
         return code, said
 
     def kill(self):
-        """The workspace calls this to clean up after a test."""
+        """Kills and removes the container. The workspace calls this after a test."""
         if self.process and self.process.poll() is None:
             os.kill(int(self.first), 9)
             self.process.wait()

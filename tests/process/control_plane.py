@@ -59,14 +59,14 @@ class ControlPlane:
         wait_until("the controllers", lambda: self.get("serviceaccounts/default"))
 
     def begin(self, program, *words):
-        """Starts one of the programs with no other configuration than that of the test."""
+        """Starts one of the programs in the control plane's network namespace, with only the test's kubeconfig."""
         daemon = self.workspace.daemon("%s-%d" % (program, len(self.workspace.daemons)))
         daemon.command = ["ip", "netns", "exec", self.namespace, "env", "-i", "HOME=" + self.workspace.path, "KUBECONFIG=" + self.config,
                           self.programs[program], *words]
         return daemon.launch()
 
     def run(self, program, *words):
-        """Returns the exit code and the output."""
+        """Runs one of the programs to its end, and returns its exit code and output."""
         daemon = self.begin(program, *words)
         return daemon.process.wait(5 * PATIENCE_S), daemon.log()
 
@@ -77,7 +77,7 @@ class ControlPlane:
             return False
 
     def call(self, method, path, body=None):
-        """Returns the text of the response, or None if the object does not exist."""
+        """Sends a request to the API server. Returns the text of the response, or None if the object does not exist."""
         connection = http.client.HTTPSConnection("127.0.0.1", PORT, timeout=PATIENCE_S, context=ssl._create_unverified_context())
         try:
             with inside(self.namespace):

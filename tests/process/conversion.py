@@ -1,4 +1,4 @@
-"""Converting real nodes to another storage engine, and the rolling conversion of a cluster under load."""
+"""Helpers that convert real nodes to another storage engine, and the test of a rolling conversion under load."""
 
 import logging
 import os
@@ -15,7 +15,7 @@ from cluster import QUICK, Cluster
 from harness import BUILD, PATIENCE_S, UNHURRIED, Cli, Workspace, clean_environment, plugin_directory, wait_until
 from traffic import ALL, ONE_OWNER, TWO, lost, make_sure, value_of
 
-# The engine of the tests, which is lsm under another name. Sanitizer builds do not have it.
+# A second storage engine for tests, which is lsm under the name `other`. Sanitizer builds do not have it.
 OTHER = os.path.join(BUILD, "tests", "contract", "others", "storage_engine_other.so")
 
 
@@ -34,7 +34,7 @@ def start_conversion(daemon, engine, *words, **more):
 
 
 def convert(daemon, engine, *words, **more):
-    """Returns the exit code and all output. After a success, the daemon's next start uses the new engine."""
+    """Converts a stopped node, and returns the exit code and the output. After a success, the node's next start uses the new engine."""
     with start_conversion(daemon, engine, *words, **more) as process:
         said = process.communicate(timeout=PATIENCE_S)[0]
     if process.returncode == 0:
@@ -80,7 +80,7 @@ class Writers:
 
 
 class ThereAndBack:
-    """Three nodes go from lsm to `engine`, which is in the file `module`, and back."""
+    """Converts three nodes from lsm to `engine` and back. A subclass sets `engine`, and `module`, which is the file of its plugin."""
 
     long = True
     engine, module = None, None
@@ -146,15 +146,15 @@ class ThereAndBack:
     def expected(self, writers):
         return {table: self.stored[table] + writers.acknowledged[table] for table in self.tables}
 
-    def test_nothing_is_lost_and_a_backup_of_the_mixed_cluster_restores(self):
+    def test_a_rolling_conversion_loses_nothing_and_a_backup_of_the_mixed_cluster_restores(self):
         identities = [status.node for status in self.cluster.statuses()]
-        logging.getLogger("thrift").setLevel(logging.CRITICAL)  # It would log every connection that a stopped node refuses.
+        logging.getLogger("thrift").setLevel(logging.CRITICAL)  # Thrift would log every connection that a stopped node refuses.
         writers = Writers(self.cluster, self.tables)
         self.addCleanup(writers.join)
         self.switch_with_hints(self.engine, b"there")
         self.assertEqual(self.engines(), [self.engine, "lsm", self.engine])
 
-        # The released option is accepted on every node, whatever its engine.
+        # Every node must still accept `--engine lsm`, which earlier releases offered, whichever engine it runs.
         for number in 0, 1:
             self.ok("table", "create", "mixed-%d" % number, "--engine", "lsm", cli=Cli(self.cluster.daemons[number]))
         backed_up, backups = self.expected(writers), self.cluster.workspace.file("backups")

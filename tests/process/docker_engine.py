@@ -11,7 +11,8 @@ import subprocess
 
 from harness import PATIENCE_S, clean_environment, wait_until
 
-# Docker keeps sockets in /run, where it would also find the machine's containerd, and creates a directory in /opt.
+# Gives dockerd its own /run and /opt. It keeps sockets in /run, where it would also find the machine's containerd, and creates a
+# directory in /opt.
 BEGIN = 'mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /opt && ip link set lo up && exec dockerd "$@"'
 
 

@@ -93,7 +93,7 @@ class Background:
         self.wait_for("line %d" % count, lambda: len(self.lines()) >= count)
 
     def wait_report(self, what, condition):
-        """Waits for a new report of a mirror that satisfies the condition."""
+        """Waits until the command, which must be a mirror, prints a new JSON report that satisfies the condition."""
         before = len(self.lines())
         return self.wait_for(what, lambda: next(filter(condition, self.documents()[before:]), None))
 
@@ -110,7 +110,7 @@ class Background:
 
 
 class Churn:
-    """Overwrites and removes 200 keys, through whichever node works, until it is stopped. It adds a new key every tenth write."""
+    """A background client that overwrites and removes 200 keys through any node that works. Every tenth write adds a new key."""
 
     def __init__(self, case, daemons, table):
         self.daemons, self.table, self.writes, self.is_stopped = daemons, table, 0, threading.Event()
@@ -143,7 +143,7 @@ class Churn:
 
 
 class Cable(socketserver.ThreadingTCPServer):
-    """Forwards connections to a node's client port, except while it is cut."""
+    """A proxy for a node's client port, which can be cut and healed to simulate a network failure."""
 
     daemon_threads = True
 

@@ -22,8 +22,8 @@ PERIOD_S = 0.5
 class Kubelet:
     def __init__(self, machines, api):
         self.machines, self.api = machines, api
-        self.is_broken = lambda pod: False  # The container of such a pod is killed and does not start.
-        self.is_pending = lambda pod: False  # Such a pod is not scheduled and has no address.
+        self.is_broken = lambda pod: False  # Selects the pods whose container is killed and kept from starting.
+        self.is_pending = lambda pod: False  # Selects the pods that are not scheduled and get no address.
         self.running = {}  # The containers of the nodes, by pod name.
         self.hooks = {}  # The latest stop hook of each pod.
         self.jobs = []
@@ -86,7 +86,7 @@ class Kubelet:
         self.report(pod, phase="Succeeded" if job.process.returncode == 0 else "Failed")
 
     def initialise(self, pod):
-        """The init containers run beside the API server, which listens only on loopback."""
+        """Runs a pod's init containers. They run in the control plane's namespace, because the API server listens only on loopback."""
         for spec in pod["spec"].get("initContainers", []):
             account = self.machines.workspace.file(pod["metadata"]["name"] + ".account")
             os.makedirs(account, exist_ok=True)
@@ -108,7 +108,8 @@ class Kubelet:
             claim = self.api.get("persistentvolumeclaims/data-" + name)
         self.machines.sources[claim["metadata"]["name"]] = self.machines.workspace.file(claim["metadata"]["uid"])
         os.makedirs(self.machines.sources[claim["metadata"]["name"]], exist_ok=True)
-        # The API server of 1.34 passes the labels of a binding on to the pod, but does not add this one by itself.
+        # Add the zone label here. The API server of Kubernetes 1.34 copies the labels of a binding to the pod, but does not add
+        # this label itself.
         self.api.call("POST", PODS + name + "/binding", {"metadata": {"name": name, "labels": {ZONE: "zone-%d" % (number % 3)}},
                                                          "target": {"kind": "Node", "name": "machine-%d" % number}})
         pod = self.api.get("pods/" + name)
@@ -141,7 +142,7 @@ class Kubelet:
                     return False
             hook.kill()
         del self.running[name]
-        # A node that has never come up may be failing just now.
+        # A node that never passed its startup probe may exit with an error.
         assert node.terminate() == 0 or not container.has_started, node.log()
         others = list(self.running.values())
         self.stops.append((name, any(other.run("ashlar", "put", "stopped", name).returncode == 0 for other in others)))

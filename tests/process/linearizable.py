@@ -42,8 +42,11 @@ def why_wrong(calls):
 
 
 class Search:
-    """A depth-first search for a valid order. A state consists of the number of answered calls that have begun, those of them
-    that have yet to take effect, the value, the highest token, and the writes with unknown outcomes that have taken effect."""
+    """A depth-first search for a valid order of the calls.
+
+    A state is a tuple of: the number of answered calls that have begun, those of them that have not taken effect yet, the key's
+    value, the highest fencing token, and the writes with unknown outcomes that have taken effect.
+    """
 
     def __init__(self, calls, tokens):
         self.answered = sorted((call for call in calls if call.end != math.inf), key=lambda call: call.begin)
@@ -71,8 +74,8 @@ class Search:
         return min((self.answered[at].end for at in waiting), default=math.inf)
 
     def advanced(self, begun, waiting, there, token, taken):
-        """Returns the state with every call that may come next added to the waiting ones. A call that changes nothing takes
-        effect as soon as it fits, because no later moment is better."""
+        """Returns the state after adding every call that may come next to `waiting`. A call that changes nothing is applied as soon
+        as it is consistent with the value, because delaying it never helps."""
         while begun < len(self.answered) and self.answered[begun].begin <= self.first_end(waiting := self.without_idle(waiting, there)):
             waiting += (begun,)
             begun += 1
@@ -92,8 +95,9 @@ class Search:
                 yield self.advanced(begun, rest, call.value, own or token, now_taken)
 
     def is_new(self, state):
-        """Records a state, and returns False if it was reached before with a subset of its unknown writes. That earlier state
-        allows everything that this one does, because such writes need never take effect."""
+        """Records a state, and returns False if the search has already reached it with only a subset of these unknown writes
+        applied. The earlier state allows every order that this one does, because a write with an unknown outcome need never take
+        effect."""
         others = self.seen.setdefault(state[:-1], [])
         if any(taken <= state[-1] for taken in others):
             return False

@@ -1,7 +1,7 @@
 """A test machine with its own systemd. It is a set of namespaces that can see, but not change, the programs of the host.
 
-The build is installed in it as on a real machine. It needs root, systemd and a writable cgroup2, and reason_against() says which
-is missing. All of its processes end with its first process.
+The build is installed in it as on a real machine. It needs root, systemd and a writable cgroup2, and reason_against() reports which
+of these is missing. Killing the machine's first process ends all of its processes.
 """
 
 import json

@@ -40,7 +40,7 @@ BLOCK = re.compile(r"(?P<skip>^ *<!-- not run -->\n+)?"
                    r"(?:^ *```(?P<language>\w*)\n(?P<fenced>(?s:.*?))^ *```|(?<=\n\n)(?P<indented>(?:^ {4}.*\n|^\n(?= {4}))+))", re.M)
 REPORTS = re.compile(r"ashlar (status|ring|job|key explain|table (list|describe)|cluster (status|advice)|cert status)\b")
 PRINTS_DATA = re.compile(r"ashlar (get|scan|update|remove)\b")
-# Anything else could change the machine on which the tests run, so a test has to replace it.
+# The commands that may run as they are. Any other could change the machine on which the tests run, so a test has to replace it.
 HARMLESS = re.compile(r"(\w+=\S* +)*(ashlar|cat|cd|echo|export|grep|head|ls|mkdir|printf|tail|unset|wc)\b")
 OTHER_HOST = re.compile(r""" (-e|--endpoints|--admin)[ =](?!127\.|\$)|ASHLAR_(ENDPOINTS|ADMIN)=(?!127\.|\$)"""
                         r"""|\b(connect|Open)\(\[?["'](?!memory://|127\.|["'])""")
@@ -61,14 +61,14 @@ class Block(NamedTuple):
 
 
 def page(name, *headings):
-    """The text of a file of the repository, or only of the sections with these headings, in the order given."""
+    """Returns the text of a file of the repository, or only the sections with these headings, in the order given."""
     with open(os.path.join(ROOT, name), encoding="utf-8") as file:
         text = file.read()
     return "".join(section(text, heading) for heading in headings) if headings else text
 
 
 def section(text, heading):
-    prose = BLOCK.sub(lambda block: re.sub(r"[^\n]", " ", block[0]), text)  # a comment in a sample is not a heading
+    prose = BLOCK.sub(lambda block: re.sub(r"[^\n]", " ", block[0]), text)  # blanks out code, so that a comment is not taken for a heading
     start = re.search(r"^(#+) %s$" % re.escape(heading), prose, re.M)
     if not start:
         raise AssertionError("there is no section %r" % heading)
@@ -82,7 +82,7 @@ def blocks(text):
 
 
 def commands(transcript):
-    """Each command, with the output that is shown below it."""
+    """Returns each command of a transcript, with the output that is shown below it."""
     return re.findall(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", transcript, re.M)
 
 
@@ -112,7 +112,7 @@ class Terminal:
         self.show = False  # print the real output, and report differences without failing
 
     def run(self, command):
-        """The exit code, and all that the command prints on a terminal."""
+        """Runs a command on a pseudo-terminal, and returns its exit code and everything that it printed."""
         state = self.workspace.file("terminal.state")
         ours, theirs = pty.openpty()
         script = "set -a; trap 'env -0 >\"$0\"' EXIT\n" + command
@@ -135,7 +135,7 @@ class Terminal:
         self.environment.pop("SHLVL", None)
         self.directory = self.environment["PWD"]
         text = re.sub(r"\x1b\[[\d;?]*[A-Za-z]", "", printed.decode(errors="replace")).replace("\r\n", "\n")
-        return process.returncode, re.sub(r".*\r", "", text)  # a progress line is overwritten
+        return process.returncode, re.sub(r".*\r", "", text)  # keeps only the last state of a progress line
 
     def follow(self, text, replace=None, actions=None):
         """Runs the transcripts and samples of a text in order, and returns how many commands and samples it ran.
@@ -180,13 +180,13 @@ class Terminal:
             self.wait_for_table(created[1])
 
     def wait_for_table(self, name):
-        """A reader is slower than the news of a table is in reaching the other nodes."""
+        """Waits until every node knows a new table. A human reader would be too slow to notice this delay."""
         for admin in filter(None, self.environment.get("ASHLAR_ADMIN", "").split(",")):
             wait_until("%s to know the table %s" % (admin, name),
                        lambda admin=admin: self.run("ashlar table describe %s --admin %s" % (name, admin))[0] != 5)
 
     def sample(self, language, program):
-        """Runs one program; returns False if this machine lacks its language."""
+        """Runs one sample program and checks its output. Returns False if its language is not installed."""
         name, command = {"python": ("sample.py", [sys.executable]), "js": ("sample.mjs", ["node"]), "go": ("sample.go", ["go", "run"])}[language]
         if not shutil.which(command[0]):
             return False
@@ -241,7 +241,7 @@ class Playground(Terminal):
 
 @functools.lru_cache(None)
 def help_of(*path):
-    """Whether a command has subcommands, and the options that its help lists; None if there is no command of this name."""
+    """Returns whether a command has subcommands, and the options that its help lists. Returns None if there is no such command."""
     text = subprocess.run([ASHLAR, *path, "--help"], capture_output=True, text=True, env=clean_environment(), check=False).stdout
     usage = re.search(r"^Usage: %s(?: (.*))?$" % re.escape(" ".join(["ashlar", *path])), text, re.M)
     if not usage:
@@ -251,8 +251,8 @@ def help_of(*path):
 
 
 def command_lines(text):
-    """The words after `ashlar` of every command line in the code blocks and code spans of a text."""
-    text = re.sub(r"^#+ .*\balias.*\n(?:(?!#).*\n)*", "", text, flags=re.M | re.I)  # the table of former names
+    """Yields the words after `ashlar` for every command line in the code blocks and code spans of a text."""
+    text = re.sub(r"^#+ .*\balias.*\n(?:(?!#).*\n)*", "", text, flags=re.M | re.I)  # drops the section that lists old names
     lines = [line for block in blocks(text) if block.language in ("", "sh", "console") for line in block.text.replace("\\\n", "").splitlines()]
     lines += [" ".join(span.split()) for span in re.findall(r"`([^`]+)`", BLOCK.sub("", text))]
     for line in lines:
@@ -262,7 +262,7 @@ def command_lines(text):
 
 
 def unknown_name(words):
-    """The first word of a command line that is neither a command nor an option of that command, or None."""
+    """Returns the first word of a command line that is neither a command nor an option of that command, or None."""
     path, options, previous = (), set(help_of()[1]), ""
     for word in words:
         if word == "--":
@@ -275,13 +275,13 @@ def unknown_name(words):
                 path += (word,)
                 options |= help_of(*path)[1]
             elif not previous.startswith("-"):
-                return word if re.match("[a-z]", word) else None  # otherwise a placeholder, after which anything may follow
+                return word if re.match("[a-z]", word) else None  # any other word is a placeholder, which ends the check
         previous = word
     return None
 
 
 def unknown_names(text):
-    """A sentence for each command line of the text that names an unknown command or option."""
+    """Returns a description of each command line in the text that names an unknown command or option."""
     return ["%s in `ashlar %s`" % (name, " ".join(words)) for words in command_lines(text) if (name := unknown_name(words))]
 
 

@@ -40,7 +40,7 @@ class Client:
         transport.open()
         self.transport = transport  # Assigned only now, because a TLS socket that was never opened cannot be closed.
         self.calls = Ashlar.Client(TBinaryProtocolAccelerated(transport))
-        self.calls.hello(HelloRequest())  # A process that hangs still accepts connections.
+        self.calls.hello(HelloRequest())  # Checks that the node responds, because a process that hangs still accepts connections.
 
     def ask(self, call: str, request):
         if hasattr(request, "options"):  # RingRequest has no options.

@@ -1,4 +1,4 @@
-"""Simulates awkward environments: network shares without permissions or sizes, small disks, bind-mounted files and slow links.
+"""Simulates awkward environments: network shares without file modes or free-space figures, small disks, bind-mounted files and slow links.
 
 Mounts are visible only to this process and its children, and disappear with them.
 """
@@ -17,7 +17,7 @@ from harness import SANITIZER
 
 CLONE_NEWNS = 0x00020000
 
-# A preloaded library that behaves like CIFS and some FUSE file systems.
+# A preloaded library that refuses chmod and chown and reports no free space, as CIFS and some FUSE file systems do.
 SHARE = """
 #define _GNU_SOURCE
 #include <errno.h>
@@ -37,7 +37,7 @@ int statvfs64(const char* p, struct statvfs64* out) { memset(out, 0, sizeof *out
 
 
 def as_on_a_share(workspace):
-    """Returns an environment in which every directory behaves as if it were on such a share."""
+    """Returns environment variables with which a program sees every directory as a network share (see SHARE)."""
     compiler = shutil.which("cc")
     if compiler is None or SANITIZER != "none":
         raise unittest.SkipTest("a share is played by a library, which needs cc and a build without sanitizers")

@@ -37,7 +37,7 @@ class Container:
         """Starts a command in the container, and returns a daemon whose log has its output."""
         daemon = self.machines.workspace.daemon(name)
         daemon.command, daemon.environment = [*self.words, *command], self.variables
-        # The scripts open the log a second time, which must not overwrite it.
+        # Open the log in append mode, because the chart's scripts open it a second time and must not overwrite it.
         daemon.command = ["sh", "-c", 'exec "$@" >>"$0" 2>&1', daemon.log_file, *daemon.command]
         daemon.terminate = lambda: terminate(daemon)
         return daemon.launch()
@@ -47,12 +47,12 @@ class Container:
                                                     env=clean_environment(**self.variables)))
 
     def is_ready(self):
-        """The startup probe must succeed once, before the readiness probe counts."""
+        """Returns whether the readiness probe succeeds. As in Kubernetes, the startup probe must have succeeded once before."""
         self.has_started = self.has_started or self.probe("startupProbe")
         return self.has_started and self.probe("readinessProbe")
 
     def probe(self, name):
-        """Like the kubelet, this presents no certificate and does not verify the node's."""
+        """Runs a probe and returns whether it succeeded. Like the kubelet, it presents no certificate and does not verify the node's."""
         if "exec" in self.spec[name]:
             return self.run(*self.spec[name]["exec"]["command"]).returncode == 0
         wanted = self.spec[name]["httpGet"]
@@ -82,7 +82,8 @@ def terminate(daemon):
 
 
 class Machines:
-    """Network namespaces in which containers run. Close it with close()."""
+    """A network namespace for each simulated machine, and the volumes and hosts file that their containers share. Call close()
+    afterwards."""
 
     def __init__(self, count):
         if "overlay" not in pathlib.Path("/proc/filesystems").read_text():

@@ -17,8 +17,8 @@ from thrift.transport.TTransport import TTransportException
 # The errors that are expected while nodes are down or their disks are full.
 PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED,
            constants.ERROR_NO_SPACE)
-# A key remembers only its last writes, and refuses older ids.
-# The last two are the wording of 0.8.0, whose nodes answer in mixed clusters.
+# Matches the refusal of a request ID that is older than the key's request history. The last two alternatives are the wording of
+# 0.8.0, whose nodes respond in mixed clusters.
 TOO_OLD = re.compile("older than the key's request history|has forgotten|older than what the key remembers")
 # The timeout is short, so that clients give up on a node that hangs and their requests arrive late.
 TIMEOUT_MS = 1000
@@ -66,7 +66,8 @@ class Rival:
         self.store = None
 
     def ask(self, call, request, waits=True):
-        """Returns the response, or None for ERROR_CONFLICT."""
+        """Sends one call and returns the response, or None for ERROR_CONFLICT. Raises NoAnswer after a transient error, or at once
+        if `waits` is false."""
         sent = False
         try:
             self.store = self.store or Store(self.chance.choice(self.rivals.daemons).client_port, timeout_ms=TIMEOUT_MS + 300)
@@ -82,8 +83,8 @@ class Rival:
             if failure.error_code not in PASSING and not TOO_OLD.search(failure.detail):
                 raise
             self.rivals.failures.append((failure.error_code, failure.detail))
-            # The node's claim is trusted. A write that it says has not landed is left out of the history, so a read of its value
-            # fails the check.
+            # Trust the node's `may_have_landed`. If it is false, the write is left out of the history, so that any read of its
+            # value fails the linearizability check.
             may_have_landed = failure.may_have_landed is not False
         except (TTransportException, OSError):
             may_have_landed = sent
@@ -146,7 +147,8 @@ class Rival:
     def outcome(self, call, request):
         """Sends a write. If the response is lost, finds out the outcome either by retrying the write or by calling `settle`.
 
-        Some responses are not awaited, so that the inquiry races with the first attempt."""
+        Some responses are deliberately not awaited, so that the retry or `settle` races with the first attempt.
+        """
         try:
             return self.ask(call, request, waits=self.chance.random() > 0.15)
         except NoAnswer as lost:
@@ -165,7 +167,7 @@ class Rival:
 
 
 class Rivals:
-    """A group of clients that use `daemons`, a list that may change, until judge() is called or the case ends."""
+    """A group of competing clients, which run until judge() is called or the case ends. A test may add nodes to `daemons` meanwhile."""
 
     def __init__(self, case, daemons, table, name=b"seat", keys=6, count=8):
         self.daemons, self.table = list(daemons), table

@@ -103,13 +103,13 @@ def layer(name):
 
 
 def pack_released():
-    """Packages release 0.8.0, which tools/released has built from the history, with the current packaging and the version that it
-    reports."""
+    """Builds packages of release 0.8.0 with the current packaging. tools/released has built its programs, which report the version
+    0.6.0."""
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")
     run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0", os.path.join(ROOT, "build-released-0.8.0"))
-    # The tests of plugins are not built, and there was no C++ library, so there are no development packages.
+    # Leave out the development packages, because that build has neither the plugin test suites nor the C++ library.
     with open(source + "/debian/control") as control:
         stanzas = control.read().split("\n\n")
     with open(source + "/debian/control", "w") as control:
@@ -150,7 +150,7 @@ def enter_own_mounts():
 
 class Root:
     def __init__(self, workspace, name="root", over=None):
-        """`over` names a layer whose packages the root has as well."""
+        """Creates a root file system. `over` names an additional layer of packages from make_layer()."""
         self.name = name
         self.path = workspace.file(name)
         self.process = None
@@ -223,7 +223,7 @@ class Root:
         return code
 
     def kill(self):
-        """The workspace calls this to clean up after a test."""
+        """Kills the node and unmounts the root file system. The workspace calls this after a test."""
         if self.process and self.process.poll() is None:
             self.process.kill()
             self.process.wait()

@@ -1,4 +1,4 @@
-"""Short forms of the calls on a serial table in a test cluster."""
+"""Convenience wrappers for the calls on a serial table in a test cluster."""
 
 from client import *  # noqa: F403
 from harness import SLOWEST_ANSWER, Cli, wait_until
@@ -19,7 +19,8 @@ def create(cluster, table, *more):
 
 
 class Seats:
-    """Sends calls through the node `at`. Transient errors are retried, and a write keeps its request ID."""
+    """A client of one table. Each call goes through the node with the index `at`. Transient errors are retried, and a write keeps
+    its request ID."""
 
     def __init__(self, cluster, table):
         self.cluster, self.table = cluster, table

@@ -23,7 +23,7 @@ PYTHON = os.path.join(ROOT, "clients", "python")
 NODE = os.path.join(ROOT, "clients", "node")
 MODULES = os.environ.get("ASHLAR_NODE_MODULES", os.path.join(ROOT, "build-languages", "node_modules"))
 
-# `hold` suspends a request after it has loaded its session, until /go is requested.
+# The Express application. The query parameter `hold` suspends a request after it has loaded its session, until /go is requested.
 IN_NODE = """
 import express from 'express'
 import session from 'express-session'
@@ -81,7 +81,7 @@ class App:
 
     @staticmethod
     def receive(client, header):
-        """Keeps the Set-Cookie header of the last response as `set`."""
+        """Stores a response's cookie in the browser `client`, and the whole Set-Cookie header as client["set"]."""
         client["set"] = header or ""
         if header:
             client["cookie"] = header.split(";")[0].strip()

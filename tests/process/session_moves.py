@@ -1,4 +1,5 @@
-"""What sessions must do when their ID changes. cases_sessions.py combines these tests with the applications of session_apps.py."""
+"""Tests of what sessions must do when their ID changes, as it does at a login. cases_sessions.py combines them with the
+applications of session_apps.py."""
 
 import concurrent.futures
 import secrets
@@ -6,7 +7,7 @@ from unittest import mock
 
 
 def before_the_marker(work):
-    """Runs `work` once, in a thread of its own, when a request has read its session and is about to end the ID."""
+    """Returns a patch that runs `work` once, in another thread, just before a request marks its old session ID as ended."""
     from ashlar._sessions import Sessions
     mark_ended, pending = Sessions.mark_ended, [work]
 
@@ -19,7 +20,7 @@ def before_the_marker(work):
 
 
 class KeptAtLogin:
-    """For frameworks in which a session keeps its keys when it gets a new ID."""
+    """Cases for frameworks in which a session keeps its keys when it gets a new ID."""
 
     def test_a_login_keeps_what_other_requests_have_changed_meanwhile(self):
         ann = self.visitor(add="name")
@@ -44,25 +45,25 @@ class KeptAtLogin:
             self.request(ann, login=True, add="user", wait=meanwhile)
             self.assertEqual([self.request(one) for one in (ann, other, old)], [{first: "x", "street": "x", "user": "x"}] * 2 + [{}])
 
-    def test_a_slow_renewal_learns_nothing_of_another_login(self):
+    def test_a_slow_change_of_the_session_id_does_not_get_the_keys_of_another_login(self):
         ann = self.visitor(add="cart")
         slow = self.client(ann)
         self.request(slow, login=True, wait=lambda: self.request(ann, login=True, add="user"))
         self.assertEqual((self.request(slow), self.request(ann)), ({"cart": "x"}, {"cart": "x", "user": "x"}))
 
-    def test_a_renewal_does_not_bring_back_a_session_that_was_logged_out(self):
+    def test_a_change_of_the_session_id_does_not_revive_a_session_that_was_logged_out(self):
         for steps in [{"end": True}], [{"login": True}, {"end": True}], [{"remove": "user"}]:
             ann = self.visitor(add="user")
             slow = self.client(ann)
             self.request(slow, login=True, wait=lambda: [self.request(ann, **step) for step in steps])
             self.assertEqual((self.request(slow), self.request(ann)), ({}, {}), steps)
 
-    def test_a_logout_ends_a_session_that_was_renewed_meanwhile(self):
+    def test_a_logout_ends_a_session_that_got_a_new_id_meanwhile(self):
         ann = self.visitor(add="user")
         self.request(self.client(ann), end=True, wait=lambda: self.request(ann, login=True))
         self.assertEqual(self.request(ann), {})
 
-    def test_what_happens_during_a_renewal_is_not_lost(self):
+    def test_writes_and_logouts_that_race_with_a_change_of_the_session_id_are_not_lost(self):
         renew, end = {"login": True}, {"end": True}
         for slow, quick, left in (renew, {"add": "cart"}, {"user": "x", "cart": "x"}), (renew, end, {}), (end, renew, {}):
             ann = self.visitor(add="user")
@@ -73,9 +74,9 @@ class KeptAtLogin:
 
 
 class OwnCookie:
-    """For the adapters that choose the session ID themselves."""
+    """Cases for the adapters that choose the session ID themselves."""
 
-    def test_what_is_stored_after_a_logout_gets_a_new_id(self):
+    def test_what_is_stored_after_a_logout_goes_into_a_new_session(self):
         ann = self.visitor(add="user")
         copy = self.client(ann)
         self.request(self.client(ann), add="cart", wait=lambda: self.request(ann, end=True, then="message"))
@@ -100,7 +101,7 @@ class OwnCookie:
         self.request(ann, add="user")
         self.assertEqual((self.request(ann), self.request(copy)), ({"user": "x"}, {}))
 
-    def test_a_slow_change_follows_an_emptied_session_but_the_old_cookie_does_not(self):
+    def test_a_slow_change_reaches_the_new_id_of_an_emptied_session_but_the_old_cookie_stays_invalid(self):
         ann = self.visitor(add="user", value="ann")
         slow = self.client(ann)
 
@@ -112,13 +113,13 @@ class OwnCookie:
         self.request(slow, add="cart", wait=meanwhile)
         self.assertEqual((slow["set"], self.request(slow), self.request(ann)), ("", {}, {"user": "bob", "cart": "x"}))
 
-    def test_a_slow_change_neither_replaces_nor_joins_a_later_login(self):
+    def test_a_slow_change_from_before_a_logout_does_not_reach_a_later_login(self):
         for key, login in ("user", False), ("cart", True):
             ann = self.visitor(add="user", value="ann")
             self.request(self.client(ann), add=key, wait=lambda: [self.request(ann, remove="user"), self.request(ann, login=login, add="user", value="bob")])
             self.assertEqual(self.request(ann), {"user": "bob"})
 
-    def test_two_requests_write_to_an_emptied_session(self):
+    def test_two_concurrent_writes_to_an_emptied_session_are_both_kept(self):
         ann = self.visitor(add="message")
         self.request(ann, remove="message")
         self.request(ann, add="cart", wait=lambda: self.request(self.client(ann), add="theme"))
@@ -129,13 +130,13 @@ class OwnCookie:
         self.request(self.client(ann), remove="user", wait=lambda: self.request(ann, login=True, add="cart"))
         self.assertEqual(self.request(ann), {"cart": "x"})
 
-    def test_a_login_that_cannot_be_stored_leaves_the_session(self):
+    def test_a_login_that_cannot_be_stored_leaves_the_old_session_intact(self):
         import ashlar
         ann = self.visitor(add="cart")
         self.assertRaises(ashlar.Rejected, self.request, ann, login=True, add="token", value=secrets.token_hex(15_000))
         self.assertEqual(self.request(ann), {"cart": "x"})
 
-    def test_an_id_from_the_browser_is_not_adopted(self):
+    def test_an_unknown_session_id_from_the_browser_is_not_adopted(self):
         for name in ("chosen", "k" * 20_000):
             ann = {"cookie": "session=" + name}
             self.request(ann, add="name")

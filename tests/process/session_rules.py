@@ -13,7 +13,7 @@ import time
 from harness import PATIENCE_S, ROOT, Workspace, clean_environment
 from session_apps import MODULES, PYTHON
 
-RELEASE = "bcba4cb4"  # The last release whose sessions have no compressed form and no limit on tombstones.
+RELEASE = "bcba4cb4"  # The last release whose library neither compresses sessions nor limits their records of removed keys.
 
 
 class Framework:
@@ -59,7 +59,7 @@ class Framework:
         self.assertIn("user", self.request(ann))
         self.assertEqual(self.request(other), {})
 
-    def test_what_is_removed_stays_removed(self):
+    def test_a_removed_key_stays_removed_after_a_concurrent_change_of_another_key(self):
         ann = self.visitor(add="name")
         self.request(ann, add="street")
         self.request(self.client(ann), add="cart", wait=lambda: self.request(ann, remove="street"))
@@ -81,7 +81,7 @@ class Framework:
             self.assertEqual(sorted(self.request(ann, add=key, remove=last)), sorted([key, "name"]))
             last = key
         self.assertLess(len(self.stored(ann).value), 2500)
-        self.table.save(before)  # A write that was delayed all this time still has the key "user".
+        self.table.save(before)  # Simulates a long-delayed write that still contains the key "user".
         self.assertEqual(sorted(self.request(ann)), sorted([last, "name"]))
 
     def test_a_large_session_is_compressed(self):
@@ -90,13 +90,13 @@ class Framework:
         self.assertEqual(self.request(ann, add="cart"), {"tokens": tokens, "cart": "x"})
         self.assertEqual(self.request(ann), {"tokens": tokens, "cart": "x"})
 
-    def test_an_unreadable_value_is_no_session(self):
+    def test_an_unreadable_value_is_treated_as_an_empty_session(self):
         ann = self.visitor(add="name")
         for data in (b"tea", b"\0z\xff", b"7"):
             self.table.put(self.name_of(ann), data)
             self.assertEqual(self.request(self.client(ann)), {})
 
-    def test_the_released_library_shares_the_table(self):
+    def test_the_released_library_can_read_and_change_the_same_sessions(self):
         """The released program prints the keys of the session, and then replaces "cart" with "old"."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
@@ -125,7 +125,7 @@ class Framework:
         self.assertEqual(self.request(self.client(other)), {})
         self.assertEqual(len(self.table.get(self.name_of(other)).siblings), 1, "the mark is settled, and lives as long as what stood beside it")
 
-    def test_only_a_change_or_a_quarter_of_the_lifetime_passing_causes_a_write(self):
+    def test_only_a_change_or_the_passing_of_a_quarter_of_the_lifetime_causes_a_write(self):
         ann = self.visitor(add="name")
         written = self.stored(ann)
         self.assertAlmostEqual((written.expires - written.written).total_seconds(), 1.25 * 3600, delta=5)
@@ -153,7 +153,7 @@ class Framework:
         self.request(other, wait=lambda: self.request(ann, end=True))
         self.assertEqual(self.request(third), {})
 
-    def test_a_node_is_killed(self):
+    def test_a_node_can_be_killed_without_losing_a_session(self):
         visitors = [self.visitor(add="name") for _ in range(20)]
         self.cluster.kill(1)
         try:
@@ -178,7 +178,7 @@ class Framework:
         entry = self.stored(client)
         return 60 * round((entry.expires.timestamp() - time.time()) / 60)
 
-    def test_the_example_of_the_readme(self):
+    def test_the_example_of_the_readme_works(self):
         with open(os.path.join(PYTHON, "README.md"), encoding="utf-8") as text:
             example, = re.findall(r"```py\n((?:(?!```).)*%s\b.*?)```" % self.word, text.read(), re.DOTALL)
         patient = example.replace("connect()", "connect(timeout=30)").replace('{"table"', '{"timeout": 30, "table"')
@@ -189,9 +189,9 @@ class Framework:
 
 
 class OwnLifetime:
-    """For frameworks in which a request can change the lifetime of its session, which is an hour by default."""
+    """Cases for frameworks in which a request can change the lifetime of its session, which is an hour by default."""
 
-    def test_a_slow_request_keeps_the_lifetime_that_another_has_set(self):
+    def test_a_slow_request_keeps_the_lifetime_that_another_request_has_set(self):
         for life in (48_000, 480):
             for slow in ({"add": "cart"}, {}):
                 ann = self.near_its_end()

@@ -23,7 +23,7 @@ Selection = dict[str, set[str] | None]
 
 
 class UnknownName(Exception):
-    """The message is meant for the user."""
+    """A name that selects no test. The message is shown to the user."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,7 +64,7 @@ def gtest_cases(source: pathlib.Path) -> list[tuple[str, str]]:
 
 
 def gtest_patterns(cases: Iterable[tuple[str, str]]) -> set[str]:
-    """GoogleTest puts a prefix and a suffix around the name of a parameterised case."""
+    """Returns the --gtest_filter patterns for these cases, including the prefixes and suffixes of parameterised and typed cases."""
     return {pattern for suite, case in cases for pattern in (f"{suite}.{case}", f"{suite}.{case}/*", f"*/{suite}.{case}/*", f"{suite}/*.{case}")}
 
 
@@ -80,14 +80,14 @@ def process_targets(module: str, seen: set[str]) -> set[str]:
 
 
 def declared_targets(cases: set[str]) -> list[str]:
-    """Returns what these process tests may need besides the server and the CLI."""
+    """Returns the build targets that these process tests may need besides the server and the CLI."""
     seen: set[str] = set()
     return sorted({target for case in cases for target in process_targets(case.partition(".")[0], seen)})
 
 
 class Catalogue:
     def __init__(self, build: pathlib.Path, make: Callable[[list[str]], None]) -> None:
-        """`make` builds targets. It is needed to list the process tests, which import generated Python code."""
+        """`make` is a function that builds targets. Listing the process tests needs it, because they import generated Python code."""
         self.build, self.make = build, make
         targets = {one["id"]: one for one in json.loads((build / "meson-info/intro-targets.json").read_text(encoding="utf-8"))}
         self.tests: dict[str, Test] = {}
@@ -122,7 +122,8 @@ class Catalogue:
         return sorted({target for name in selection for target in self.tests[name].targets})
 
     def select(self, names: Iterable[str], directory: pathlib.Path = ROOT) -> Selection:
-        """Relative paths are looked up in `directory` first, and then in the root of the repository."""
+        """Returns the tests that these names select. Relative paths are looked up in `directory` first, and then in the root of the
+        repository."""
         selection: Selection = {}
         for name in names:
             if not name:
@@ -152,7 +153,8 @@ class Catalogue:
         for name in self.regular():
             test = self.tests[name]
             inside = {source for source in test.sources if source.is_relative_to(path) and not source.is_relative_to(self.build)}
-            # Meson does not list the sources of a library that is linked into a test program.
+            # Meson does not list the sources of a library that is linked into a test program, so assign such a file to the programs
+            # with sources in the same directory.
             if test.is_gtest and not any(path in other.sources for other in self.tests.values()) and path.is_file():
                 inside = {path} if any(source.parent == path.parent for source in test.sources) else set()
             cases = [case for source in inside for case in gtest_cases(source)]

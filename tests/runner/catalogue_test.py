@@ -50,7 +50,7 @@ class Names(unittest.TestCase):
         for name in "Engines/EngineCrash.AtEveryCall/lsm", "Engines/EngineCrash AtEveryCall/lsm":
             self.assertLessEqual({"*/EngineCrash.AtEveryCall/*", "EngineCrash.AtEveryCall/*"}, CATALOGUE.select([name])["contract engine"] or set())
 
-    def test_a_file_in_a_library_selects_the_program_beside_it(self) -> None:
+    def test_a_file_in_a_test_library_selects_the_program_in_the_same_directory(self) -> None:
         self.assertTrue(CATALOGUE.select(["tests/unit/plugins/conflict_resolver/allocations_test.cc"])["unit resolvers"])
 
     def test_a_test_of_an_extended_check_cannot_be_selected(self) -> None:

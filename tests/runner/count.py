@@ -20,7 +20,8 @@ def reason(suite: tree.Element, case: tree.Element) -> list[str]:
 
 
 def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list[pathlib.Path]) -> int:
-    """`broken` says that a suite exited with an error. Results that are older than the file `begun` are ignored."""
+    """Prints the summary and returns the exit code. `broken` means that a suite exited with an error. Result files that are older
+    than the file `begun` are ignored."""
     passed = failed = skipped = 0
     failures: list[str] = []
     skip_reasons: collections.Counter[str] = collections.Counter()
@@ -29,7 +30,7 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
         if os.path.getmtime(name) < os.path.getmtime(begun):
             continue
         results = tree.parse(name)
-        # When cases run in parallel, their output is long and ends with this summary.
+        # The process runner's output is long, so print only its final list of failures.
         for said in results.iter("system-err"):
             text = said.text or ""
             if "What failed:" in text:

@@ -26,7 +26,7 @@ from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, Unknown
 from progress import Progress, report_lost_output
 
 BUILD = ROOT / "build"
-# Listing the tests must not disturb a run.
+# --list uses a directory and a lock of its own, so that it does not disturb a run in progress.
 LOGS = BUILD / ("test-list" if "--list" in sys.argv else "test-run")
 LOG_LINES_SHOWN = 60
 CORES = len(os.sched_getaffinity(0))
@@ -63,7 +63,8 @@ class Run:
         signal.raise_signal(number)
 
     def execute(self, command: list[str], log: pathlib.Path | None, environment: dict[str, str]) -> tuple[bool, float]:
-        """Returns whether the command succeeded, and its CPU time. Without a log it may use the terminal, for example for sudo."""
+        """Runs a command, and returns whether it succeeded and its CPU time. Without a log it may use the terminal, for example for
+        sudo."""
         with contextlib.ExitStack() as files:
             output = files.enter_context(log.open("a")) if log else None
             child = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=os.environ | environment,
@@ -91,7 +92,8 @@ class Run:
             raise BuildFailed
 
     def test(self, catalogue: Catalogue, selection: Selection, prefix: list[str], jobs: int) -> None:
-        """Meson runs whole tests in parallel. A test that is limited to some cases needs arguments, and so a separate call."""
+        """Runs the selected tests. Whole tests share one parallel `meson test`, and each test that is limited to some cases gets
+        its own call."""
         whole = [name for name, cases in selection.items() if cases is None]
         calls: list[tuple[list[str], dict[str, str]]] = [(whole, {})] if whole else []
         for name, cases in selection.items():
@@ -111,7 +113,8 @@ class Run:
                 self.failed_logs.append(log)
 
     def run_tests(self, catalogue: Catalogue, selection: Selection, first_targets: list[str], later_targets: list[str]) -> None:
-        """The process tests start once `first_targets` are built. A test that needs one of `later_targets` waits for it."""
+        """Builds and runs the selection. The process tests start once `first_targets` are built, and wait by themselves for any of
+        `later_targets` that they need."""
         def in_suites(*suites: str) -> Selection:
             return {name: cases for name, cases in selection.items() if catalogue.tests[name].suites.intersection(suites)}
 
@@ -155,7 +158,8 @@ def classes_of(cases: set[str] | list[str]) -> set[str]:
 
 
 def name_of_part(catalogue: Catalogue, words: list[str]) -> str | None:
-    """A part is a class of process tests, or the command line of a Meson test."""
+    """Returns the name to print for a finished part of the run, or None to hide it. `words` name a class of process tests, or are
+    the command line of a Meson test."""
     if words[0] == "class":
         return words[1]
 

@@ -1,4 +1,4 @@
-"""Prints the progress of a test run, and remembers the CPU time of its parts.
+"""Prints the progress of a test run, and remembers the CPU time of each part: a build, a Meson test or a class of process tests.
 
 The tests run in other processes, and each appends a line to a file when it ends (see record() in tests/passed.py).
 """
@@ -27,7 +27,7 @@ class Progress:
     def __init__(self, parts_file: pathlib.Path, seconds_before: float) -> None:
         self.begun = time.monotonic() - seconds_before
         self.total = 0
-        # Names a part, or returns None to hide a part that consists of other parts.
+        # Returns the name to print for a finished part, or None to hide a part that consists of other parts.
         self.name_of: Callable[[list[str]], str | None] = " ".join
         self.cpu_seconds: dict[str, float] = {}
         self.builds: dict[str, pathlib.Path] = {}  # The logs of the builds that are running.

@@ -1,10 +1,10 @@
-// Requests a second of two nodes on two processors, beside one node on one: what a further core gives.
+// Compares the throughput of two nodes on two cores with that of one node on one core.
 //
 // usage: bench-cores ASHLAR ASHLARD PLUGINS [--quick] [--json]
 //
-// Each key is on one node, and clients ask that one. A node shares its processor with its own clients, so that two
-// processors are enough to measure it. The second ratio follows from the nodes' processor time for a request: what they
-// would serve with processors of their own, whatever else the machine does.
+// Each key has one replica, to which the clients send its requests. Each node shares a core with its own clients, so
+// that two cores suffice. A second ratio is derived from the nodes' CPU time per request, and estimates their
+// throughput on dedicated cores regardless of other load on the machine.
 #include <sched.h>
 
 #include <cstdio>
@@ -41,7 +41,7 @@ void bind_thread(pid_t thread, int processor) {
 struct Cluster {
     std::string name;
     std::shared_ptr<Servers> servers;
-    std::vector<int> processors;  ///< by node
+    std::vector<int> processors;  ///< The CPU to which each node is pinned.
     std::map<std::uint16_t, std::vector<std::uint32_t>> owned;
 };
 
@@ -111,7 +111,7 @@ int run(const Programs& programs, bool quick, bool json) {
         std::printf(json ? "{\"schema\":1}\n" : "this machine has one processor: skipped\n");
         return 0;
     }
-    // The two threads of a core have neighbouring numbers, or numbers that are half of all apart.
+    // Avoid two hyperthreads of one core, whose CPU numbers are adjacent or differ by half the number of CPUs.
     const int last = all.back(), other = all[all.size() >= 4 ? all.size() / 2 - 2 : 0];
     const Cluster clusters[] = {start(programs, "one", {last}), start(programs, "two", {last, other})};
     Table table;

@@ -13,11 +13,11 @@
 namespace ashlar::bench {
 namespace {
 
-/// Any value of Thrift's binary protocol.
+/// A decoded value of any type in Thrift's binary protocol.
 struct Value {
     std::uint64_t number = 0;
     std::string text;
-    std::map<std::uint64_t, std::size_t> fields;  ///< of a struct: where each stands in `parts`
+    std::map<std::uint64_t, std::size_t> fields;  ///< For a struct, the index in `parts` of each field ID.
     std::vector<Value> parts;
     const Value& operator[](std::uint64_t field) const { return parts.at(fields.at(field)); }
 };
@@ -58,10 +58,10 @@ Value take_value(View& bytes, std::uint64_t type) {
     return out;
 }
 
-/// RingResponse of ashlar.thrift.
+/// Calls `ring` on the node at `port` and returns its RingResponse (see ashlar.thrift).
 Value ask_ring(std::uint16_t port) {
     using namespace std::string_view_literals;
-    // The frame's length, a call, its name, its sequence id, an empty request.
+    // The encoded call: frame length, message type, method name, sequence ID and an empty request.
     constexpr View call = "\0\0\0\x15\x80\1\0\1\0\0\0\4ring\0\0\0\7\x0c\0\1\0\0"sv;
     constexpr std::size_t head_bytes = 16;
     const int socket = connect_to(port);

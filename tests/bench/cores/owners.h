@@ -1,4 +1,4 @@
-// Which node has which keys of a load, as a client finds out that knows the ring (docs/client_author.md).
+// Finds the replica of each benchmark key from the ring, as a client library does (docs/client_author.md).
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace ashlar::bench {
 
-/// Asks the node at `port` for the ring. By the port of the first owner: the numbers of its keys, of so many.
+/// Groups the key numbers below `keys` by the client port of their first replica, using the ring of the node at `port`.
 std::map<std::uint16_t, std::vector<std::uint32_t>> keys_by_owner(std::uint16_t port, std::uint32_t keys);
 
 }  // namespace ashlar::bench

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""What it costs to grow a cluster from three nodes to four, and back.
+"""Measures the cost of growing a cluster from three nodes to four, and of shrinking it again.
 
     tests/bench/elastic/run.py [--build DIR] [--quick] [--keys N] [--json] [--join-only | --latency-only]
 
-Three real daemons (N=3) hold 300,000 keys of 1,000-byte values on their disks (--quick: 50,000). First clients read and write
-while nothing moves. Then a fourth node joins without any client, which gives the speed of the copy, beside `cp` and `sync`
-of as many bytes on the same disk. Then it leaves while the same clients read and write, at R=W=2, and another node joins under that
-load. Bytes are counted by the nodes themselves. "Waits" says what the move waited for, as `ashlar cluster status` tells it.
+Three real daemons (N=3) hold 300,000 values of 1,000 bytes (50,000 with --quick). First, clients read and write to measure the
+baseline latency. Then a fourth node joins without any client load, and its copy rate is compared with `cp` and `sync` of as many
+bytes on the same disk. Finally that node leaves and another one joins, while the clients read and write with R = W = 2.
+
+The byte counts come from the nodes' metrics, and "waits" lists what rebalancing waited for according to `ashlar cluster status`.
 The exit code is 1 if a client read a wrong value.
 """
 
@@ -26,9 +27,9 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(HERE)))
 VALUE_BYTES = 1000
 CONNECTIONS = 4
-PAUSE_S = 0.002  # of a connection between two requests: clients that do not saturate two processors
+PAUSE_S = 0.002  # between two requests on a connection, so that the clients do not saturate two cores
 BLOCK = random.Random(1).randbytes(1 << 20)
-Latencies = dict[str, list[tuple[float, float]]]  # get or put -> (when it ended, seconds)
+Latencies = dict[str, list[tuple[float, float]]]  # maps "get" and "put" to the (end time, duration in seconds) of each request
 
 
 def key_of(number: int) -> bytes:
@@ -36,13 +37,13 @@ def key_of(number: int) -> bytes:
 
 
 def value_of(number: int) -> bytes:
-    """Does not compress, and differs from key to key."""
+    """Returns an incompressible value that differs from key to key."""
     at = number * 7919 % (len(BLOCK) - VALUE_BYTES)
     return BLOCK[at:at + VALUE_BYTES]
 
 
 def fill(client: Any, store: Any, keys: int, options: Any) -> None:
-    """In batches; what is refused as too much is asked again."""
+    """Writes the keys in batches, and retries the items that a node rejects because it is overloaded."""
     for first in range(0, keys, 500):
         left = [key_of(number) for number in range(first, min(first + 500, keys))]
         while left:
@@ -54,7 +55,7 @@ def fill(client: Any, store: Any, keys: int, options: Any) -> None:
 
 
 def serve_client(client: Any, opened: Callable[[], Any], options: Any, keys: int, seed: int, stop: Any, out: Any) -> None:
-    """One connection, in a process of its own: a get, a put, and so on. A refusal is tried again within the same time."""
+    """Runs one client process, which alternates gets and puts. The latency of a rejected request includes its retries."""
     chance = random.Random(seed)
     took: Latencies = {"get": [], "put": []}
     refused = wrong = 0
@@ -81,7 +82,7 @@ def serve_client(client: Any, opened: Callable[[], Any], options: Any, keys: int
 
 
 class Clients:
-    """Those of CONNECTIONS processes, from now until ended()."""
+    """Runs CONNECTIONS client processes from construction until ended() is called."""
 
     def __init__(self, client: Any, stores: list[Any], options: Any, keys: int) -> None:
         self.stop, self.out = multiprocessing.Event(), multiprocessing.Queue()  # type: ignore[var-annotated]
@@ -104,7 +105,7 @@ class Clients:
 
 
 def processor_s(daemon: Any) -> tuple[float, float]:
-    """What the threads of a node had of processors so far, and how long they waited for one, as other programs had them."""
+    """Returns the CPU time of a node's threads so far, and the time that they have spent waiting for a free core."""
     had = waited = 0
     for path in glob.glob("/proc/%d/task/*/schedstat" % daemon.process.pid):
         with open(path) as stat:
@@ -114,7 +115,7 @@ def processor_s(daemon: Any) -> tuple[float, float]:
 
 
 class Move:
-    """Plans and commits a change and watches it to its end."""
+    """Plans and commits a ring change, and measures it until rebalancing has finished."""
 
     def __init__(self, admin: Any, operators: list[Any], daemons: list[Any]) -> None:
         self.admin, self.operators, self.daemons = admin, operators, daemons
@@ -140,14 +141,15 @@ class Move:
         waits: collections.Counter[str] = collections.Counter()
         while True:
             time.sleep(0.1)
-            # An answer costs a node some milliseconds, which the copy would lack.
+            # During the copy, poll only one node: a status request costs a node some milliseconds, which slows the copy down.
             states = list(self.states()) if copied_s else [next(self.states())]
             now = time.monotonic()
-            # Only the node that proposes the steps knows. The first word is the name of a node.
+            # Only the node that drives the ring change fills in `waits_for`. Its first word, a node's name, is dropped here.
             reasons = [state.waits_for.split(" ", 1)[1] for state in states if state.waits_for]
             waits[reasons[0] if reasons else "nothing"] += now - last  # type: ignore[assignment]
             last = now
-            # The first partitions change owners when the next ones have all data.
+            # The handover of the first partitions begins when their new replicas have all the data, so it marks the end of the
+            # copy.
             if not copied_s and any(state.partitions_joint for state in states):
                 copied_s = now - begun
                 copied = self.counted() - before
@@ -168,7 +170,7 @@ class Move:
 
 
 def copy_s(folder: str, size: int) -> float:
-    """`cp` and `sync` of so many bytes, which are in the page cache as those of the nodes are."""
+    """Returns the time that `cp` and `sync` take for `size` bytes. Like the nodes' data, the source is in the page cache."""
     source, target = os.path.join(folder, "source"), os.path.join(folder, "target")
     with open(source, "wb") as out:
         for _ in range(size // len(BLOCK) + 1):
@@ -199,7 +201,7 @@ def measure(keys: int, quiet_s: float, join_only: bool, latency_only: bool) -> d
         cluster = Cluster(workspace, 3).start()
         with cluster.store(0) as store:
             fill(client, store, keys, ALL)
-        # Their hash trees are built, as those of nodes that have run for a while.
+        # A repair builds the Merkle trees, which nodes that have been running for a while would already have.
         code, _ = Cli(cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in cluster.daemons)).json("repair")
         progress("three nodes hold %d keys%s" % (keys, "" if code == 0 else ", which could not be compared"))
         stores = cluster.stores(0, 1, 2)
@@ -221,13 +223,14 @@ def measure(keys: int, quiet_s: float, join_only: bool, latency_only: bool) -> d
             progress("%s %s while clients read and wrote" % (move.daemons[-1].settings["node.name"], "joined" if "join" in change else "left"))
             return moved, clients.ended()
 
-        share = keys * 3 // 4  # Each of four holds 3/4 of the keys; back among three, each of them gets 1/4.
+        share = keys * 3 // 4  # The keys that must move: the fourth node holds 3/4 of them.
         found: dict[str, Any] = {"schema": 1, "keys": keys, "value_bytes": VALUE_BYTES}
         move = waiting("n4")
         if latency_only:
             found["joins_with_clients"], joining = under_load(move, join=["n4"])
         else:
-            # Nodes copy slowly while clients wait long, and remember for some seconds how long they did.
+            # Nodes throttle rebalancing while the latency of recent client requests is high, so wait until the load has left that
+            # metric.
             wait_until("clients are forgotten", lambda: not any(cluster.counter(number, "request_client_p99_us") for number in range(3)))
             joins = move.run(share, join=["n4"])
             copy = copy_s(workspace.path, joins["copied_bytes"])
@@ -235,7 +238,8 @@ def measure(keys: int, quiet_s: float, join_only: bool, latency_only: bool) -> d
             found.update(joins=joins, cp_and_sync_s=round(copy, 2), copy_speed_over_cp=round(copy / joins["copied_s"], 3))
         if join_only:
             return found
-        # What they still have of their former shares they would not need to get again.
+        # Wait until the old nodes have deleted the ranges that moved to n4. Otherwise they would not have to copy them when n4
+        # leaves.
         wait_until("former shares are dropped", lambda: all("token ranges that have moved" in daemon.log() for daemon in cluster.daemons))
         time.sleep(5)
         leaves, leaving = under_load(move, leave=["n4"])

@@ -1,5 +1,5 @@
-// LevelDB with the sizes that the own engine gets. It compacts as it likes: there is no way to ask when it has
-// finished.
+// Adapts LevelDB to the engine benchmark, with the same size settings as the lsm engine. LevelDB compacts in the
+// background and offers no way to wait until compaction has finished.
 #include "store.h"
 
 #ifdef ASHLAR_HAVE_LEVELDB

@@ -1,11 +1,14 @@
 #!/usr/bin/python3
-"""What lists, the repair of a group and touches cost, on three real daemons.
+"""Measures the cost of scans, of repairing a key group and of extending a TTL, on three real daemons.
 
     tests/bench/groups/groups.py [--build DIR] [--quick] [--json] [lists|ordered|repair|touch]...
 
-lists: processor time of all nodes for the list of a group of 20, beside that of one get. ordered: the same for the first page of a
-prefix among 26,000 keys in order. repair: what the nodes send each other for one missed write in a group of 20,000. touch: the
-writes for a session that is read 3,600 times in its life. --quick asks a fifth as often.
+lists    the CPU time of all nodes to list a key group of 20 keys, compared with one get
+ordered  the same for the first page of a prefix scan among 26,000 keys, with the `ordered` partitioner
+repair   the bytes that the nodes exchange to repair one missed write in a key group of 20,000 keys
+touch    the writes that extend the TTL of a session that is read 3,600 times within that TTL
+
+--quick sends a fifth of the requests.
 """
 
 import argparse
@@ -24,7 +27,7 @@ Figures = dict[str, float]
 
 
 def processor_ns(cluster: Any) -> int:
-    """Of all threads of all nodes, in the kernel too."""
+    """Returns the user and system CPU time of all threads of all nodes."""
     total = 0
     for daemon in cluster.daemons:
         for path in glob.glob("/proc/%d/task/*/schedstat" % daemon.process.pid):
@@ -34,7 +37,8 @@ def processor_ns(cluster: Any) -> int:
 
 
 def costs_us(cluster: Any, requests: int, *kinds: Callable[[int], None]) -> list[float]:
-    """For one request of each kind, sent one after the other. The kinds take turns, so that other load meets all alike."""
+    """Returns the nodes' CPU time per request for each kind of request. The kinds take turns, so that background load affects all
+    equally."""
     rounds: list[list[float]] = [[] for _ in kinds]
     for _ in range(ROUNDS):
         for kind, taken in zip(kinds, rounds):
@@ -54,7 +58,8 @@ class Bench:
         self.requests, self.api, self.cases, self.harness, self.cluster = requests, client, cases_groups, harness, cluster.Cluster
 
     def replayed(self, store: Any, call: str, requests: list[Any]) -> Callable[[int], None]:
-        """Sends ready bytes and leaves the answer unread: what nodes do while Python decodes a page is no cost of a list."""
+        """Returns a function that sends a pre-encoded request and does not decode the response. Decoding in Python is slow, and the
+        nodes' background work during that time would be counted as a cost of the request."""
         frames = []
         for request in requests:
             written = self.api.TTransport.TMemoryBuffer()
@@ -97,7 +102,7 @@ class Bench:
         return self.list_beside_get(cluster, "default", prefixes[::13], self.requests)
 
     def repair(self, workspace: Any) -> Figures:
-        # What is acknowledged stays in memory, so that kill -9 makes a node lose it.
+        # With these sync settings, acknowledged writes stay in memory, so a node loses them when it is killed.
         cluster = self.cluster(workspace, 3, repair__convergence_target="400 d", sync__mode="never", sync__write_interval="1 h").start()
         cli = self.harness.Cli(cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in cluster.daemons))
         self.cases.miss_one_of(cluster, 20_000)
@@ -113,7 +118,7 @@ class Bench:
         return dict(out)
 
     def touch(self, workspace: Any) -> Figures:
-        """An hour takes 12 seconds here."""
+        """Counts the writes that extend a session's TTL. A TTL of 12 seconds stands in for one of an hour."""
         life_s, reads = 12, 3600
         cluster = self.cluster(workspace, 3).start()
         with cluster.store(0) as store:

@@ -36,7 +36,7 @@ int clock_gettime(clockid_t clock, struct timespec* now) {
     return 0;
 }
 
-// Its instructions are not counted. It runs now and then, because only running code notices the commands of vgdb.
+// Waits for events, and is excluded from the count. It wakes every 20 ms, because vgdb reaches only a running process.
 __attribute__((noipa)) static int await_events(int epoll, struct epoll_event* events, int most) {
     for (;;) {
         const int found = epoll_pwait(epoll, events, most, 20, NULL);

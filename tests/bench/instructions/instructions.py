@@ -1,14 +1,15 @@
 #!/usr/bin/python3
-"""Counts the instructions that servers take for a get, an update and a put, and compares them with what is recorded.
+"""Counts the instructions that the servers execute for a get, an update and a put, and compares them with the recorded counts.
 
     tests/bench/instructions/instructions.py [--build DIR] [--nodes 1|3] [--feed] [--renew] [--keep FOLDER]
 
-An update names the context of the last write of its key; a put replaces whatever is stored. Real daemons run under valgrind,
-and one client sends one request after the other. The daemons do not see real time pass (counted_clock.c), because on a busy
-machine their timers and their search for stalls would add to each request. Ends with 1 if a count has grown by more than 5 %.
---renew records the figures of this build; --keep leaves callgrind's profiles in a folder.
-With --nodes 3 the sum of all is printed and not compared, because it depends on the order in which messages arrive.
---feed gives the table a change feed, and also only prints the figures.
+An update carries the causal context of the key's last write, whereas a put overwrites whatever is stored. Real daemons run under
+valgrind, and one client sends one request at a time. The daemons use a fake clock (counted_clock.c), because on a busy machine
+their timers and stall detection would add to each request. The exit code is 1 if a count has grown by more than 5%.
+
+--renew records the counts of this build, and --keep leaves callgrind's profiles in a folder.
+--nodes 3 only prints the sum over all nodes, because that sum depends on the order in which messages arrive.
+--feed gives the table a change feed, and also only prints the counts.
 """
 
 import argparse
@@ -25,16 +26,16 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(HERE)))
 RECORDED = os.path.join(HERE, "recorded.json")
 GROWTH_MOST = 0.05
-SKIPPED = 77  # what Meson takes for a test that could not be run
+SKIPPED = 77  # the exit code that Meson reports as a skipped test
 KEYS = 100
 VALUE = b"v" * 1000
 ROUNDS = 5
-# glibc has a memcpy for each kind of processor: without these features all take the same.
+# glibc chooses its memcpy by the features of the CPU. Disabling these features makes every machine use the same one.
 ONE_PROCESSOR = "glibc.cpu.hwcaps=-AVX,-AVX2,-AVX512F,-AVX512VL,-AVX512BW,-ERMS,-FSRM,-BMI2,-SSSE3,-SSE4_1,-SSE4_2,-AVX_Fast_Unaligned_Load"
 
 
 def built_with(build: str) -> str:
-    """What decides how many instructions the same source becomes."""
+    """Describes the architecture, compiler and build options, on which the instruction counts depend."""
     notes = subprocess.run(["readelf", "-p", ".comment", os.path.join(build, "kernel", "main", "ashlard")],
                            check=True, capture_output=True, text=True).stdout
     compilers = sorted(set(re.findall(r"(GCC|clang)\D*(\d+)\.", notes)))
@@ -45,7 +46,7 @@ def built_with(build: str) -> str:
 
 
 class Counted:
-    """Daemons under callgrind, which tells what they did between two moments."""
+    """Runs daemons under callgrind and counts the instructions that they execute during a piece of work."""
 
     def __init__(self, daemons: list[Any], folder: str, scratch: str) -> None:
         self.daemons, self.folder = daemons, folder
@@ -54,14 +55,14 @@ class Counted:
             switch.write(b"\0")
         subprocess.run(["cc", "-O1", "-shared", "-fPIC", "-o", library, os.path.join(HERE, "counted_clock.c")], check=True)
         for daemon in daemons:
-            # What comes before the first count runs four times faster when it is not counted.
+            # Instrumentation stays off until begin(), which makes the setup four times faster.
             daemon.command = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--separate-threads=yes",
                               "--toggle-collect=await_events", "--collect-atstart=yes",
                               "--callgrind-out-file=" + os.path.join(folder, daemon.name), *daemon.command]
             daemon.environment.update(GLIBC_TUNABLES=ONE_PROCESSOR, LD_PRELOAD=library, COUNTED_CLOCK=self.clock_switch)
 
     def begin(self) -> None:
-        """From now on instructions are counted, and real time no longer passes for the daemons."""
+        """Starts counting instructions, and switches the daemons to the fake clock."""
         with open(self.clock_switch, "r+b") as switch:
             switch.write(b"\1")
         self.tell("instrumentation", "on")
@@ -72,7 +73,7 @@ class Counted:
             subprocess.run(["vgdb", "--max-invoke-ms=0", "--pid=%d" % daemon.process.pid, *words], check=True, capture_output=True, timeout=120)
 
     def count(self, work: Callable[[], None]) -> int:
-        """Instructions of all nodes and threads."""
+        """Returns the instructions that all threads of all nodes execute while `work` runs."""
         self.tell("zero")
         before = set(os.listdir(self.folder))
         work()
@@ -87,12 +88,12 @@ class Counted:
 
 
 def measure(nodes: int, folder: str, verbose: bool, has_feed: bool) -> dict[str, int]:
-    """Instructions for one request of each kind."""
+    """Returns the instructions per request for each kind of request."""
     import client  # type: ignore[import]
     from cluster import Cluster  # type: ignore[import]
     from harness import Cli, Workspace  # type: ignore[import]
 
-    # What has nothing to do with requests is put off as far as it can be.
+    # Long timeouts keep the failure detector's work out of the counts.
     settings = {"failure_detector__heartbeat__suspect_after": "60s", "failure_detector__heartbeat__down_after": "120s"}
     options = client.RequestOptions(consistency=client.Consistency(level=client.constants.LEVEL_COUNT, replicas=min(nodes, 2)), timeout_ms=20_000)
     with Workspace() as workspace:
@@ -123,7 +124,7 @@ def measure(nodes: int, folder: str, verbose: bool, has_feed: bool) -> dict[str,
             found = {}
             for work in (get, update, put):
                 work()
-                # Background work only ever adds to a round.
+                # Background work can only add instructions, so the lowest round is the most accurate.
                 rounds = sorted(counted.count(work) // KEYS for _ in range(ROUNDS))
                 found[work.__name__] = rounds[0]
                 if verbose:

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""What threads.io takes off the event loop: its processor time for a request, and that of the threads, with and without TLS.
+"""Measures how much CPU time per request threads.io moves from the event loop to an I/O thread, with and without TLS.
 
     tests/bench/io_threads/io_threads.py [--build DIRECTORY] [--seconds N] [--rounds N] [--connections N]
 
-Two nodes run side by side, one with a thread for sockets, and `ashlar bench` loads them in turn. Prints medians of the rounds.
+Two nodes run side by side, one of them with an I/O thread, and `ashlar bench` loads them in turn. The figures are the medians of
+the rounds.
 """
 import argparse
 import contextlib
@@ -20,7 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 class Node(NamedTuple):
     process: int
-    command: list[str]  # `ashlar`, with all that leads it there
+    command: list[str]  # the `ashlar` command with the options that connect it to this node
 
 
 @contextlib.contextmanager
@@ -35,7 +36,7 @@ def node(build: pathlib.Path, threads: int, tls: bool) -> Iterator[Node]:
             for words in ["init"], ["node", "n1"]:
                 subprocess.run([ashlar, "keys", *words, "--dir", f"{folder}/keys"], check=True, capture_output=True)
             settings.update({"security.mode": "required", "security.bundle": f"{folder}/keys/node-n1.pem"})
-            keys = ["env", f"ASHLAR_KEYS={folder}/keys/client-admin"]  # to `bench`, --keys is their number
+            keys = ["env", f"ASHLAR_KEYS={folder}/keys/client-admin"]  # in `ashlar bench`, --keys means the number of keys
         config.write_text("".join(f"{name}: {json.dumps(value)}\n" for name, value in settings.items()))
         with open(f"{folder}/log", "wb") as log, subprocess.Popen([build / "kernel/main/ashlard", "--config", config],
                                                                   stdout=subprocess.PIPE, stderr=log, text=True) as daemon:
@@ -50,13 +51,13 @@ def node(build: pathlib.Path, threads: int, tls: bool) -> Iterator[Node]:
 
 
 def used_ns(process: int) -> tuple[int, int]:
-    """Of the loop, which is the first thread, and of the threads for sockets."""
+    """Returns the CPU time of the event loop, which is the main thread, and that of the I/O threads."""
     tasks = {task: int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{process}/task").iterdir()}
     return tasks[pathlib.Path(f"/proc/{process}/task/{process}")], sum(ns for task, ns in tasks.items() if (task / "comm").read_text() == "io\n")
 
 
 def load(at: Node, *words: str) -> tuple[float, float]:
-    """Microseconds for a request."""
+    """Runs `ashlar bench` and returns the CPU microseconds per request of the event loop and of the I/O threads."""
     before = used_ns(at.process)
     ran = subprocess.run([*at.command, "bench", "--json", "--keys", "2000", "--value-bytes", "100", "--spread", "uniform", *words],
                          capture_output=True, text=True, check=False)

@@ -37,7 +37,7 @@ struct Layout {
     }
 };
 
-/// Every `nth` node is down, or none if that is 0.
+/// Reports every `nth` node as down, or no node if `nth` is 0.
 class SomeDown final : public tables::Health {
 public:
     SomeDown(const Ring& ring, std::size_t nth) : ring_(ring) {
@@ -88,7 +88,7 @@ private:
         longest_[what] = std::max(longest_[what], static_cast<double>(std::clock() - began) * 1000 / CLOCKS_PER_SEC);
     }
 
-    /// Returns the number of epochs.
+    /// Plans and applies the join of a node, and returns the number of epochs that it takes.
     std::size_t join() {
         server::PlanInputs inputs;
         inputs.asked.allow = {"one-rack", "fewer-racks"};

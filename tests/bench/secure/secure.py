@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""What TLS costs a cluster beside plain connections.
+"""Measures the cost of TLS for a cluster, compared with plaintext connections.
 
     tests/bench/secure/secure.py [--build DIR] [--quick] [--json]
 
-Three real daemons (N=3) hold 50,000 keys of 1,000-byte values (--quick: 20,000), first without TLS, then with security.mode
-required. A fourth node joins: the processor time of all four, from the plan until nothing moves. Then 1,000 clients connect,
-one after the other, while another one reads: its p99 beside the quiet one, the processor time of a handshake, and the memory
-that the node takes for each of them. `tools/bench data-plane` and `tools/bench cluster` have the cost of a request.
+Three real daemons (N=3) hold 50,000 values of 1,000 bytes (20,000 with --quick), first without TLS and then with security.mode set
+to `required`. While 1,000 clients connect in turn, the script measures the p99 of another client's reads, the CPU time of a
+handshake and the memory per connection. It then measures the CPU time of all nodes while a fourth one joins.
+
+`tools/bench data-plane` and `tools/bench cluster` measure the cost of TLS per request.
 """
 
 import argparse
@@ -27,7 +28,7 @@ QUIET_S = 5
 
 
 def sibling(path: str) -> Any:
-    """Another benchmark, whose parts serve here, too."""
+    """Imports another benchmark script, to reuse its functions."""
     spec = importlib.util.spec_from_file_location("elastic", os.path.join(HERE, path))
     assert spec is not None and spec.loader is not None
     module = importlib.util.module_from_spec(spec)
@@ -36,7 +37,7 @@ def sibling(path: str) -> Any:
 
 
 def handshakes_s(daemon: Any) -> float:
-    """Processor time of the thread that does nothing else."""
+    """Returns the CPU time of the node's thread for TLS handshakes."""
     out = 0.0
     for path in glob.glob("/proc/%d/task/*" % daemon.process.pid):
         with open(path + "/comm", encoding="ascii") as name, open(path + "/schedstat", encoding="ascii") as stat:
@@ -46,7 +47,7 @@ def handshakes_s(daemon: Any) -> float:
 
 
 def connect_many(port: int, tls: Any, connected: Any, done: Any) -> None:
-    """In a process of its own: keeps all of them open until `done`."""
+    """Opens CONNECTIONS connections and keeps them open until `done` is set. It runs in a separate process."""
     kept = []
     for _ in range(CONNECTIONS):
         plain = socket.create_connection(("127.0.0.1", port), 30)
@@ -56,7 +57,7 @@ def connect_many(port: int, tls: Any, connected: Any, done: Any) -> None:
 
 
 class Party:
-    """A cluster with or without TLS, and what was found of it."""
+    """A cluster with or without TLS, and the measurements that can be taken on it."""
 
     def __init__(self, workspace: Any, secure: bool, keys: int) -> None:
         import client  # type: ignore[import]
@@ -70,7 +71,7 @@ class Party:
             self.elastic.fill(client, store, keys, ALL)
 
     def p99_ms(self, seconds: float, until: Any = None) -> float:
-        """Of one connection that reads."""
+        """Reads on one connection for `seconds` and until the event `until` is set, and returns the p99 of the latency."""
         took: list[float] = []
         with self.cluster.store(0) as store:
             end = time.monotonic() + seconds
@@ -82,7 +83,7 @@ class Party:
         return sorted(took)[len(took) * 99 // 100] * 1000
 
     def join(self) -> float:
-        """Seconds of processor time that the nodes take to let another one in."""
+        """Adds a fourth node and returns the CPU seconds that all nodes spend on the join."""
         from harness import wait_until  # type: ignore[import]
 
         newcomer = self.cluster.newcomer("n4", cluster__join="manual", node__rack="r4", **self.cluster.keys_of("n4")).start()
@@ -102,7 +103,7 @@ class Party:
         p99 = self.p99_ms(0, connected)
         out = {"quiet_p99_ms": round(quiet, 2), "p99_ms": round(p99, 2), "seconds": round(time.monotonic() - begun, 1),
                "handshake_cpu_ms": round((handshakes_s(daemon) - spent) * 1000 / CONNECTIONS, 2)}
-        time.sleep(3)  # they are idle
+        time.sleep(3)  # lets the connections become idle before their memory is measured
         out["kib_each"] = round((daemon.resident_kib() - memory) / CONNECTIONS, 1)
         done.set()
         clients.join()

@@ -1,7 +1,7 @@
-"""Three members of etcd, and a closed loop of linearizable gets or of compare-and-set against them.
+"""Runs three members of etcd, and a closed loop of linearizable gets or compare-and-set transactions against them.
 
-Debian's etcd brings no program for load, and its gateway for JSON would cost it more than gRPC. So this writes the few frames
-of HTTP/2 and fields of protobuf itself, as clients/cli/bench/grpc_frames.h does for gets and puts.
+Debian's etcd includes no load generator, and its JSON gateway would cost it more CPU time than gRPC. This module therefore encodes
+the few HTTP/2 frames and protobuf fields itself, as clients/cli/bench/grpc_frames.h does for gets and puts.
 """
 
 import selectors
@@ -26,7 +26,7 @@ def field(number: int, value: int | bytes) -> bytes:
 
 
 def fields(message: bytes) -> tuple[dict[int, int], dict[int, bytes]]:
-    """Its numbers and its strings, by field."""
+    """Decodes a protobuf message into its integer fields and its string fields, each by field number."""
     rest: Iterator[int] = iter(message)
 
     def number(byte: int) -> int:
@@ -50,7 +50,7 @@ def frame(kind: int, flags: int, stream: int, body: bytes) -> bytes:
 
 
 class Connection:
-    """It has keys of its own, so that each comparison holds."""
+    """A gRPC connection to etcd. No other connection writes its keys, so every compare-and-set succeeds."""
 
     def __init__(self, port: int, keys: list[bytes], value: bytes) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
@@ -64,7 +64,7 @@ class Connection:
         self.calls += 1
         key = self.keys[self.calls % len(self.keys)]
         if writes:
-            unchanged = field(2, 2) + field(3, key) + field(6, self.revisions[key])  # its mod_revision is equal
+            unchanged = field(2, 2) + field(3, key) + field(6, self.revisions[key])  # compares the key's mod_revision with the last one seen
             message = field(1, unchanged) + field(2, field(2, field(1, key) + field(2, self.value)))
         else:
             message = field(1, key)
@@ -77,7 +77,7 @@ class Connection:
                             frame(DATA, END_STREAM, stream, b"\0" + len(message).to_bytes(4, "big") + message))
 
     def hear(self, writes: bool) -> bool:
-        """Whether the call has ended. One that failed ends the run."""
+        """Reads from the socket and returns whether the response is complete. Raises an error if the call failed."""
         more = self.socket.recv(65536)
         if not more:
             raise ConnectionError("etcd has closed a connection")
@@ -101,7 +101,7 @@ class Connection:
 
 class Etcd:
     def __init__(self, folder: str, ports: list[int], *options: str) -> None:
-        """`ports`: three for clients, then three for the members. `options` are passed to each member."""
+        """`ports` holds three client ports followed by three peer ports. `options` are passed to each member."""
         self.ports = ports[:3]
         self.connections: list[Connection] = []
         urls = ["http://127.0.0.1:%d" % port for port in ports]
@@ -113,14 +113,14 @@ class Etcd:
             for number in range(3)]
 
     def fill(self, connections: int, keys: int, value_bytes: int) -> None:
-        """A member takes connections early, and answers once there is a leader."""
+        """Opens the connections and writes every key. The first writes wait until etcd has elected a leader."""
         self.connections = [Connection(self.ports[number % 3], [b"key-%012d" % key for key in range(number, keys, connections)], b"v" * value_bytes)
                             for number in range(connections)]
         while not all(all(one.revisions.values()) for one in self.connections):
             self.run(True, 0.5)
 
     def run(self, writes: bool, seconds: float) -> tuple[int, float]:
-        """Calls that were answered, and the median of their times in microseconds."""
+        """Runs the load, and returns the number of calls and their median latency in microseconds."""
         taken, end = [], time.monotonic() + seconds
         with selectors.DefaultSelector() as busy:
             for one in self.connections:

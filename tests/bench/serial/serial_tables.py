@@ -1,13 +1,15 @@
 #!/usr/bin/python3
-"""What a serial table costs, beside a plain one in the same three nodes, and beside three members of etcd.
+"""Compares the cost of a serial table with that of a plain (eventually consistent) table on the same three nodes, and with etcd.
 
     tests/bench/serial/serial_tables.py [--build DIR] [--quick] [--json]
 
-Closed loops of `ashlar bench` with 1,000-byte values on 5,000 keys; the 16 connections are spread over the nodes, whichever leads
-a key. Every write is on disk before its answer, and the plain table has R = W = 2. etcd reads linearizably, and writes by a
-transaction that compares the key's revision. All servers share one processor and the load has another. Each round runs all
-parties in turn; a ratio is the median of those of the rounds. At last the first owner of a key is killed, or hangs, while one
-client writes that key through another node.
+`ashlar bench` runs closed loops with 1,000-byte values on 5,000 keys. Its 16 connections are spread over the nodes, regardless of
+which node leads a key. Every write is synced before it is acknowledged, and the plain table has R = W = 2. The three members of
+etcd serve linearizable reads, and writes in a transaction that compares the key's revision. All servers share one core, and the
+load generator has another.
+
+Each round runs all workloads in turn, and each ratio is the median over the rounds. Finally, the first replica of a key is killed
+or paused while one client writes that key through another node.
 """
 
 import argparse
@@ -28,7 +30,7 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", "..")
 KEYS, VALUE_BYTES, CONNECTIONS, CROWD = 5000, 1000, 16, 64
 Figures = dict[str, float]
 
-# What is compared, the figure, its two parties, and the target.
+# Each row has a label, the metric, the two workloads whose ratio is taken, and the target.
 RATIOS = [
     ("CPU of a get / plain get", "cpu_us", "serial get", "plain get", "at most 1.2"),
     ("CPU of a put_if / plain synced put", "cpu_us", "serial put_if", "plain put", "at most 1.2"),
@@ -55,7 +57,7 @@ def of_etcd(etcd: Etcd, writes: bool, seconds: float) -> Figures:
 
 
 def bench(command: Any, seconds: int, table: str, step: str, *words: str, keys: int = KEYS, connections: int = CONNECTIONS) -> Figures:
-    """Not of the fill, where there is one."""
+    """Runs `ashlar bench` and returns its CPU time per request, median latency and throughput, excluding the initial load of the keys."""
     code, told = command.json("bench", "--table", table, "--for", "%ds" % seconds, "--keys", str(keys), "--spread", "uniform", "--mix", step + "=100",
                               "--connections", str(connections), "--value-bytes", str(VALUE_BYTES), "--sync", "always", *words)
     if code != 0 or told["all"]["failed"] or len(told["servers"]) != 3:
@@ -65,7 +67,7 @@ def bench(command: Any, seconds: int, table: str, step: str, *words: str, keys: 
 
 
 def longest_pause_ms(cluster: Any, table: Any, harm: Callable[[int], None]) -> float:
-    """Between two writes that were answered, from before the harm until a second after writes go on."""
+    """Applies `harm` to a key's first replica while a client writes that key, and returns the longest gap between two successful writes."""
     import client  # type: ignore[import]
 
     first, second, _ = table.owners(b"pause")
@@ -105,7 +107,7 @@ def measure(rounds: int, seconds: int) -> tuple[list[dict[str, Figures]], dict[s
 
     processors = sorted(os.sched_getaffinity(0))
     with Workspace() as workspace:
-        os.sched_setaffinity(0, processors[:1])  # what is started inherits it
+        os.sched_setaffinity(0, processors[:1])  # the servers inherit this CPU affinity
         cluster = Cluster(workspace, 3, repair__convergence_target="1 h").start()
         etcd = Etcd(workspace.path, free_ports(6)) if shutil.which("etcd") else None
         if etcd:
@@ -114,12 +116,13 @@ def measure(rounds: int, seconds: int) -> tuple[list[dict[str, Figures]], dict[s
         tables = {"plain": seats.Seats(cluster, "default"), "serial": seats.create(cluster, "serial")}
         command = Cli(endpoints=",".join(daemon.endpoint for daemon in cluster.daemons), admin=cluster.daemons[0].admin_endpoint)
         for table in tables.values():
-            bench(command, 1, table.table, "read")  # fills it, and the leaders come to know their keys
+            bench(command, 1, table.table, "read")  # loads the keys and warms up their leaders
 
         def ours(*words: str, **more: int) -> Callable[[], Figures]:
             return functools.partial(bench, command, seconds, *words, **more)
 
-        # Only by its fill does a run know the context of each key, and make every write a put_if.
+        # The write workloads omit --no-fill, because `ashlar bench` learns the causal context of each key, which a put_if needs,
+        # only by loading it.
         parties = {"plain get": ours("default", "read", "--no-fill"), "serial get": ours("serial", "read", "--no-fill"),
                    "plain put": ours("default", "update"), "serial put_if": ours("serial", "update", "--conditional"),
                    "serial put, 1 key": ours("serial", "update", keys=1, connections=CROWD),

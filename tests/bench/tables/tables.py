@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""What tables cost while nobody uses them, and while a node joins.
+"""Measures the cost of many tables in an idle cluster, and while a node joins.
 
     tests/bench/tables/tables.py [--build DIR] [--quick] [--json]
 
-For 1, 10, 100 and 1,000 tables (--quick: 1 and 100) three real daemons hold 20,000 keys, spread over the tables, with 1,024
-partitions and default settings. Then nothing happens for 40 s (--quick: 20 s): that is the idle cost of a node, as the system
-counts it. Then a fourth node joins while one client reads.
+Three real daemons with default settings and 1,024 partitions hold 20,000 keys, spread over 1, 10, 100 or 1,000 tables (1 or 100
+with --quick). The script measures each node's CPU time during 40 idle seconds (20 with --quick). Then a fourth node joins while one
+client reads.
 """
 
 import argparse
@@ -18,7 +18,7 @@ from typing import Any
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(HERE)))
 KEYS = 20_000
-SETTLE_S = 25  # everything was compared since the last write
+SETTLE_S = 25  # long enough for anti-entropy to compare every partition after the last write
 
 
 def processor_s(daemon: Any) -> float:
@@ -32,7 +32,7 @@ def percentile_ms(taken: list[float], share: float) -> float:
 
 
 def read_while(client: Any, store: Any, tables: list[str], going: Any) -> dict[str, Any]:
-    """Gets of all tables in turn, some hundred a second, with two of three replicas."""
+    """Reads from all tables in turn with R = 2, a few hundred times a second, while `going()` is true. Returns the latencies."""
     options = client.RequestOptions(consistency=client.Consistency(level=client.constants.LEVEL_COUNT, replicas=2))
     taken: list[float] = []
     refused = 0

@@ -1,2 +1,2 @@
-# The table of targets is run.py; this is the one figure that no other benchmark has.
+# Measures the cost of a system call, which targets.py reports with the results of the other benchmarks.
 bench_system_call = executable('bench-system-call', 'system_call.cc')

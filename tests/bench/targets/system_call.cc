@@ -1,5 +1,5 @@
-// Prints what an empty system call costs, in microseconds of processor time. It differs tenfold between machines, and
-// with it every ratio to a program that is mostly system calls.
+// Prints the CPU time of an empty system call in microseconds. It differs tenfold between machines, which affects every
+// comparison with a program that spends most of its time in system calls.
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>

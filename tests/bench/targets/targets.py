@@ -110,7 +110,7 @@ class Benchmarks:
                    for ratio in phases(*beyond, "--rival", "leveldb", "--value", size, "--keys", keys)["read"]], 1.0)
 
     def copy(self) -> Iterator[Row]:
-        # Never --quick: a tenth of a second of copying says nothing.
+        # --quick is not passed on, because the copy would then take a tenth of a second, which is too short to measure.
         told = self.script("elastic/run.py", "--join-only")
         yield Row("a joining node / cp and sync, speed", "copy", [told["copy_speed_over_cp"]], 0.3, True)
 
@@ -152,7 +152,7 @@ def show(rows: list[Row]) -> None:
 
 
 def system_call_us(benchmarks: Benchmarks) -> float | None:
-    """None in a build without the compiled benchmarks, which the first seven parts do not need."""
+    """Returns the cost of an empty system call, or None if the build lacks the compiled benchmarks."""
     program = benchmarks.programs / "targets/bench-system-call"
     return float(subprocess.run([program], capture_output=True, check=True).stdout) if program.exists() else None
 

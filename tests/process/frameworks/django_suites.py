@@ -24,8 +24,8 @@ def caches_in(table):
 
 
 def with_our_caches(base):
-    """Returns a subclass in which every configured cache uses the Ashlar backend. Each cache gets its own prefix, as each had its
-    own memory."""
+    """Returns a subclass in which every configured cache uses the Ashlar backend. The caches share a table, so each gets its own
+    key prefix."""
     ours = {alias: {"KEY_PREFIX": alias, **given, "BACKEND": BACKEND, "LOCATION": "", "OPTIONS": {"timeout": 30}}
             for alias, given in base._overridden_settings["CACHES"].items()}
     return override_settings(CACHES=ours)(type("Our" + base.__name__, (base,), {"__module__": __name__}))

@@ -12,7 +12,8 @@ OTHER_BACKENDS = re.compile(r"redis|memcache|filesystem|nullcache|cachelib\.", r
 
 
 def is_for_us(item):
-    """Tests of other backends are left out. Some of them would look for a Redis or Memcached server."""
+    """Returns whether a test applies to the adapter. Tests of other backends do not, and some would look for a Redis or Memcached
+    server."""
     if item.path.name == "flask_caching_suites.py":
         return True
     if item.path.name in ("test_backend_cache.py", "test_cachelib.py", "test_init.py"):

@@ -19,5 +19,5 @@ starlette.middleware.sessions.SessionMiddleware = SessionMiddleware
 
 
 def pytest_collection_modifyitems(items):
-    """A test without a client examines Starlette's own Session class, and never reaches a middleware."""
+    """Keeps only the tests that use a client. The others examine Starlette's own Session class and never reach the middleware."""
     items[:] = [item for item in items if "test_client_factory" in item.fixturenames]
