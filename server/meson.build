@@ -18,8 +18,10 @@ operator_modules_library = static_library('ashlar-operator-modules',
   'planning/plan_figures.cc', 'planning/plan_risks.cc', 'planning/rack_risk.cc', 'planning/ring_changes.cc', 'planning/ring_simulation.cc', 'planning/ring_view.cc',
   'quota/local_usage.cc', 'quota/usage_exchange.cc',
   'slow_log/slow_groups.cc', 'slow_log/slow_history.cc', 'slow_log/slow_log.cc', 'slow_log/slow_report.cc',
+  'inspect/messages.cc', 'inspect/refused_requests.cc', 'inspect/shares.cc', 'planning/agreement_check.cc', 'planning/named_edits.cc',
+  'planning/named_machines.cc', 'planning/ring_cancel.cc', 'planning/ring_request.cc', 'quota/messages.cc', 'slow_log/messages.cc',
   dependencies: kernel, include_directories: server_folders)
-operator_modules = declare_dependency(link_with: operator_modules_library, dependencies: [kernel, mirror_lag], include_directories: server_folders)
+operator_modules = declare_dependency(link_with: operator_modules_library, dependencies: [features, mirror_lag], include_directories: server_folders)
 
 # The HTTP server, and the console's page and guard, which the playground of `ashlar` uses too.
 console_files = custom_target('console_files', output: 'console_files.cc', depfile: 'console_files.d',

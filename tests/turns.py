@@ -17,7 +17,8 @@ import passed
 
 ROOT = passed.ROOT
 PURE = ["interfaces", "plugins", "tests/contract", "tests/sim/faulty_disk.cc"]
-KERNEL = ["kernel/core", "server/planning", "server/inspect", "server/backup", "server/modules", "interfaces", "plugins"]
+KERNEL = ["kernel/core", "kernel/features", "server/planning", "server/inspect", "server/backup", "server/quota", "server/slow_log", "server/mirrors",
+          "server/modules", "interfaces", "plugins"]
 DAEMON = ["kernel", "server", "interfaces", "plugins", "tests/process"]
 # For each check, its duration in minutes on two cores without ccache, and the paths that it depends on.
 SHARES = {

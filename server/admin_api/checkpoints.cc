@@ -1,6 +1,7 @@
 // The admin methods with which a backup reads this node: checkpoint and read_checkpoint.
 #include "kit/hash.h"
 #include "server/admin_api/method_kinds.h"
+#include "server/backup/calls.h"
 
 namespace ashlar::server {
 namespace {
@@ -8,15 +9,15 @@ namespace {
 Result<port::AdminCall> checkpoint_call(const thrift::CheckpointRequest& asked) {
     if (asked.__isset.checkpoint && asked.checkpoint < 1)
         return out_of_range("checkpoint", asked.checkpoint, "omit it to create a checkpoint");
-    return port::AdminCall(port::AskCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.files_after,
-                                               asked.remove, asked.remove && asked.complete, asked.count});
+    return port::AdminCall(AskCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.files_after, asked.remove,
+                                         asked.remove && asked.complete, asked.count});
 }
 
-void fill_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointResponse& response) {
+void fill_checkpoint(const Checkpoint& checkpoint, thrift::CheckpointResponse& response) {
     response.checkpoint = static_cast<std::int64_t>(checkpoint.number);
     response.ready = checkpoint.ready;
     response.form = checkpoint.form;
-    for (const port::CheckpointFile& from : checkpoint.files) {
+    for (const CheckpointFile& from : checkpoint.files) {
         thrift::CheckpointFile& file = response.files.emplace_back();
         file.name = from.name;
         file.bytes = static_cast<std::int64_t>(from.bytes);
@@ -41,12 +42,12 @@ Result<port::AdminCall> piece_call(const thrift::ReadCheckpointRequest& asked) {
         return out_of_range("checkpoint", asked.checkpoint, "it must be the number of an existing checkpoint");
     if (asked.offset < 0) return out_of_range("offset", asked.offset, "it must be 0 or more");
     if (asked.bytes < 1) return out_of_range("bytes", asked.bytes, "it must be 1 or more");
-    return port::AdminCall(port::ReadCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.file,
-                                                static_cast<std::uint64_t>(asked.offset),
-                                                static_cast<std::uint32_t>(asked.bytes)});
+    return port::AdminCall(ReadCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.file,
+                                          static_cast<std::uint64_t>(asked.offset),
+                                          static_cast<std::uint32_t>(asked.bytes)});
 }
 
-void fill_piece(const port::CheckpointPiece& piece, thrift::ReadCheckpointResponse& response) {
+void fill_piece(const CheckpointPiece& piece, thrift::ReadCheckpointResponse& response) {
     response.content = piece.bytes;
     response.checksum = kit::hex16(kit::hash64(piece.bytes));
 }

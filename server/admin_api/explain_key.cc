@@ -3,19 +3,20 @@
 #include "kit/context.h"
 #include "member/down_verdict.h"
 #include "server/admin_api/method_kinds.h"
+#include "server/inspect/calls.h"
 #include "server/status/names.h"
 
 namespace ashlar::server {
 namespace {
 
 /// The configured name of a node in an explanation.
-std::string name_in(const port::Explanation& all, NodeId node, std::string otherwise) {
-    for (const port::ExplainedReplica& replica : all.replicas)
+std::string name_in(const Explanation& all, NodeId node, std::string otherwise) {
+    for (const ExplainedReplica& replica : all.replicas)
         if (replica.node == node && !replica.name.empty()) return replica.name;
     return otherwise;
 }
 
-thrift::ExplainedVersion described(const port::ExplainedVersion& from) {
+thrift::ExplainedVersion described(const ExplainedVersion& from) {
     thrift::ExplainedVersion out;
     out.what = name_of(from.kind);
     char dot[host::dot_text_max];
@@ -28,12 +29,12 @@ thrift::ExplainedVersion described(const port::ExplainedVersion& from) {
     return out;
 }
 
-thrift::ExplainedEntry described(const port::ExplainedEntry& from, const port::Explanation& all) {
+thrift::ExplainedEntry described(const ExplainedEntry& from, const Explanation& all) {
     thrift::ExplainedEntry out;
     out.entry_bytes = static_cast<std::int64_t>(from.bytes);
     if (from.bytes != 0) out.entry_hash = kit::hex16(from.hash);
     out.truncated = from.truncated;
-    for (const port::ExplainedVersion& version : from.versions) out.versions.push_back(described(version));
+    for (const ExplainedVersion& version : from.versions) out.versions.push_back(described(version));
     auto context = kit::CausalContext::parse(from.context);
     if (!context) return out;
     for (const kit::CausalContext::Seen& seen : context->seen()) {
@@ -47,7 +48,7 @@ thrift::ExplainedEntry described(const port::ExplainedEntry& from, const port::E
     return out;
 }
 
-thrift::ExplainedReplica described(const port::ExplainedReplica& from, const port::Explanation& all) {
+thrift::ExplainedReplica described(const ExplainedReplica& from, const Explanation& all) {
     thrift::ExplainedReplica out;
     out.node = kit::hex16(from.node.value);
     out.name = from.name;
@@ -70,19 +71,19 @@ thrift::ExplainedReplica described(const port::ExplainedReplica& from, const por
 }
 
 Result<port::AdminCall> explain_call(const thrift::ExplainKeyRequest& asked) {
-    return port::AdminCall(port::ExplainKey{asked.table, asked.key});
+    return port::AdminCall(ExplainKey{asked.table, asked.key});
 }
 
-void tell_explained(const port::Explanation& explanation, thrift::ExplainKeyResponse& answer) {
+void tell_explained(const Explanation& explanation, thrift::ExplainKeyResponse& answer) {
     answer.table = explanation.table_name;
     answer.resolver = explanation.resolver;
-    answer.__set_serial(port::is_serial_resolver(explanation.resolver));
+    answer.__set_serial(explanation.is_serial);
     answer.token = kit::hex16(explanation.token);
     answer.partition_first = kit::hex16(explanation.partition.first);
     answer.partition_last = kit::hex16(explanation.partition.last);
     answer.epoch = static_cast<std::int64_t>(explanation.epoch.value);
     answer.owners = static_cast<std::int32_t>(explanation.owners);
-    for (const port::ExplainedReplica& replica : explanation.replicas)
+    for (const ExplainedReplica& replica : explanation.replicas)
         answer.replicas.push_back(described(replica, explanation));
     answer.joined = described(explanation.joined, explanation);
 }

@@ -2,6 +2,7 @@
 #include <charconv>
 
 #include "server/admin_api/method_kinds.h"
+#include "server/inspect/calls.h"
 
 namespace ashlar::server {
 namespace {
@@ -94,7 +95,7 @@ Result<void> take_token(std::string_view what, const std::string& from, Token& i
 }
 
 Result<port::AdminCall> repair_call(const thrift::RepairRequest& asked) {
-    port::Repair out{asked.table, {}, asked.datacentre, asked.as_first, asked.dry_run};
+    Repair out{asked.table, {}, asked.datacentre, asked.as_first, asked.dry_run};
     if (asked.__isset.first)
         if (auto taken = take_token("first", asked.first, out.tokens.first); !taken) return taken.error();
     if (asked.__isset.last)
@@ -103,14 +104,14 @@ Result<port::AdminCall> repair_call(const thrift::RepairRequest& asked) {
 }
 
 Result<port::AdminCall> scrub_call(const thrift::ScrubRequest&) {
-    return port::AdminCall(port::Scrub{});
+    return port::AdminCall(Scrub{});
 }
 
 Result<port::AdminCall> cancel_call(const thrift::CancelErrandRequest& asked) {
-    return port::AdminCall(port::CancelJob{static_cast<std::uint64_t>(asked.errand)});
+    return port::AdminCall(CancelJob{static_cast<std::uint64_t>(asked.errand)});
 }
 
-void tell_job(const port::JobStarted& job, thrift::ErrandResponse& answer) {
+void tell_job(const JobStarted& job, thrift::ErrandResponse& answer) {
     answer.errand = number(job.number);
 }
 

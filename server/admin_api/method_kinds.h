@@ -4,7 +4,7 @@
 //   constexpr AnsweredHere config{"config", &Api::config, kit::right::status, "see the configuration", &fill_config};
 //   constexpr AskedOfNode repair{"repair", &Api::repair, &repair_call, &tell_job};
 //
-// A call for the node declares the permission that it needs in port/admin_calls.h.
+// A call for the node declares the permission that it needs in its method need().
 #pragma once
 
 #include <type_traits>
@@ -12,6 +12,7 @@
 #include "AshlarAdmin.h"
 #include "ashlar_constants.h"
 #include "host/thrift/struct_codec.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "server/admin_api/admin_method.h"
 
@@ -112,7 +113,7 @@ public:
     }
     void tell(const host::ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const override {
         Success<Response> success;
-        fill_(std::get<Answer>(answer), success.response);
+        fill_(kit::existing(answer.as<Answer>(), "a call receives the answer of its own kind"), success.response);
         host::write_message(to, host::message_reply, success, out);
     }
 

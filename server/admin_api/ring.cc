@@ -3,12 +3,13 @@
 #include <charconv>
 
 #include "server/admin_api/method_kinds.h"
+#include "server/planning/ring_request.h"
 #include "server/status/names.h"
 
 namespace ashlar::server {
 namespace {
 
-thrift::PlannedNode described(const port::PlannedNode& from) {
+thrift::PlannedNode described(const PlannedNode& from) {
     thrift::PlannedNode out;
     out.node = kit::hex16(from.node.value);
     out.name = from.name;
@@ -29,7 +30,7 @@ thrift::PlannedNode described(const port::PlannedNode& from) {
     return out;
 }
 
-thrift::HotKey described(const port::HotKeyReport& from) {
+thrift::HotKey described(const HotKeyReport& from) {
     thrift::HotKey out;
     out.table = from.table;
     out.key = from.key;
@@ -40,7 +41,7 @@ thrift::HotKey described(const port::HotKeyReport& from) {
     return out;
 }
 
-thrift::CapacityAdvice described(const port::CapacityAdvice& from) {
+thrift::CapacityAdvice described(const CapacityAdvice& from) {
     thrift::CapacityAdvice out;
     out.datacentre = from.datacentre;
     out.state = server::name_of(from.state);
@@ -56,7 +57,7 @@ thrift::CapacityAdvice described(const port::CapacityAdvice& from) {
     return out;
 }
 
-thrift::Survival described(const port::Survival& from) {
+thrift::Survival described(const Survival& from) {
     thrift::Survival out;
     out.nodes = static_cast<std::int32_t>(from.nodes);
     out.racks = static_cast<std::int32_t>(from.racks);
@@ -65,7 +66,7 @@ thrift::Survival described(const port::Survival& from) {
 }
 
 /// Validates and converts the capacity rules, so that a typing error does not produce absurd advice.
-Result<void> read_capacity_rules(const thrift::CapacityRules& from, port::CapacityRules& into) {
+Result<void> read_capacity_rules(const thrift::CapacityRules& from, CapacityRules& into) {
     constexpr std::int32_t day_s = 24 * 3600;
     const auto within = [](std::int32_t value, std::int32_t least, std::int32_t most) {
         return least <= value && value <= most;
@@ -88,8 +89,8 @@ Result<void> read_capacity_rules(const thrift::CapacityRules& from, port::Capaci
     return {};
 }
 
-Result<void> read_ring_request(const thrift::ChangeRingRequest& from, port::RingRequest& into) {
-    using Action = port::RingRequest::Action;
+Result<void> read_ring_request(const thrift::ChangeRingRequest& from, RingRequest& into) {
+    using Action = RingRequest::Action;
     constexpr std::pair<View, Action> actions[] = {
         {"status", Action::status}, {"plan", Action::plan},     {"commit", Action::commit}, {"pause", Action::pause},
         {"resume", Action::resume}, {"cancel", Action::cancel}, {"advice", Action::advice}, {"note", Action::note}};
@@ -152,15 +153,15 @@ Result<void> read_ring_request(const thrift::ChangeRingRequest& from, port::Ring
 }
 
 Result<port::AdminCall> ring_call(const thrift::ChangeRingRequest& asked) {
-    port::ChangeRing out;
+    ChangeRing out;
     if (auto taken = read_ring_request(asked, out.ring); !taken) return taken.error();
     return port::AdminCall(std::move(out));
 }
 
-void fill_ring(const port::RingReport& report, thrift::ChangeRingResponse& answer) {
+void fill_ring(const RingReport& report, thrift::ChangeRingResponse& answer) {
     answer.epoch = static_cast<std::int64_t>(report.epoch.value);
     if (report.plan != 0) answer.plan = kit::hex16(report.plan);
-    for (const port::PlannedNode& node : report.nodes) answer.nodes.push_back(described(node));
+    for (const PlannedNode& node : report.nodes) answer.nodes.push_back(described(node));
     answer.moved_bytes = static_cast<std::int64_t>(report.moved_bytes);
     answer.least_bytes = static_cast<std::int64_t>(report.least_bytes);
     answer.moved_milli = static_cast<std::int32_t>(report.moved_milli);
@@ -185,8 +186,8 @@ void fill_ring(const port::RingReport& report, thrift::ChangeRingResponse& answe
     answer.load_busiest_then_milli = static_cast<std::int32_t>(report.load_busiest_then);
     answer.no_gain = report.no_gain;
     answer.evens_out = report.by_disk ? "disks" : "requests";
-    for (const port::HotKeyReport& hot : report.hot_keys) answer.hot_keys.push_back(described(hot));
-    for (const port::CapacityAdvice& advice : report.advice) answer.advice.push_back(described(advice));
+    for (const HotKeyReport& hot : report.hot_keys) answer.hot_keys.push_back(described(hot));
+    for (const CapacityAdvice& advice : report.advice) answer.advice.push_back(described(advice));
     answer.__isset.advice = !report.advice.empty();
     answer.autoscale.sentences = report.note.sentences;
     answer.autoscale.memory = report.note.memory;

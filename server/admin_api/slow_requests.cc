@@ -1,12 +1,13 @@
 // The method behind `ashlar slow`.
 #include "port/trace_context.h"
 #include "server/admin_api/method_kinds.h"
+#include "server/slow_log/calls.h"
 
 namespace ashlar::server {
 namespace {
 
 Result<port::AdminCall> slow_requests_call(const thrift::SlowRequestsRequest& asked) {
-    port::AskSlow out;
+    AskSlow out;
     if (asked.__isset.since_s) out.since = seconds(asked.since_s);
     out.table = asked.table;
     if (asked.trace_id.empty()) return port::AdminCall(std::move(out));
@@ -16,7 +17,7 @@ Result<port::AdminCall> slow_requests_call(const thrift::SlowRequestsRequest& as
     return port::AdminCall(std::move(out));
 }
 
-thrift::SlowRow slow_row_of(const port::SlowRow& from) {
+thrift::SlowRow slow_row_of(const SlowRow& from) {
     thrift::SlowRow row;
     row.table = from.table;
     row.call = from.call;
@@ -42,13 +43,13 @@ thrift::SlowRow slow_row_of(const port::SlowRow& from) {
     return row;
 }
 
-void fill_slow_requests(const port::SlowReport& report, thrift::SlowRequestsResponse& answer) {
+void fill_slow_requests(const SlowReport& report, thrift::SlowRequestsResponse& answer) {
     answer.summary = report.summary;
     answer.since_s = static_cast<std::int32_t>(report.since.us / 1'000'000);
     answer.requests = static_cast<std::int64_t>(report.requests);
     answer.slow = static_cast<std::int64_t>(report.slow);
-    for (const port::SlowRow& row : report.groups) answer.groups.push_back(slow_row_of(row));
-    for (const port::SlowRow& row : report.slowest) answer.slowest.push_back(slow_row_of(row));
+    for (const SlowRow& row : report.groups) answer.groups.push_back(slow_row_of(row));
+    for (const SlowRow& row : report.slowest) answer.slowest.push_back(slow_row_of(row));
     answer.silent = report.silent;
     answer.older = report.older;
     answer.restarted = report.restarted;

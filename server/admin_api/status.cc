@@ -7,6 +7,7 @@
 #include "ledger/ledger.h"
 #include "member/down_verdict.h"
 #include "server/admin_api/method_kinds.h"
+#include "server/inspect/calls.h"
 #include "server/status/names.h"
 
 namespace ashlar::server {
@@ -112,9 +113,9 @@ Result<void> fill_status(const Asking& asking, const thrift::StatusRequest& aske
     status.health = static_cast<std::int32_t>(facts.verdict.health);
     status.verdict = facts.verdict.sentence;
     status.warnings = facts.verdict.warnings;
-    for (const port::CapacityAdvice& advice : facts.capacity) {
+    for (const CapacityAdvice& advice : facts.capacity) {
         status.advice.push_back(advice.sentence);
-        if (port::is_for_operators(advice.state)) status.capacity.push_back(advice.sentence);
+        if (is_for_operators(advice.state)) status.capacity.push_back(advice.sentence);
     }
     status.__isset.advice = true;
     thrift::SecurityStatus security;
@@ -184,15 +185,15 @@ Result<port::AdminCall> check_stop_call(const thrift::CheckStopRequest& asked) {
     if (names > wire::members_max)
         return out_of_range("the number of nodes and tables", static_cast<std::int64_t>(names),
                             kit::text("it must be at most ", wire::members_max));
-    return port::AdminCall(port::CheckStop{asked.nodes, asked.ignored_tables});
+    return port::AdminCall(CheckStop{asked.nodes, asked.ignored_tables});
 }
 
-void fill_stop_report(const port::StopReport& report, thrift::CheckStopResponse& answer) {
+void fill_stop_report(const StopReport& report, thrift::CheckStopResponse& answer) {
     answer.reasons = report.reasons;
     answer.lasting = report.lasting;
     answer.__set_passing_reasons(report.passing_reasons);
     answer.notes = report.notes;
-    for (const port::StopReport::Member& from : report.members) {
+    for (const StopReport::Member& from : report.members) {
         thrift::CheckedMember& member = answer.members.emplace_back();
         member.node = kit::hex16(from.node.value);
         member.name = from.name;

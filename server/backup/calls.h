@@ -1,4 +1,5 @@
-// The description of a checkpoint that a backup reads. Its views are valid only during the call that passes it.
+// The admin calls through which a backup reads checkpoints, and their answers. The views in an answer are valid only
+// during the call that passes it.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +8,26 @@
 #include <string>
 
 #include "ashlar/types.h"
+#include "port/user.h"
 
-namespace ashlar::port {
+namespace ashlar::server {
+
+/// Creates a checkpoint, describes an existing one, or removes it.
+struct AskCheckpoint {
+    std::uint64_t number = 0;  ///< If 0, a new checkpoint is created.
+    std::string files_after{};
+    bool remove = false;
+    bool complete = false;  ///< With `remove`, a backup has copied the whole checkpoint.
+    bool count = false;     ///< Counts the entries of a new checkpoint.
+    port::Need need() const { return {kit::right::backup, "create a backup"}; }
+};
+struct ReadCheckpoint {
+    std::uint64_t number = 0;
+    std::string file;
+    std::uint64_t offset = 0;
+    std::uint32_t bytes = 0;
+    port::Need need() const { return {kit::right::backup, "create a backup"}; }
+};
 
 /// Files with the same name, size and mark have the same contents, even in different checkpoints of one node.
 struct CheckpointFile {
@@ -35,4 +54,9 @@ struct Checkpoint {
     const CheckpointCount* count = nullptr;  ///< Set only if a count was requested.
 };
 
-}  // namespace ashlar::port
+/// Part of a checkpoint's file. It is shorter than requested only at the end of the file.
+struct CheckpointPiece {
+    View bytes;
+};
+
+}  // namespace ashlar::server

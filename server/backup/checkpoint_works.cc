@@ -50,7 +50,7 @@ Result<std::uint64_t> mark_of(const ReadFile& file, bool whole, const std::atomi
 }
 
 void count_some(Counting& counting) {
-    port::CheckpointCount& count = counting.count;
+    CheckpointCount& count = counting.count;
     const auto note = [&count](const Error& error) {
         if (count.damaged_blocks++ == 0) count.damage = error.detail;
     };

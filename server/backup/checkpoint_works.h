@@ -9,7 +9,7 @@
 
 #include "ashlar/disk.h"
 #include "ashlar/storage_engine.h"
-#include "port/checkpoint.h"
+#include "server/backup/calls.h"
 
 namespace ashlar::server {
 
@@ -22,7 +22,7 @@ inline constexpr std::string_view last_backup_prefix = "last-backup-";
 std::unique_ptr<Work> write_entries(Disk& disk, const std::string& directory, std::shared_ptr<const Snapshot> snapshot,
                                     std::shared_ptr<const std::atomic<bool>> cancelled);
 
-using FileList = std::vector<port::CheckpointFile>;
+using FileList = std::vector<CheckpointFile>;
 /// Lists the files with their fingerprints (`mark`), sorted by name. With `whole`, a fingerprint covers the entire
 /// file, and otherwise only its beginning and end.
 std::unique_ptr<Work> list_files(Disk& disk, const std::string& directory, bool whole, std::shared_ptr<FileList> out,
@@ -32,7 +32,7 @@ std::unique_ptr<Work> list_files(Disk& disk, const std::string& directory, bool 
 struct Counting {
     std::shared_ptr<const Snapshot> snapshot;
     ScanRange rest;  ///< The range that has not been counted yet.
-    port::CheckpointCount count;
+    CheckpointCount count;
 };
 /// Counts the next slice, and sets `count.done` after the last one. Unreadable blocks are recorded and skipped.
 std::unique_ptr<Work> count_slice(std::shared_ptr<Counting> counting);

@@ -28,15 +28,15 @@ Checkpoints::One* Checkpoints::find(const port::Turn& turn, port::Ticket ticket,
 }
 
 bool Checkpoints::administer(const port::Turn& turn, const port::AdminRequest& request) {
-    const auto* asked = std::get_if<port::AskCheckpoint>(&request.call);
-    const auto* reading = std::get_if<port::ReadCheckpoint>(&request.call);
+    const auto* asked = request.call.as<AskCheckpoint>();
+    const auto* reading = request.call.as<ReadCheckpoint>();
     if (asked != nullptr && asked->number == 0) guard_.audit().asked(request.user, asked->need().what);
     if (asked != nullptr) handle(turn, request, *asked);
     if (reading != nullptr) read(turn, request, *reading);
     return asked != nullptr || reading != nullptr;
 }
 
-void Checkpoints::handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call) {
+void Checkpoints::handle(const port::Turn& turn, const port::AdminRequest& request, const AskCheckpoint& call) {
     if (call.number == 0) return begin(turn, request.ticket, call.count);
     if (find(turn, request.ticket, call.number) == nullptr) return;
     send_status(turn, request.ticket, call.number, call.files_after);
@@ -157,7 +157,7 @@ void Checkpoints::end(std::uint64_t number, const Result<void>& outcome) {
 
 void Checkpoints::send_status(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const {
     const One& one = all_.at(number);
-    port::Checkpoint out;
+    Checkpoint out;
     out.number = number;
     out.ready = one.ready;
     out.form = one.entries ? "entries" : "engine";
@@ -165,19 +165,19 @@ void Checkpoints::send_status(const port::Turn& turn, port::Ticket ticket, std::
     if (one.count) out.count = &*one.count;
     if (one.ready) {
         auto next = std::upper_bound(one.files->begin(), one.files->end(), after,
-                                     [](View name, const port::CheckpointFile& file) { return name < file.name; });
-        std::span<const port::CheckpointFile> left(next, one.files->end());
+                                     [](View name, const CheckpointFile& file) { return name < file.name; });
+        std::span<const CheckpointFile> left(next, one.files->end());
         out.more = left.size() > files_per_reply;
         out.files = left.first(std::min(left.size(), files_per_reply));
     }
     turn.effects.answer(ticket, out);
 }
 
-void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request, const port::ReadCheckpoint& call) {
+void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request, const ReadCheckpoint& call) {
     const One* one = find(turn, request.ticket, call.number);
     if (one == nullptr) return;
     auto file = std::lower_bound(one->files->begin(), one->files->end(), call.file,
-                                 [](const port::CheckpointFile& known, View name) { return known.name < name; });
+                                 [](const CheckpointFile& known, View name) { return known.name < name; });
     if (!one->ready || file == one->files->end() || file->name != call.file)
         return port::refuse(
             turn, request.ticket,
@@ -199,7 +199,7 @@ void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request
                  [this, piece, ticket = request.ticket](const port::Turn& later, const Result<void>& done) {
                      --reads_;
                      if (!done) return port::refuse(later, ticket, done.error());
-                     later.effects.answer(ticket, port::CheckpointPiece{*piece});
+                     later.effects.answer(ticket, CheckpointPiece{*piece});
                  });
 }
 

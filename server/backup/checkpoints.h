@@ -19,7 +19,7 @@
 #include "ashlar/disk.h"
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "server/backup/checkpoint_works.h"
 
 namespace ashlar::server {
@@ -35,16 +35,17 @@ public:
     static constexpr std::uint32_t piece_most = 1024 * 1024;
     static constexpr std::size_t reads_most = 16;
 
-    explicit Checkpoints(const node::Services& node)
-        : engine_(node.engine),
-          engine_name_(node.parts.engine_name),
-          disk_(node.parts.engine_disk),
-          works_(node.works),
-          guard_(node.guard),
-          self_(node.members.self()),
-          room_bytes_(node.parts.limits.backup_room_bytes),
-          log_(*node.parts.log),
-          last_backup_(node.parts.meter->metric(
+    Checkpoints(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
+                const node::Storage& storage)
+        : engine_(storage.engine),
+          engine_name_(storage.engine_name),
+          disk_(storage.disk),
+          works_(environment.works),
+          guard_(metadata.guard),
+          self_(peers.members.self()),
+          room_bytes_(environment.limits.backup_room_bytes),
+          log_(environment.log),
+          last_backup_(environment.meter.metric(
               "ashlar_last_backup_timestamp_seconds",
               "Unix time of the last backup that included every acknowledged write, or 0 if there is none.",
               "last_backup_s")) {}
@@ -64,12 +65,12 @@ private:
         Error failure;  ///< Set if `failed` is true.
         bool failed = false;
         Instant until;
-        std::shared_ptr<Counting> counting;          ///< Set during the count, and shared with a worker thread.
-        std::optional<port::CheckpointCount> count;  ///< The count as reported to the backup.
+        std::shared_ptr<Counting> counting;    ///< Set during the count, and shared with a worker thread.
+        std::optional<CheckpointCount> count;  ///< The count as reported to the backup.
     };
     /// Creates, describes or removes a checkpoint, depending on the request.
-    void handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call);
-    void read(const port::Turn& turn, const port::AdminRequest& request, const port::ReadCheckpoint& call);
+    void handle(const port::Turn& turn, const port::AdminRequest& request, const AskCheckpoint& call);
+    void read(const port::Turn& turn, const port::AdminRequest& request, const ReadCheckpoint& call);
     void begin(const port::Turn& turn, port::Ticket ticket, bool counts);
     /// Evicts an abandoned checkpoint if the limit has been reached. If all are in use, it returns false and sets
     /// `left` to the time until one could be evicted.

@@ -13,7 +13,7 @@ namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
-using Action = port::RingRequest::Action;
+using Action = RingRequest::Action;
 
 constexpr std::size_t names_max = 64;
 
@@ -32,20 +32,20 @@ Result<std::vector<std::string>> names_in(const json::object& object, const char
 
 }  // namespace
 
-json::object survival_json(const port::Survival& may) {
+json::object survival_json(const Survival& may) {
     json::object out{{"nodes", may.nodes}, {"racks", may.racks}};
     if (may.machines) out["machines"] = *may.machines;
     return out;
 }
 
-Result<port::RingRequest> parse_change(const json::object& asked) {
+Result<RingRequest> parse_change(const json::object& asked) {
     constexpr std::array<std::pair<View, Action>, 5> actions{{{"plan", Action::plan},
                                                               {"commit", Action::commit},
                                                               {"pause", Action::pause},
                                                               {"resume", Action::resume},
                                                               {"cancel", Action::cancel}}};
     const std::string wanted = asked_text(asked, "action");
-    port::RingRequest out;
+    RingRequest out;
     for (const auto& [name, action] : actions)
         if (name == wanted) out.action = action;
     if (out.action == Action::status)
@@ -64,9 +64,9 @@ Result<port::RingRequest> parse_change(const json::object& asked) {
     return out;
 }
 
-json::object plan_json(const port::RingReport& plan) {
+json::object plan_json(const RingReport& plan) {
     json::array rows;
-    for (const port::PlannedNode& node : plan.nodes)
+    for (const PlannedNode& node : plan.nodes)
         rows.push_back(json::array{node.name, node.held_now, node.held_then, node.receives_bytes, node.disk_used_then,
                                    node.disk_bytes});
     json::object out{{"moved_bytes", plan.moved_bytes},
@@ -85,7 +85,7 @@ json::object plan_json(const port::RingReport& plan) {
 
 json::object change_json(const ConsoleFacts& facts) {
     json::array advice, members;
-    for (const port::CapacityAdvice& one : facts.status.capacity)
+    for (const CapacityAdvice& one : facts.status.capacity)
         advice.push_back({{"datacentre", one.datacentre},
                           {"state", server::name_of(one.state)},
                           {"text", one.sentence},

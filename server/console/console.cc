@@ -161,13 +161,12 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             asked->hides_keys = !ticket;
             return ask_members(std::move(*asked), user, wanted, answer);
         }
-        const Result<port::RingReport> change =
-            route == "rights" ? Result<port::RingReport>(port::RingReport{}) : ring_status(user);
+        const Result<RingReport> change = route == "rights" ? Result<RingReport>(RingReport{}) : ring_status(user);
         // The other routes are still useful without the ring status, but here an empty report would wrongly say that no
         // change is waiting.
         if (!change && route == "change" && change.error().code == Code::unavailable)
             return answer(error_response(503, change.error().detail));
-        auto body = made(route, parse_query(request.query), request.host, user, change ? *change : port::RingReport{});
+        auto body = made(route, parse_query(request.query), request.host, user, change ? *change : RingReport{});
         if (!body) return answer(error_response(404, "unknown route"));
         if (route == "overview") (*body)["login"] = login_json(user, ticket.has_value());
         std::erase_if(made_, [&](const auto& one) { return one.second.until <= now; });
@@ -187,7 +186,7 @@ void Console::ask_members(port::AdminCall call, const port::User& user, const st
     const port::AdminRequest request{std::move(call), node_.clock.now().steady + call_time, {}, user};
     node_calls_.ask(request, [this, wanted, answer](const NodeCalls::Told& told) {
         const auto* uses = NodeCalls::answer_in<port::UnnamedUses>(told);
-        const auto* slow = NodeCalls::answer_in<port::SlowReport>(told);
+        const auto* slow = NodeCalls::answer_in<SlowReport>(told);
         if (uses == nullptr && slow == nullptr) return answer(error_response(*std::get<const port::Failure*>(told)));
         const HttpResponse out = json_response(200, uses != nullptr ? unnamed_json(*uses) : slow_json(*slow));
         if (made_.size() < made_max) made_[wanted] = {out.body, node_.clock.now().steady + answer_age};
@@ -195,19 +194,19 @@ void Console::ask_members(port::AdminCall call, const port::User& user, const st
     });
 }
 
-Result<port::RingReport> Console::ring_status(const port::User& user) {
-    Result<port::RingReport> out = port::RingReport{};
+Result<RingReport> Console::ring_status(const port::User& user) {
+    Result<RingReport> out = RingReport{};
     // The node answers a status request before ask() returns, so capturing `out` by reference is safe.
-    node_calls_.ask(port::AdminRequest{port::ChangeRing{}, node_.clock.now().steady + call_time, {}, user},
+    node_calls_.ask(port::AdminRequest{ChangeRing{}, node_.clock.now().steady + call_time, {}, user},
                     [&out](const NodeCalls::Told& told) {
-                        if (const auto* report = NodeCalls::answer_in<port::RingReport>(told)) out = *report;
+                        if (const auto* report = NodeCalls::answer_in<RingReport>(told)) out = *report;
                         if (const auto* failure = std::get_if<const port::Failure*>(&told)) out = (*failure)->error;
                     });
     return out;
 }
 
 std::optional<json::object> Console::made(View route, const Query& query, View asked_at, const port::User& user,
-                                          const port::RingReport& change) {
+                                          const RingReport& change) {
     if (route == "rights") return rights_json(info_.state().agreed, user);
     const StatusFacts status = info_.status(false);
     const std::optional<TableSizes> sizes = route == "tables" ? info_.table_sizes() : std::nullopt;
@@ -256,7 +255,7 @@ void Console::look_up_key(const port::User& user, const json::object& asked, con
 
     struct Found {
         std::vector<FoundValue> values;
-        std::optional<port::Explanation> explanation;
+        std::optional<Explanation> explanation;
         std::optional<HttpResponse> refusal;
         int awaited = 2;
     };
@@ -267,7 +266,7 @@ void Console::look_up_key(const port::User& user, const json::object& asked, con
             for (const port::ReplyVersion& version : (*reply)->item.values)
                 found->values.push_back(
                     {kit::hash64(version.value), std::string(version.value.substr(0, value_shown_max))});
-        if (const auto* explanation = NodeCalls::answer_in<port::Explanation>(told)) found->explanation = *explanation;
+        if (const auto* explanation = NodeCalls::answer_in<Explanation>(told)) found->explanation = *explanation;
         if (--found->awaited != 0) return;
         // Show the explanation even if the read failed.
         if (found->explanation)
@@ -276,7 +275,7 @@ void Console::look_up_key(const port::User& user, const json::object& asked, con
             answer(*found->refusal);
     };
     const Instant until = node_.clock.now().steady + call_time;
-    node_calls_.ask(port::AdminRequest{port::ExplainKey{table, *key}, until, {}, user}, come);
+    node_calls_.ask(port::AdminRequest{ExplainKey{table, *key}, until, {}, user}, come);
     port::Request read;
     read.table = table;
     read.item.key = *key;
@@ -288,11 +287,10 @@ void Console::look_up_key(const port::User& user, const json::object& asked, con
 void Console::change_ring(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
     auto wanted = parse_change(asked);
     if (!wanted) return answer(error_response(400, wanted.error().detail));
-    port::AdminRequest request{port::ChangeRing{std::move(*wanted)}, node_.clock.now().steady + plan_time, {}, user};
+    port::AdminRequest request{ChangeRing{std::move(*wanted)}, node_.clock.now().steady + plan_time, {}, user};
     node_calls_.ask(std::move(request), [answer](const NodeCalls::Told& told) {
         if (const auto* failure = std::get_if<const port::Failure*>(&told)) return answer(error_response(**failure));
-        if (const auto* report = NodeCalls::answer_in<port::RingReport>(told))
-            answer(json_response(200, plan_json(*report)));
+        if (const auto* report = NodeCalls::answer_in<RingReport>(told)) answer(json_response(200, plan_json(*report)));
     });
 }
 

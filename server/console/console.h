@@ -56,10 +56,10 @@ private:
     void answer_post(const HttpRequest& request, const HttpServer::Answer& answer);
     /// Builds the response for a GET route. Returns nothing if there is no such route.
     std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user,
-                                            const port::RingReport& change);
+                                            const RingReport& change);
     void look_up_key(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
     void change_ring(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
-    Result<port::RingReport> ring_status(const port::User& user);
+    Result<RingReport> ring_status(const port::User& user);
 
     const NodeInfo node_;
     AdminInfo info_;

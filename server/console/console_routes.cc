@@ -178,7 +178,7 @@ std::uint32_t replicas_of(const Replication& replication) {
 }
 
 json::value move_json(const ConsoleFacts& facts) {
-    const port::RingReport& change = facts.change;
+    const RingReport& change = facts.change;
     if (change.partitions_moving == 0) return nullptr;
     json::array filling;
     for (const NodeStatus& node : facts.status.nodes)

@@ -22,7 +22,7 @@ struct ConsoleFacts {
     const std::vector<port::Table>& tables;
     const std::optional<TableSizes>& sizes;
     const RingView& ring;
-    const port::RingReport& change;  ///< The progress of the current rebalancing.
+    const RingReport& change;  ///< The progress of the current rebalancing.
     const std::vector<TrafficPoint>& traffic;
     View asked_at = {};  ///< The host:port by which the browser addressed this node.
     bool tls = false;    ///< Whether the console's port requires TLS.

@@ -12,18 +12,18 @@ namespace ashlar::server {
 namespace {
 
 namespace json = boost::json;
-using Replica = port::ExplainedReplica;
+using Replica = ExplainedReplica;
 
-std::string name_in(const port::Explanation& explanation, NodeId node) {
+std::string name_in(const Explanation& explanation, NodeId node) {
     const auto found = std::ranges::find(explanation.replicas, node, &Replica::node);
     return found == explanation.replicas.end() || found->name.empty() ? kit::hex16(node.value) : found->name;
 }
 
-bool has(const Replica& replica, const port::ExplainedVersion& version) {
+bool has(const Replica& replica, const ExplainedVersion& version) {
     return std::ranges::any_of(replica.entry.versions, [&](const auto& own) { return own.dot == version.dot; });
 }
 
-json::object version_json(const port::ExplainedVersion& version, const port::Explanation& explanation,
+json::object version_json(const ExplainedVersion& version, const Explanation& explanation,
                           const std::vector<FoundValue>& values) {
     json::object out{{"what", server::name_of(version.kind)},
                      {"value_bytes", version.bytes},
@@ -40,7 +40,7 @@ json::object version_json(const port::ExplainedVersion& version, const port::Exp
     return out;
 }
 
-json::object replica_json(const Replica& replica, const port::Explanation& explanation) {
+json::object replica_json(const Replica& replica, const Explanation& explanation) {
     json::array owes;
     for (const NodeId owner : replica.owes) owes.emplace_back(name_in(explanation, owner));
     json::object out{{"name", replica.name},
@@ -57,10 +57,9 @@ json::object replica_json(const Replica& replica, const port::Explanation& expla
 
 }  // namespace
 
-json::object key_json(const port::Explanation& explanation, const std::string& key,
-                      const std::vector<FoundValue>& values) {
+json::object key_json(const Explanation& explanation, const std::string& key, const std::vector<FoundValue>& values) {
     json::array versions, replicas;
-    for (const port::ExplainedVersion& version : explanation.joined.versions)
+    for (const ExplainedVersion& version : explanation.joined.versions)
         versions.push_back(version_json(version, explanation, values));
     for (const Replica& replica : explanation.replicas)
         // Omit fallback nodes that hold nothing for this key.

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "port/explanation.h"
+#include "server/inspect/explanation.h"
 
 namespace ashlar::server {
 
@@ -17,7 +17,7 @@ struct FoundValue {
 /// The maximum number of bytes of a value that are shown.
 inline constexpr std::size_t value_shown_max = 4096;
 
-boost::json::object key_json(const port::Explanation& explanation, const std::string& key,
+boost::json::object key_json(const Explanation& explanation, const std::string& key,
                              const std::vector<FoundValue>& values);
 
 }  // namespace ashlar::server

@@ -30,7 +30,7 @@ public:
     template <class Answer>
     static const Answer* answer_in(const Told& told) {
         const auto* answer = std::get_if<const port::AdminAnswer*>(&told);
-        return answer == nullptr ? nullptr : std::get_if<Answer>(*answer);
+        return answer == nullptr ? nullptr : (*answer)->template as<Answer>();
     }
 
 private:

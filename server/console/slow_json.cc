@@ -20,9 +20,9 @@ std::string ascii_or_escaped(View bytes) {
     return out;
 }
 
-boost::json::array slow_rows_json(const std::vector<port::SlowRow>& rows) {
+boost::json::array slow_rows_json(const std::vector<SlowRow>& rows) {
     boost::json::array out;
-    for (const port::SlowRow& row : rows)
+    for (const SlowRow& row : rows)
         out.push_back({{"table", row.table},
                        {"call", row.call},
                        {"user", row.client.user},
@@ -49,8 +49,8 @@ boost::json::array slow_rows_json(const std::vector<port::SlowRow>& rows) {
 
 }  // namespace
 
-Result<port::AskSlow> parse_slow_query(const Query& query) {
-    port::AskSlow out;
+Result<AskSlow> parse_slow_query(const Query& query) {
+    AskSlow out;
     if (const auto since = query.find("since"); since != query.end()) {
         const auto length = kit::read_seconds(since->second);
         if (!length || *length > INT32_MAX)
@@ -66,7 +66,7 @@ Result<port::AskSlow> parse_slow_query(const Query& query) {
     return out;
 }
 
-boost::json::object slow_json(const port::SlowReport& report) {
+boost::json::object slow_json(const SlowReport& report) {
     return {{"summary", report.summary},
             {"since_s", report.since.us / 1'000'000},
             {"requests", report.requests},

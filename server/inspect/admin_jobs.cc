@@ -9,11 +9,11 @@ namespace ashlar::server {
 
 bool AdminJobs::administer(const port::Turn& turn, const port::AdminRequest& request) {
     const auto audit = [&](const auto& call) { guard_.audit().asked(request.user, call.need().what); };
-    if (const auto* scrubbing = std::get_if<port::Scrub>(&request.call))
+    if (const auto* scrubbing = request.call.as<Scrub>())
         audit(*scrubbing), scrub(turn, request.ticket);
-    else if (const auto* repairing = std::get_if<port::Repair>(&request.call))
+    else if (const auto* repairing = request.call.as<Repair>())
         audit(*repairing), repair(turn, request.ticket, *repairing);
-    else if (const auto* cancelling = std::get_if<port::CancelJob>(&request.call))
+    else if (const auto* cancelling = request.call.as<CancelJob>())
         audit(*cancelling), cancel(turn, request.ticket, *cancelling);
     else
         return false;
@@ -59,7 +59,7 @@ void AdminJobs::end(const port::Turn& turn, Kept& kept, const Result<void>& outc
 void AdminJobs::scrub(const port::Turn& turn, port::Ticket ticket) {
     for (const Kept& kept : kept_)
         if (kept.job.kind == AdminJob::Kind::scrub && kept.job.state == AdminJob::State::running)
-            return turn.effects.answer(ticket, port::JobStarted{kept.job.number});
+            return turn.effects.answer(ticket, JobStarted{kept.job.number});
     Kept* kept = begin(turn, ticket, AdminJob::Kind::scrub);
     if (kept == nullptr) return;
     const std::uint64_t number = kept->job.number;
@@ -83,7 +83,7 @@ void AdminJobs::scrub(const port::Turn& turn, port::Ticket ticket) {
     kept->work = *work;
     const EngineStats stats = engine_.stats();
     kept->job.scrub.bytes_in_all = stats.disk_bytes + stats.log_bytes;
-    turn.effects.answer(ticket, port::JobStarted{number});
+    turn.effects.answer(ticket, JobStarted{number});
 }
 
 /// Verifies the ledger file. This is the last part of a scrub, and runs whatever the earlier parts found.
@@ -100,7 +100,7 @@ void AdminJobs::check_ledger(const port::Turn& turn, std::uint64_t number, const
     });
 }
 
-Result<repair::RepairRequest> AdminJobs::request_of(const port::Repair& asked) const {
+Result<repair::RepairRequest> AdminJobs::request_of(const Repair& asked) const {
     const Ring& ring = *catalogue_.ring();
     repair::RepairRequest out;
     if (ring.claims.empty())
@@ -143,7 +143,7 @@ std::uint64_t AdminJobs::elsewhere(const repair::RepairRequest& request) const {
     return out;
 }
 
-void AdminJobs::repair(const port::Turn& turn, port::Ticket ticket, const port::Repair& asked) {
+void AdminJobs::repair(const port::Turn& turn, port::Ticket ticket, const Repair& asked) {
     auto request = request_of(asked);
     if (!request) return port::refuse(turn, ticket, request.error());
     Kept* kept = begin(turn, ticket, asked.dry_run ? AdminJob::Kind::verify : AdminJob::Kind::repair);
@@ -167,10 +167,10 @@ void AdminJobs::repair(const port::Turn& turn, port::Ticket ticket, const port::
     }
     // If there was nothing to compare, the job has already ended.
     if (Kept* going = find(number)) going->request = *begun;
-    turn.effects.answer(ticket, port::JobStarted{number});
+    turn.effects.answer(ticket, JobStarted{number});
 }
 
-void AdminJobs::cancel(const port::Turn& turn, port::Ticket ticket, const port::CancelJob& asked) {
+void AdminJobs::cancel(const port::Turn& turn, port::Ticket ticket, const CancelJob& asked) {
     Kept* kept = find(asked.job);
     if (kept == nullptr)
         return port::refuse(turn, ticket, fail(Code::not_found, kit::text("this node has no job ", asked.job)));
@@ -183,7 +183,7 @@ void AdminJobs::cancel(const port::Turn& turn, port::Ticket ticket, const port::
             anti_entropy_.cancel(turn, kept->request);
         }
     }
-    turn.effects.answer(ticket, port::JobStarted{asked.job});
+    turn.effects.answer(ticket, JobStarted{asked.job});
 }
 
 Healing AdminJobs::fate(const BadBlock& block, const std::set<repair::BadBlockRepair::Name>& to_discard) const {

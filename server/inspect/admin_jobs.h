@@ -10,14 +10,9 @@
 #include <set>
 #include <vector>
 
-#include "access/guard.h"
-#include "ledger/changes.h"
-#include "node/module.h"
-#include "repair/bad_block_repair.h"
-#include "repair/engine_maintenance.h"
-#include "repair/scheduler/anti_entropy.h"
+#include "node/internals.h"
 #include "server/inspect/admin_job.h"
-#include "tables/catalogue.h"
+#include "server/inspect/calls.h"
 
 namespace ashlar::server {
 
@@ -25,17 +20,15 @@ class AdminJobs final : public node::Module {
 public:
     static constexpr std::size_t remembered = 32;
 
-    AdminJobs(tables::Catalogue& catalogue, StorageEngine& engine, repair::EngineMaintenance& maintenance,
-              repair::AntiEntropy& anti_entropy, const repair::BadBlockRepair& healing,
-              const tables::MissingRanges& missing, ledger::Changes& changes, access::Guard& guard)
-        : catalogue_(catalogue),
-          engine_(engine),
-          maintenance_(maintenance),
-          anti_entropy_(anti_entropy),
-          block_repair_(healing),
-          missing_(missing),
-          changes_(changes),
-          guard_(guard) {}
+    AdminJobs(const node::Metadata& metadata, const node::Storage& storage, const node::Controls& controls)
+        : catalogue_(metadata.catalogue),
+          engine_(storage.engine),
+          maintenance_(controls.maintenance),
+          anti_entropy_(controls.anti_entropy),
+          block_repair_(controls.block_repair),
+          missing_(storage.missing),
+          changes_(controls.changes),
+          guard_(metadata.guard) {}
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
     /// Returns the running and the remembered jobs, sorted by number.
@@ -48,9 +41,9 @@ private:
         std::shared_ptr<const ScrubWork> work;  ///< Set while a scrub runs.
     };
     void scrub(const port::Turn& turn, port::Ticket ticket);
-    void repair(const port::Turn& turn, port::Ticket ticket, const port::Repair& asked);
-    void cancel(const port::Turn& turn, port::Ticket ticket, const port::CancelJob& asked);
-    Result<repair::RepairRequest> request_of(const port::Repair& asked) const;
+    void repair(const port::Turn& turn, port::Ticket ticket, const Repair& asked);
+    void cancel(const port::Turn& turn, port::Ticket ticket, const CancelJob& asked);
+    Result<repair::RepairRequest> request_of(const Repair& asked) const;
     std::uint64_t elsewhere(const repair::RepairRequest& request) const;
     void check_ledger(const port::Turn& turn, std::uint64_t number, const Result<void>& scrubbed);
     Kept* begin(const port::Turn& turn, port::Ticket ticket, AdminJob::Kind kind);

@@ -1,7 +1,6 @@
-// What is known of one key everywhere, for the operator: who should hold it, who holds what, who owes it to whom.
+// What every node holds of one key, for `ashlar key explain`.
 //
-// A snapshot of answers that were given one by one: writes go on meanwhile, so replicas may differ here and be equal a
-// moment later. Plain values that own their bytes.
+// The nodes respond one by one while writes continue, so replicas may differ here and be equal a moment later.
 #pragma once
 
 #include <string>
@@ -12,55 +11,54 @@
 #include "ashlar/result.h"
 #include "ashlar/types.h"
 
-namespace ashlar::port {
+namespace ashlar::server {
 
 /// One version, without its value.
 struct ExplainedVersion {
     VersionKind kind = VersionKind::value;
     Dot dot;
-    std::string writer;  ///< configured name of the dot's node; empty: not known here
+    std::string writer;  ///< The name of the dot's node, or empty if it is unknown.
     WallTime wall;
     WallTime expires{0};
-    std::uint64_t bytes = 0;  ///< of the value
-    std::uint64_t hash = 0;   ///< kit::hash64 of the value; 0 for a tombstone
+    std::uint64_t bytes = 0;  ///< The size of the value.
+    std::uint64_t hash = 0;   ///< The kit::hash64 of the value, or 0 for a tombstone.
     RequestId request;
 };
 
-/// An entry, opened.
 struct ExplainedEntry {
-    std::uint64_t bytes = 0;  ///< 0: nothing is held
-    std::uint64_t hash = 0;   ///< kit::hash64 of the entry: equal entries are equal bytes
+    std::uint64_t bytes = 0;  ///< 0 if there is no entry.
+    std::uint64_t hash = 0;   ///< The kit::hash64 of the entry. Equal entries have equal bytes.
     std::vector<ExplainedVersion> versions;
-    bool truncated = false;  ///< a clock was pruned
-    Bytes context;           ///< kit::CausalContext: what the entry has seen
+    bool truncated = false;  ///< A vector clock was pruned.
+    Bytes context;           ///< The entry's kit::CausalContext.
 };
 
-/// One node, and what it said.
+/// One node and its response.
 struct ExplainedReplica {
     enum class Said : std::uint8_t {
-        nothing,  ///< it holds nothing of the key
+        nothing,  ///< The node has no entry for the key.
         entry,
-        failed,       ///< it answered that it cannot tell: error
-        unreachable,  ///< nothing could be said to it, or the link broke
-        silent,       ///< it did not answer in time
+        failed,       ///< The node responded with `error`.
+        unreachable,  ///< The request could not be sent, or the connection broke.
+        silent,       ///< The node did not respond in time.
     };
     NodeId node;
     std::string name;
     std::string datacentre;
     std::string rack;
     PeerState state = PeerState::alive;
-    std::uint32_t rank = 0;  ///< place in the preference list, from 1; 0: not in it
+    std::uint32_t rank = 0;  ///< The position in the preference list, from 1, or 0 if the node is not in it.
     bool owner = false;
-    NodeId stands_in_for;  ///< writes that this owner misses now would go here
+    NodeId stands_in_for;  ///< The replica for which this node is currently the fallback node.
     Said said = Said::silent;
-    Error error;  ///< of failed
-    Epoch epoch;  ///< its ring, as it answered
+    Error error;
+    Epoch epoch;  ///< The epoch of the node's ring when it responded.
     ExplainedEntry entry;
-    std::vector<NodeId> owes;  ///< owners it keeps a hint of this key for
-    // Beside the join of all that was answered:
-    std::uint32_t lacks = 0;     ///< versions of the join that it has not
-    std::uint32_t outdated = 0;  ///< versions it has that the join has replaced
-    bool repaired = false;       ///< an owner with less than the join: a read of all owners would give it the join
+    std::vector<NodeId> owes;  ///< The replicas for which the node has a hint of this key.
+    // The remaining fields compare the node's entry with the join of all responses.
+    std::uint32_t lacks = 0;     ///< The number of versions of the join that the node lacks.
+    std::uint32_t outdated = 0;  ///< The number of the node's versions that the join has replaced.
+    bool repaired = false;       ///< A read of all replicas would send the join to this one.
 };
 
 struct Explanation {
@@ -71,8 +69,9 @@ struct Explanation {
     TokenRange partition;
     Epoch epoch;
     std::uint32_t owners = 0;
-    std::vector<ExplainedReplica> replicas;  ///< in the order of the preference list
-    ExplainedEntry joined;                   ///< what a read of all would find
+    std::vector<ExplainedReplica> replicas;  ///< In the order of the preference list.
+    ExplainedEntry joined;                   ///< What a read of all replicas would find.
+    bool is_serial = false;
 };
 
-}  // namespace ashlar::port
+}  // namespace ashlar::server

@@ -14,32 +14,32 @@ namespace {
 constexpr std::size_t questions_max = 16;
 constexpr std::size_t serving_max = 64;
 
-bool has(const port::ExplainedEntry& entry, const Dot& dot) {
+bool has(const ExplainedEntry& entry, const Dot& dot) {
     return std::any_of(entry.versions.begin(), entry.versions.end(),
-                       [&dot](const port::ExplainedVersion& version) { return version.dot == dot; });
+                       [&dot](const ExplainedVersion& version) { return version.dot == dot; });
 }
 
 /// Counts the versions of `one` that `other` lacks.
-std::uint32_t missing_in(const port::ExplainedEntry& other, const port::ExplainedEntry& one) {
+std::uint32_t missing_in(const ExplainedEntry& other, const ExplainedEntry& one) {
     return static_cast<std::uint32_t>(
         std::count_if(one.versions.begin(), one.versions.end(),
-                      [&other](const port::ExplainedVersion& version) { return !has(other, version.dot); }));
+                      [&other](const ExplainedVersion& version) { return !has(other, version.dot); }));
 }
 
 }  // namespace
 
 bool KeyExplain::administer(const port::Turn& turn, const port::AdminRequest& request) {
-    const auto* call = std::get_if<port::ExplainKey>(&request.call);
+    const auto* call = request.call.as<ExplainKey>();
     if (call != nullptr) explain(turn, request, *call);
     return call != nullptr;
 }
 
 void KeyExplain::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
-    if (const auto* ask = std::get_if<wire::ExplainRequest>(&message)) hear_request(turn, from, *ask);
-    if (const auto* answer = std::get_if<wire::ExplainResponse>(&message)) hear_response(turn, from, *answer);
+    if (const auto* ask = wire::get_if<ExplainRequest>(message)) hear_request(turn, from, *ask);
+    if (const auto* answer = wire::get_if<ExplainResponse>(message)) hear_response(turn, from, *answer);
 }
 
-void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& request, const port::ExplainKey& call) {
+void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& request, const ExplainKey& call) {
     tables::ServedTable* table = catalogue_.find(View(call.table));
     if (closed_)
         return port::refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; use another node"));
@@ -63,37 +63,38 @@ void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& reque
     question.ticket = request.ticket;
     question.key.assign(call.key);
     question.deadline = request.deadline;
-    port::Explanation& out = question.explanation;
+    Explanation& out = question.explanation;
     out.table = table->table->id;
     out.table_name = table->table->name;
     out.resolver = table->table->resolver;
+    out.is_serial = table->is_serial();
     out.token = ring::token_of(partitioner_, call.key, table->separator);
     const Ring& ring = table->placement->ring();
     out.partition = ring.range_of(ring.partition_of(out.token));
     out.epoch = ring.epoch;
     list_replicas(table->placement->walk(out.token), question);
     ask_all(turn, question);
-    end(turn);
+    answer_finished(turn);
 }
 
 /// The preference list, then all other members: they may still hold the key, or hints for it.
 void KeyExplain::list_replicas(const Walk& walk, Question& question) const {
     std::vector<tables::Target> writers;
-    tables::choose_writers(walk, catalogue_.self(), health_, writers);
+    tables::choose_writers(walk, catalogue_.self(), peers_.health, writers);
     std::vector<NodeId> nodes = walk.nodes;
     for (const Member& member : catalogue_.ring()->members)
         if (std::find(nodes.begin(), nodes.end(), member.node) == nodes.end()) nodes.push_back(member.node);
-    port::Explanation& out = question.explanation;
+    Explanation& out = question.explanation;
     out.owners = walk.owners;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-        port::ExplainedReplica& replica = out.replicas.emplace_back();
+        ExplainedReplica& replica = out.replicas.emplace_back();
         replica.node = nodes[i];
         replica.rank = i < walk.nodes.size() ? static_cast<std::uint32_t>(i + 1) : 0;
         replica.owner = i < walk.owners;
-        replica.state = health_.state(nodes[i]);
+        replica.state = peers_.health.state(nodes[i]);
         for (const tables::Target& target : writers)
             if (target.node == nodes[i]) replica.stands_in_for = target.absent;
-        if (const wire::RosterEntry* entry = members_.entry(nodes[i])) replica.name = entry->name;
+        if (const wire::RosterEntry* entry = peers_.members.entry(nodes[i])) replica.name = entry->name;
         if (const Member* member = catalogue_.ring()->member(nodes[i])) {
             replica.datacentre = member->datacentre;
             replica.rack = member->rack;
@@ -104,17 +105,17 @@ void KeyExplain::list_replicas(const Walk& walk, Question& question) const {
 }
 
 void KeyExplain::ask_all(const port::Turn& turn, Question& question) {
-    wire::ExplainRequest ask;
+    ExplainRequest ask;
     ask.ref.value = question.ref;
     ask.key = EntryKey{question.explanation.token, question.explanation.table, question.key};
     ask.left = question.deadline - turn.now.steady;
     auto& replicas = question.explanation.replicas;
-    for (const port::ExplainedReplica& replica : replicas)
+    for (const ExplainedReplica& replica : replicas)
         if (replica.owner) ask.owners.push_back(replica.node);
     for (std::size_t i = 0; i < replicas.size(); ++i) {
         if (replicas[i].node == catalogue_.self()) {
             look_here(turn, question, i);
-        } else if (!turn.effects.send(members_.peer(replicas[i].node, port::Channel::link), port::Channel::link, ask)) {
+        } else if (!peers_.send(turn, replicas[i].node, ask)) {
             replicas[i].said = Said::unreachable;
             question.waits[i] = false;
         }
@@ -123,7 +124,7 @@ void KeyExplain::ask_all(const port::Turn& turn, Question& question) {
 
 void KeyExplain::look_here(const port::Turn& turn, const Question& question, std::size_t place) {
     std::vector<NodeId> owners;
-    for (const port::ExplainedReplica& replica : question.explanation.replicas)
+    for (const ExplainedReplica& replica : question.explanation.replicas)
         if (replica.owner) owners.push_back(replica.node);
     auto work = std::make_unique<KeyLookup>(
         engine_.snapshot(), EntryKey{question.explanation.token, question.explanation.table, question.key},
@@ -132,26 +133,26 @@ void KeyExplain::look_here(const port::Turn& turn, const Question& question, std
     works_.start(turn, port::WorkQueue::read, question.deadline, std::move(work),
                  [this, look, ref = question.ref, node = question.explanation.replicas[place].node](
                      const port::Turn& later, const Result<void>& outcome) {
-                     wire::ExplainResponse answer;
+                     ExplainResponse answer;
                      if (!outcome) answer.fault = wire::Fault::of(outcome.error());
                      answer.epoch = catalogue_.ring()->epoch;
                      answer.entry = look->entry;
                      answer.owes = look->owes;
-                     take(ref, node, answer);
-                     end(later);
+                     record_response(ref, node, answer);
+                     answer_finished(later);
                  });
 }
 
-void KeyExplain::hear_response(const port::Turn& turn, NodeId from, const wire::ExplainResponse& answer) {
-    take(answer.ref.value, from, answer);
-    end(turn);
+void KeyExplain::hear_response(const port::Turn& turn, NodeId from, const ExplainResponse& answer) {
+    record_response(answer.ref.value, from, answer);
+    answer_finished(turn);
 }
 
-void KeyExplain::take(std::uint64_t ref, NodeId from, const wire::ExplainResponse& answer) {
+void KeyExplain::record_response(std::uint64_t ref, NodeId from, const ExplainResponse& answer) {
     for (Question& question : questions_) {
         if (question.ref != ref) continue;
         for (std::size_t i = 0; i < question.waits.size(); ++i) {
-            port::ExplainedReplica& replica = question.explanation.replicas[i];
+            ExplainedReplica& replica = question.explanation.replicas[i];
             if (replica.node != from || !question.waits[i]) continue;
             question.waits[i] = false;
             replica.epoch = answer.epoch;
@@ -174,11 +175,11 @@ void KeyExplain::lost(const port::Turn& turn, NodeId peer) {
             question.explanation.replicas[i].said = Said::unreachable;
         }
     }
-    end(turn);
+    answer_finished(turn);
 }
 
 void KeyExplain::pump(const port::Turn& turn) {
-    if (!questions_.empty()) end(turn);
+    if (!questions_.empty()) answer_finished(turn);
 }
 
 Instant KeyExplain::due() const {
@@ -195,7 +196,7 @@ void KeyExplain::close(const port::Turn& turn) {
 }
 
 /// Answers the questions that wait for no node any more. Removes them from questions_.
-void KeyExplain::end(const port::Turn& turn) {
+void KeyExplain::answer_finished(const port::Turn& turn) {
     for (auto at = questions_.begin(); at != questions_.end();) {
         const bool waits = std::find(at->waits.begin(), at->waits.end(), true) != at->waits.end();
         if (waits && turn.now.steady < at->deadline) {
@@ -212,8 +213,8 @@ void KeyExplain::conclude(const port::Turn& turn, Question& question) {
     if (table == nullptr)
         return port::refuse(turn, question.ticket, fail(Code::not_found, "the table has been dropped"));
     // A message to a node that is down was not received.
-    for (port::ExplainedReplica& replica : question.explanation.replicas) {
-        replica.state = health_.state(replica.node);
+    for (ExplainedReplica& replica : question.explanation.replicas) {
+        replica.state = peers_.health.state(replica.node);
         if (replica.said == Said::silent && replica.state == PeerState::down) replica.said = Said::unreachable;
     }
     compare(*table->resolver.resolver, turn.now.wall, question);
@@ -221,10 +222,10 @@ void KeyExplain::conclude(const port::Turn& turn, Question& question) {
 }
 
 void KeyExplain::compare(const ConflictResolver& resolver, WallTime now, Question& question) {
-    port::Explanation& out = question.explanation;
+    Explanation& out = question.explanation;
     Bytes joined;
     for (std::size_t i = 0; i < out.replicas.size(); ++i) {
-        port::ExplainedReplica& replica = out.replicas[i];
+        ExplainedReplica& replica = out.replicas[i];
         if (replica.said != Said::entry) continue;
         auto opened = open(resolver, question.entries[i], now);
         Result<Bytes> both =
@@ -240,8 +241,8 @@ void KeyExplain::compare(const ConflictResolver& resolver, WallTime now, Questio
     if (joined.empty()) return;
     if (auto opened = open(resolver, joined, now)) out.joined = std::move(*opened);
     const bool shows_value = std::ranges::any_of(
-        out.joined.versions, [](const port::ExplainedVersion& version) { return version.kind == VersionKind::value; });
-    for (port::ExplainedReplica& replica : out.replicas) {
+        out.joined.versions, [](const ExplainedVersion& version) { return version.kind == VersionKind::value; });
+    for (ExplainedReplica& replica : out.replicas) {
         if (replica.said != Said::entry && replica.said != Said::nothing) continue;
         replica.lacks = missing_in(replica.entry, out.joined);
         replica.outdated = missing_in(out.joined, replica.entry);
@@ -249,19 +250,19 @@ void KeyExplain::compare(const ConflictResolver& resolver, WallTime now, Questio
     }
 }
 
-Result<port::ExplainedEntry> KeyExplain::open(const ConflictResolver& resolver, View entry, WallTime now) const {
+Result<ExplainedEntry> KeyExplain::open(const ConflictResolver& resolver, View entry, WallTime now) const {
     Reading reading;
     if (auto opened = resolver.read(entry, now, reading); !opened) return opened.error();
-    port::ExplainedEntry out;
+    ExplainedEntry out;
     out.bytes = entry.size();
     out.hash = kit::hash64(entry);
     out.truncated = reading.truncated;
     out.context = std::move(reading.context);
     for (const Version& version : reading.versions) {
-        port::ExplainedVersion& made = out.versions.emplace_back();
+        ExplainedVersion& made = out.versions.emplace_back();
         made.kind = version.kind;
         made.dot = version.dot;
-        if (const wire::RosterEntry* writer = members_.entry(version.dot.actor.node)) made.writer = writer->name;
+        if (const wire::RosterEntry* writer = peers_.members.entry(version.dot.actor.node)) made.writer = writer->name;
         made.wall = version.wall;
         made.expires = version.expires;
         made.bytes = version.value.size();
@@ -271,8 +272,8 @@ Result<port::ExplainedEntry> KeyExplain::open(const ConflictResolver& resolver, 
     return out;
 }
 
-void KeyExplain::hear_request(const port::Turn& turn, NodeId from, const wire::ExplainRequest& ask) {
-    wire::ExplainResponse failure;
+void KeyExplain::hear_request(const port::Turn& turn, NodeId from, const ExplainRequest& ask) {
+    ExplainResponse failure;
     failure.ref = ask.ref;
     failure.epoch = catalogue_.ring()->epoch;
     Error error;
@@ -283,7 +284,7 @@ void KeyExplain::hear_request(const port::Turn& turn, NodeId from, const wire::E
         error = fail(Code::overloaded, kit::text(serving_, " explain requests from other nodes are already running"));
     if (!error.detail.empty()) {
         failure.fault = wire::Fault::of(error);
-        return say(turn, from, failure);
+        return (void)peers_.send(turn, from, failure);
     }
     ++serving_;
     auto work = std::make_unique<KeyLookup>(engine_.snapshot(), ask.key, ask.owners);
@@ -293,18 +294,14 @@ void KeyExplain::hear_request(const port::Turn& turn, NodeId from, const wire::E
                  [this, look, from, ref = ask.ref, until](const port::Turn& later, const Result<void>& outcome) {
                      --serving_;
                      if (until < later.now.steady) return;
-                     wire::ExplainResponse answer;
+                     ExplainResponse answer;
                      answer.ref = ref;
                      if (!outcome) answer.fault = wire::Fault::of(outcome.error());
                      answer.epoch = catalogue_.ring()->epoch;
                      answer.entry = look->entry;
                      answer.owes = look->owes;
-                     say(later, from, answer);
+                     (void)peers_.send(later, from, answer);
                  });
-}
-
-void KeyExplain::say(const port::Turn& turn, NodeId to, const wire::Message& message) {
-    (void)turn.effects.send(members_.peer(to, port::Channel::link), port::Channel::link, message);
 }
 
 }  // namespace ashlar::server

@@ -10,28 +10,24 @@
 #include <list>
 #include <vector>
 
-#include "ashlar/partitioner.h"
-#include "member/members.h"
-#include "node/module.h"
-#include "port/explanation.h"
-#include "port/works.h"
-#include "tables/catalogue.h"
-#include "tables/replica_selection.h"
+#include "node/interfaces.h"
+#include "server/inspect/calls.h"
+#include "server/inspect/messages.h"
 
 namespace ashlar::server {
 
 class KeyExplain final : public node::Module {
 public:
-    KeyExplain(tables::Catalogue& catalogue, Partitioner& partitioner, StorageEngine& engine, port::Works& works,
-               member::Members& members, const tables::Health& health)
-        : catalogue_(catalogue),
-          partitioner_(partitioner),
-          engine_(engine),
-          works_(works),
-          members_(members),
-          health_(health) {}
+    KeyExplain(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
+               const node::Storage& storage)
+        : catalogue_(metadata.catalogue),
+          partitioner_(metadata.partitioner),
+          engine_(storage.engine),
+          works_(environment.works),
+          peers_(peers) {}
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    wire::MessageTypes messages() const override { return wire::types_of<ExplainRequest, ExplainResponse>(); }
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void lost(const port::Turn& turn, NodeId peer) override;
     void pump(const port::Turn& turn) override;
@@ -45,31 +41,29 @@ private:
         port::Ticket ticket;
         Bytes key;
         Instant deadline;
-        port::Explanation explanation;
+        Explanation explanation;
         std::vector<Bytes> entries;  ///< by replica: the entry it holds
         std::vector<bool> waits;     ///< by replica: no response yet
     };
-    using Said = port::ExplainedReplica::Said;
+    using Said = ExplainedReplica::Said;
 
-    void explain(const port::Turn& turn, const port::AdminRequest& request, const port::ExplainKey& call);
-    void hear_request(const port::Turn& turn, NodeId from, const wire::ExplainRequest& ask);
-    void hear_response(const port::Turn& turn, NodeId from, const wire::ExplainResponse& answer);
+    void explain(const port::Turn& turn, const port::AdminRequest& request, const ExplainKey& call);
+    void hear_request(const port::Turn& turn, NodeId from, const ExplainRequest& ask);
+    void hear_response(const port::Turn& turn, NodeId from, const ExplainResponse& answer);
     void list_replicas(const Walk& walk, Question& question) const;
     void ask_all(const port::Turn& turn, Question& question);
     void look_here(const port::Turn& turn, const Question& question, std::size_t place);
-    void take(std::uint64_t ref, NodeId from, const wire::ExplainResponse& answer);
-    void end(const port::Turn& turn);
+    void record_response(std::uint64_t ref, NodeId from, const ExplainResponse& answer);
+    void answer_finished(const port::Turn& turn);
     void conclude(const port::Turn& turn, Question& question);
     void compare(const ConflictResolver& resolver, WallTime now, Question& question);
-    Result<port::ExplainedEntry> open(const ConflictResolver& resolver, View entry, WallTime now) const;
-    void say(const port::Turn& turn, NodeId to, const wire::Message& message);
+    Result<ExplainedEntry> open(const ConflictResolver& resolver, View entry, WallTime now) const;
 
     tables::Catalogue& catalogue_;
-    Partitioner& partitioner_;
+    const Partitioner& partitioner_;
     StorageEngine& engine_;
     port::Works& works_;
-    member::Members& members_;
-    const tables::Health& health_;
+    const node::Peers peers_;
     std::list<Question> questions_;
     std::uint64_t refs_ = 0;
     std::size_t serving_ = 0;  ///< requests of other nodes that wait for a worker thread

@@ -20,8 +20,8 @@ constexpr std::size_t inquiries_max = 1024;
 constexpr Duration recent_gossip = seconds(3);
 
 /// Derives the condition of a member that cannot be asked from its gossip.
-wire::ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
-    wire::ConditionResponse out{{}, entry.epoch, entry.incarnation};
+ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
+    ConditionResponse out{{}, entry.epoch, entry.incarnation};
     out.rebuilding = entry.refilling_milli != 0;
     out.rejects_writes = entry.disk == wire::DiskRoom::none;
     out.stores_hints = entry.hints != 0;
@@ -44,7 +44,7 @@ std::set<NodeId> living_members(const ledger::Agreed& agreed) {
 }  // namespace
 
 bool StopCheck::administer(const port::Turn& turn, const port::AdminRequest& request) {
-    const auto* call = std::get_if<port::CheckStop>(&request.call);
+    const auto* call = request.call.as<CheckStop>();
     if (call == nullptr) return false;
     if (surveys_.size() >= stop_surveys_max) {
         port::refuse(turn, request.ticket,
@@ -55,44 +55,43 @@ bool StopCheck::administer(const port::Turn& turn, const port::AdminRequest& req
     ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     Survey& survey =
         surveys_.emplace_back(Survey{request.ticket, *call, wire::Ref{ref_}, turn.now.steady + condition_timeout});
-    const wire::Message message = wire::ConditionRequest{survey.ref};
-    for (const NodeId node : living_members(node_.changes.state().agreed)) {
-        const wire::RosterEntry* entry = node_.members.entry(node);
-        if (node == node_.catalogue.self() || node_.members.state(node) == PeerState::down || entry == nullptr ||
+    const wire::Message message = ConditionRequest{survey.ref};
+    for (const NodeId node : living_members(metadata_.agreed())) {
+        const wire::RosterEntry* entry = peers_.members.entry(node);
+        if (node == metadata_.catalogue.self() || peers_.members.state(node) == PeerState::down || entry == nullptr ||
             !wire::is_known(message, entry->protocol_max))
             continue;
-        if (turn.effects.send(node_.members.peer(node, port::Channel::link), port::Channel::link, message))
-            survey.awaited.insert(node);
+        if (peers_.send(turn, node, message)) survey.awaited.insert(node);
     }
-    survey.awaited.insert(node_.catalogue.self());
-    inquiries_.push_back({node_.catalogue.self(), survey.ref, turn.now.steady});
+    survey.awaited.insert(metadata_.catalogue.self());
+    inquiries_.push_back({metadata_.catalogue.self(), survey.ref, turn.now.steady});
     pump(turn);
     return true;
 }
 
 void StopCheck::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
-    if (const auto* asked = std::get_if<wire::ConditionRequest>(&message)) {
+    if (const auto* asked = wire::get_if<ConditionRequest>(message)) {
         if (inquiries_.size() < inquiries_max) inquiries_.push_back({from, asked->ref, turn.now.steady});
         pump(turn);
-    } else if (const auto* condition = std::get_if<wire::ConditionResponse>(&message)) {
+    } else if (const auto* condition = wire::get_if<ConditionResponse>(message)) {
         note_condition(from, *condition);
         pump(turn);
     }
 }
 
-void StopCheck::note_condition(NodeId from, const wire::ConditionResponse& condition) {
+void StopCheck::note_condition(NodeId from, const ConditionResponse& condition) {
     for (Survey& survey : surveys_)
         if (survey.ref.value == condition.ref.value && survey.awaited.erase(from) != 0)
             survey.conditions.emplace(from, condition);
 }
 
 void StopCheck::respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs) {
-    wire::ConditionResponse condition = own_condition(inquiry.ref);
+    ConditionResponse condition = own_condition(inquiry.ref);
     condition.disk_hangs = disk_hangs;
     // Earlier releases do not read `disk_hangs`, and must not rely on this node either.
     condition.rejects_writes = condition.rejects_writes || disk_hangs;
-    if (inquiry.from == node_.catalogue.self()) return note_condition(inquiry.from, condition);
-    (void)turn.effects.send(node_.members.peer(inquiry.from, port::Channel::link), port::Channel::link, condition);
+    if (inquiry.from == metadata_.catalogue.self()) return note_condition(inquiry.from, condition);
+    (void)peers_.send(turn, inquiry.from, condition);
 }
 
 Instant StopCheck::due() const {
@@ -113,7 +112,7 @@ void StopCheck::pump(const port::Turn& turn) {
     std::erase_if(inquiries_, [&](const Inquiry& inquiry) {
         const bool is_confirmed = disk_confirms_(inquiry.arrived);
         const bool is_overdue = pumped_at_ - inquiry.arrived >= sync_timeout;
-        if (!is_confirmed && !is_overdue && !node_.members.self().has(wire::Alarm::disk_hangs)) return false;
+        if (!is_confirmed && !is_overdue && !peers_.members.self().has(wire::Alarm::disk_hangs)) return false;
         respond(turn, inquiry, !is_confirmed);
         return true;
     });
@@ -133,19 +132,19 @@ void StopCheck::close(const port::Turn& turn) {
         port::refuse(turn, survey.ticket, fail(Code::closed, "this node is stopping; use another node"));
 }
 
-wire::ConditionResponse StopCheck::own_condition(wire::Ref ref) const {
-    const wire::RosterEntry& self = node_.members.self();
-    wire::ConditionResponse out{ref, node_.catalogue.ring()->epoch, self.incarnation};
+ConditionResponse StopCheck::own_condition(wire::Ref ref) const {
+    const wire::RosterEntry& self = peers_.members.self();
+    ConditionResponse out{ref, metadata_.catalogue.ring()->epoch, self.incarnation};
     out.rebuilding = self.refilling_milli != 0;
-    out.rejects_writes = self.stopping || !node_.engine.stats().writable || node_.members.is_superseded();
-    out.awaits_hints = node_.catalogue.stands_aside();
-    out.stores_hints = !node_.hints.all_delivered();
-    out.damaged = !node_.block_repair.problem().empty();
-    out.is_volatile = !node_.parts.engine_is_persistent;
-    for (const auto& [node, account] : node_.hints.accounts())
+    out.rejects_writes = self.stopping || !storage_.engine.stats().writable || peers_.members.is_superseded();
+    out.awaits_hints = metadata_.catalogue.stands_aside();
+    out.stores_hints = !hints_.all_delivered();
+    out.damaged = !block_repair_.problem().empty();
+    out.is_volatile = !storage_.is_persistent;
+    for (const auto& [node, account] : hints_.accounts())
         if (out.behind.size() < wire::members_max) out.behind.push_back(node);
-    for (const Member& member : node_.catalogue.ring()->members) {
-        const PeerState state = node_.members.state(member.node);
+    for (const Member& member : metadata_.catalogue.ring()->members) {
+        const PeerState state = peers_.members.state(member.node);
         if (state == PeerState::suspect || state == PeerState::down) out.suspects.push_back(member.node);
     }
     return out;
@@ -153,7 +152,7 @@ wire::ConditionResponse StopCheck::own_condition(wire::Ref ref) const {
 
 std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant now) const {
     using Source = SurveyedMember::Source;
-    const ledger::State& state = node_.changes.state();
+    const ledger::State& state = metadata_.changes.state();
     std::vector<SurveyedMember> out;
     for (const NodeId node : living_members(state.agreed)) {
         SurveyedMember& member = out.emplace_back(SurveyedMember{{node}});
@@ -162,7 +161,7 @@ std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant 
             member.about.datacentre = placed->datacentre;
             member.about.rack = placed->rack;
         }
-        const wire::RosterEntry* entry = node_.members.entry(node);
+        const wire::RosterEntry* entry = peers_.members.entry(node);
         if (entry == nullptr) {
             const auto known = std::ranges::find(state.addresses, node, &ledger::Address::node);
             const bool is_named = known != state.addresses.end() && !known->name.empty();
@@ -176,20 +175,20 @@ std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant 
             member.source = Source::response;
             member.condition = told->second;
             member.tests_disk = entry->protocol_max >= wire::protocol_of_alarms;
-        } else if (node_.members.state(node) != PeerState::down) {
-            const bool is_older = !wire::is_known(wire::ConditionRequest{}, entry->protocol_max);
-            const bool is_recent = !entry->stopping && now - node_.members.heard(node) < recent_gossip;
+        } else if (peers_.members.state(node) != PeerState::down) {
+            const bool is_older = !wire::is_known(ConditionRequest{}, entry->protocol_max);
+            const bool is_recent = !entry->stopping && now - peers_.members.heard(node) < recent_gossip;
             member.source = is_older && is_recent ? Source::gossip : Source::silent;
             member.condition = gossiped_condition(*entry);
             // Gossip does not name the engine, and a cluster normally uses the same one throughout.
-            member.condition.is_volatile = !node_.parts.engine_is_persistent;
+            member.condition.is_volatile = !storage_.is_persistent;
         }
     }
     std::ranges::stable_sort(out, {}, [](const SurveyedMember& member) -> View { return member.about.name; });
     return out;
 }
 
-Result<void> StopCheck::mark_targets(const port::CheckStop& call, std::vector<SurveyedMember>& members) const {
+Result<void> StopCheck::mark_targets(const CheckStop& call, std::vector<SurveyedMember>& members) const {
     const std::set<std::string> wanted(call.nodes.begin(), call.nodes.end());
     std::set<std::string> unknown = wanted;
     const auto is_wanted = [&](NodeId node, const std::string& name, const std::string& machine) {
@@ -204,22 +203,22 @@ Result<void> StopCheck::mark_targets(const port::CheckStop& call, std::vector<Su
     for (SurveyedMember& member : members)
         member.is_target = is_wanted(member.about.node, member.about.name, member.about.machine);
     // A node that is waiting to join, or has left, may be named too. It holds no data.
-    for (const member::MemberStatus& other : node_.members.standings())
+    for (const member::MemberStatus& other : peers_.members.standings())
         is_wanted(other.entry->node, other.entry->name, other.entry->machine);
     if (unknown.empty()) return {};
     return fail(Code::not_found, kit::text("there is no node ", kit::quoted_name(unknown.begin()->substr(0, 64)),
                                            ": `ashlar status` lists the nodes"));
 }
 
-Result<port::StopReport> StopCheck::report_of(const Survey& survey, Instant now) const {
-    if (node_.catalogue.ring()->claims.empty())
+Result<StopReport> StopCheck::report_of(const Survey& survey, Instant now) const {
+    if (metadata_.catalogue.ring()->claims.empty())
         return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
     for (const std::string& table : survey.call.ignored_tables)
-        if (node_.catalogue.find(View(table)) == nullptr)
+        if (metadata_.catalogue.find(View(table)) == nullptr)
             return fail(Code::not_found, "there is no table " + kit::quoted_name(table.substr(0, 64)));
     std::vector<SurveyedMember> members = members_of(survey, now);
     if (auto marked = mark_targets(survey.call, members); !marked) return marked.error();
-    return assess_stop(std::move(members), node_.catalogue, survey.call.ignored_tables);
+    return assess_stop(std::move(members), metadata_.catalogue, survey.call.ignored_tables);
 }
 
 }  // namespace ashlar::server

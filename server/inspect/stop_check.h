@@ -11,15 +11,20 @@
 #include <map>
 #include <set>
 
-#include "node/module.h"
-#include "node/services.h"
+#include "node/internals.h"
 #include "server/inspect/stop_risks.h"
 
 namespace ashlar::server {
 
 class StopCheck final : public node::Module {
 public:
-    explicit StopCheck(const node::Services& node) : node_(node) {}
+    StopCheck(const node::Metadata& metadata, const node::Peers& peers, const node::Storage& storage,
+              const node::Controls& controls)
+        : metadata_(metadata),
+          peers_(peers),
+          storage_(storage),
+          hints_(controls.hints),
+          block_repair_(controls.block_repair) {}
 
     /// A function that returns whether the disk has completed a sync that began at the given moment or later, and that
     /// starts a sync otherwise.
@@ -27,6 +32,7 @@ public:
     void test_disk_with(DiskTest test) { disk_confirms_ = std::move(test); }
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    wire::MessageTypes messages() const override { return wire::types_of<ConditionRequest, ConditionResponse>(); }
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void lost(const port::Turn& turn, NodeId node) override;
     void pump(const port::Turn& turn) override;
@@ -36,11 +42,11 @@ public:
 private:
     struct Survey {
         port::Ticket ticket;
-        port::CheckStop call;
+        CheckStop call;
         wire::Ref ref;
         Instant deadline;
         std::set<NodeId> awaited = {};
-        std::map<NodeId, wire::ConditionResponse> conditions = {};
+        std::map<NodeId, ConditionResponse> conditions = {};
     };
 
     /// A request for this node's condition that waits for a sync. It may come from this node itself.
@@ -51,13 +57,17 @@ private:
     };
 
     void respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs);
-    void note_condition(NodeId from, const wire::ConditionResponse& condition);
-    wire::ConditionResponse own_condition(wire::Ref ref) const;
+    void note_condition(NodeId from, const ConditionResponse& condition);
+    ConditionResponse own_condition(wire::Ref ref) const;
     std::vector<SurveyedMember> members_of(const Survey& survey, Instant now) const;
-    Result<void> mark_targets(const port::CheckStop& call, std::vector<SurveyedMember>& members) const;
-    Result<port::StopReport> report_of(const Survey& survey, Instant now) const;
+    Result<void> mark_targets(const CheckStop& call, std::vector<SurveyedMember>& members) const;
+    Result<StopReport> report_of(const Survey& survey, Instant now) const;
 
-    const node::Services node_;
+    const node::Metadata metadata_;
+    const node::Peers peers_;
+    const node::Storage storage_;
+    const handoff::Hints& hints_;
+    const repair::BadBlockRepair& block_repair_;
     std::list<Survey> surveys_;  ///< Oldest first.
     std::list<Inquiry> inquiries_;
     DiskTest disk_confirms_ = [](Instant) { return true; };

@@ -15,7 +15,7 @@ namespace {
 using Source = SurveyedMember::Source;
 
 std::string own_trouble(const SurveyedMember& member, Epoch epoch) {
-    const wire::ConditionResponse& condition = member.condition;
+    const ConditionResponse& condition = member.condition;
     if (member.source == Source::down) return "is down";
     if (member.source == Source::silent) return "did not respond";
     if (condition.incarnation != member.about.incarnation) return "has only just restarted";
@@ -72,8 +72,8 @@ bool is_local_level(const Consistency& level) {
 }
 
 /// Whether the table's requests, at its default levels, stay within one data centre.
-bool has_local_levels(const port::Table& table) {
-    return !table.is_serial() && is_local_level(table.read) && is_local_level(table.write);
+bool has_local_levels(const tables::ServedTable& served) {
+    return !served.is_serial() && is_local_level(served.table->read) && is_local_level(served.table->write);
 }
 
 /// A group of replicas in which too few would remain.
@@ -159,7 +159,7 @@ private:
     Shortfalls found_;
 };
 
-void add_passing_reason(std::string reason, port::StopReport& report) {
+void add_passing_reason(std::string reason, StopReport& report) {
     report.reasons.push_back(reason);
     report.passing_reasons.push_back(std::move(reason));
 }
@@ -173,7 +173,7 @@ std::string shortfall_text(const Shortfall& shortfall) {
 }
 
 void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, const std::vector<std::string>& ignored,
-                       port::StopReport& report) {
+                       StopReport& report) {
     using Alike = std::tuple<const ring::Placement*, Level, std::uint32_t, Level, std::uint32_t>;
     std::map<Alike, Shortfalls> checked;
     std::map<std::string, std::vector<std::string>> lasting, passing;  // Table names, indexed by the reason.
@@ -181,8 +181,8 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
         if (std::ranges::count(ignored, table.name) != 0) continue;
         ring::Placement& placement = *catalogue.at(table.id).placement;
         const Consistency majority{Level::quorum, 0};
-        const Consistency read = table.is_serial() ? majority : table.read;
-        const Consistency write = table.is_serial() ? majority : table.write;
+        const Consistency read = catalogue.is_serial(table) ? majority : table.read;
+        const Consistency write = catalogue.is_serial(table) ? majority : table.write;
         const auto [at, is_new] = checked.try_emplace({&placement, read.level, read.count, write.level, write.count});
         if (is_new) at->second = QuorumCheck(index, placement, catalogue.topology().moves()).of(read, write);
         if (const auto& found = at->second.lasting) lasting[shortfall_text(*found)].push_back(table.name);
@@ -204,7 +204,7 @@ bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& i
         return member != nullptr && member->source == Source::down &&
                member->about.datacentre != target.about.datacentre;
     };
-    const wire::ConditionResponse& condition = target.condition;
+    const ConditionResponse& condition = target.condition;
     return target.source == Source::response && !condition.is_volatile && !condition.behind.empty() &&
            std::ranges::all_of(condition.behind, is_remote_and_down);
 }
@@ -212,7 +212,7 @@ bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& i
 /// Adds the reasons that concern the target itself. `reads_are_local` means that no table promises that reads see the
 /// writes of other data centres.
 void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, bool reads_are_local,
-                        port::StopReport& report) {
+                        StopReport& report) {
     const std::string& name = target.about.name;
     if (target.source == Source::down) report.notes.push_back(name + " is already down");
     if (target.condition.stores_hints) {
@@ -234,8 +234,7 @@ void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, 
 
 /// A node whose engine is volatile is rebuilt at its next start, which needs every other replica of its partitions.
 void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const MemberIndex& index,
-                         tables::Catalogue& catalogue, const std::vector<std::string>& ignored,
-                         port::StopReport& report) {
+                         tables::Catalogue& catalogue, const std::vector<std::string>& ignored, StopReport& report) {
     const auto loses_data = [](const SurveyedMember& one) { return one.is_target && one.condition.is_volatile; };
     if (std::ranges::none_of(members, loses_data)) return;
     std::map<std::string, std::string> troubles;
@@ -266,15 +265,15 @@ void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const Membe
 
 }  // namespace
 
-port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,
-                             const std::vector<std::string>& ignored_tables) {
+StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,
+                       const std::vector<std::string>& ignored_tables) {
     const MemberIndex index(members);
     find_troubles(members, index, catalogue.ring()->epoch);
-    port::StopReport report;
+    StopReport report;
     add_table_reasons(index, catalogue, ignored_tables, report);
     add_rebuild_reasons(members, index, catalogue, ignored_tables, report);
     const bool reads_are_local = std::ranges::all_of(catalogue.tables(), [&](const port::Table& table) {
-        return has_local_levels(table) || std::ranges::count(ignored_tables, table.name) != 0;
+        return has_local_levels(catalogue.at(table.id)) || std::ranges::count(ignored_tables, table.name) != 0;
     });
     std::size_t remaining = 0, older = 0, untested = 0;
     for (const SurveyedMember& member : members) {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "port/admin_calls.h"
+#include "server/inspect/calls.h"
+#include "server/inspect/messages.h"
 #include "tables/catalogue.h"
-#include "wire/message.h"
 
 namespace ashlar::server {
 
@@ -19,14 +19,14 @@ struct SurveyedMember {
     /// How the member's condition is known. For a `silent` member it is the last one that gossip reported.
     enum class Source : std::uint8_t { down, silent, gossip, response };
 
-    port::StopReport::Member about;
+    StopReport::Member about;
     Source source = Source::down;
-    wire::ConditionResponse condition = {};
+    ConditionResponse condition = {};
     bool is_target = false;
     bool tests_disk = false;  ///< Whether the member's release syncs its disk before it responds.
 };
 
-port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,
-                             const std::vector<std::string>& ignored_tables);
+StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,
+                       const std::vector<std::string>& ignored_tables);
 
 }  // namespace ashlar::server

@@ -17,7 +17,7 @@
 #include "host/startup/config_reload.h"
 #include "host/startup/memory_need.h"
 #include "kit/text.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "server/admin_api/admin_handler.h"
 #include "server/inspect/stop_check.h"
 #include "server/main/startup_report.h"
@@ -191,7 +191,7 @@ Result<void> RunningNode::bind_ports() {
 void RunningNode::watch_for_alarms() {
     host::DiskProbe& disk =
         disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
-    alarms_.emplace(reactor_, disk, meter_, log_, host_.node()->services().members.self());
+    alarms_.emplace(reactor_, disk, meter_, log_, host_.node()->peers().members.self());
     modules_->stop_check->test_disk_with([&disk](Instant moment) { return disk.confirms(moment); });
 }
 
@@ -230,9 +230,8 @@ Result<void> RunningNode::serve_ports() {
     if (auto served = admin_.serve(); !served) return served;
     if (auto served = start_.http.serve(info_, host_.calls(), [this] { return loop_.is_stopping(); }); !served)
         return served;
-    log_.write(LogLevel::info,
-               start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
-                          host_.node()->services().engine.figures(), host::steady_now() - start_.began));
+    log_.write(LogLevel::info, start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
+                                          host_.node()->storage().engine.figures(), host::steady_now() - start_.began));
     return {};
 }
 

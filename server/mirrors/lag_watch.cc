@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "request/coordinator/mirror_rules.h"
 
 namespace ashlar::server {
 namespace {
@@ -22,8 +23,8 @@ std::string record_id_of(const port::Table& table) {
 
 }  // namespace
 
-LagWatch::LagWatch(const node::Services& node)
-    : catalogue_(node.catalogue), guard_(node.guard), members_(node.members), reads_(node.coordinator) {}
+LagWatch::LagWatch(const node::Metadata& metadata, const node::Peers& peers, request::InternalReads& reads)
+    : catalogue_(metadata.catalogue), guard_(metadata.guard), members_(peers.members), reads_(reads) {}
 
 std::vector<TableLag> LagWatch::lags(const Now& now) const {
     std::vector<TableLag> out;
@@ -82,7 +83,12 @@ void LagWatch::pump(const port::Turn& turn) {
 }
 
 void LagWatch::read_next(const port::Turn& turn, tables::ServedTable& table) {
-    const tables::FeedReads::Read read{*this, {}, table, Level::quorum, turn.now.steady + lag_read_timeout};
+    const request::InternalRead read{*this,
+                                     {},
+                                     table,
+                                     Level::quorum,
+                                     turn.now.steady + lag_read_timeout,
+                                     {.both_rings = true, .writes_back = true, .any_key_size = true}};
     is_waiting_ = true;
     if (unlisted_) return reads_.list_keys(turn, read, *std::exchange(unlisted_, std::nullopt), listed_records_most);
     reading_ = std::move(unread_.extract(unread_.begin()).value());
@@ -96,9 +102,9 @@ void LagWatch::end_round() {
     next_round_ = pumped_ + lag_round_pause;
 }
 
-void LagWatch::listed(port::Ticket, std::span<const tables::ScanPlace> keys, std::optional<tables::ScanPlace> next) {
+void LagWatch::listed(port::Ticket, std::span<const request::ScanPlace> keys, std::optional<request::ScanPlace> next) {
     is_waiting_ = false;
-    for (const tables::ScanPlace& place : keys)
+    for (const request::ScanPlace& place : keys)
         if (request::target_of_record(catalogue_, place.key) != nullptr) unread_.insert(place.key);
     if (unread_.size() < watched_records_most) unlisted_ = std::move(next);
 }

@@ -9,15 +9,14 @@
 #include <set>
 #include <vector>
 
-#include "node/module.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "server/mirrors/table_lag.h"
 
 namespace ashlar::server {
 
-class LagWatch final : public node::Module, private tables::FeedListener {
+class LagWatch final : public node::Module, private request::ReadListener {
 public:
-    explicit LagWatch(const node::Services& node);
+    LagWatch(const node::Metadata& metadata, const node::Peers& peers, request::InternalReads& reads);
 
     /// Returns the lag of each table that is a mirror target or has a mirror's record. The list is empty if this node
     /// is not one of those that report lag.
@@ -35,16 +34,15 @@ private:
     bool is_reporter() const;
     void read_next(const port::Turn& turn, tables::ServedTable& table);
     void end_round();
-    WallTime expiry_time(const Now& now) const override { return now.wall; }
     void found(port::Ticket ticket, const port::ReplyItem& item) override;
-    void listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
-                std::optional<tables::ScanPlace> next) override;
+    void listed(port::Ticket ticket, std::span<const request::ScanPlace> keys,
+                std::optional<request::ScanPlace> next) override;
     void failed(port::Ticket ticket, const Error& error) override;
 
     tables::Catalogue& catalogue_;
     const access::Guard& guard_;
     const member::Members& members_;
-    tables::FeedReads& reads_;
+    request::InternalReads& reads_;
     Epoch followed_;
     bool has_mirrors_ = false;
     Instant pumped_{0};
@@ -54,7 +52,7 @@ private:
 
     // A round lists the keys and reads them, one request at a time.
     bool is_in_round_ = false, is_waiting_ = false;
-    std::optional<tables::ScanPlace> unlisted_;
+    std::optional<request::ScanPlace> unlisted_;
     std::set<Bytes> unread_;
     Bytes reading_;
 };

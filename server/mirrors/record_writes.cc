@@ -4,6 +4,7 @@
 
 #include "kit/setting_text.h"
 #include "request/admin/mirror_role.h"
+#include "request/coordinator/mirror_rules.h"
 
 namespace ashlar::server {
 namespace {
@@ -22,9 +23,10 @@ void refuse_record_write(const port::Turn& turn, port::Ticket ticket, Code code,
 
 }  // namespace
 
-RecordWrites::RecordWrites(const node::Services& node)
-    : catalogue_(node.catalogue), guard_(node.guard), coordinator_(node.coordinator), settings_(node.setting_changes) {
-    coordinator_.connect(static_cast<request::MirrorRecordWrites&>(*this));
+RecordWrites::RecordWrites(const node::Metadata& metadata, request::ClientCalls& calls,
+                           request::SettingChanges& settings)
+    : catalogue_(metadata.catalogue), guard_(metadata.guard), calls_(calls), settings_(settings) {
+    calls_.connect(static_cast<request::MirrorRecordWrites&>(*this));
 }
 
 bool RecordWrites::defers(const port::Turn& turn, const port::Request& request) {
@@ -69,10 +71,12 @@ void RecordWrites::propose(const port::Turn& turn, const port::Request& request,
     const Instant deadline = turn.now.steady + Duration{(request.deadline - turn.now.steady).us / 2};
     settings_.change_for_client(
         turn, {std::move(call), deadline, {}, request.user != nullptr ? *request.user : port::node_user()}, edit,
-        [this, change](const port::Turn& later, const Result<void>& outcome) { decided(later, change, outcome); });
+        [this, change](const port::Turn& later, const Result<void>& outcome) {
+            resume_writes(later, change, outcome);
+        });
 }
 
-void RecordWrites::decided(const port::Turn& turn, Change change, const Result<void>& outcome) {
+void RecordWrites::resume_writes(const port::Turn& turn, Change change, const Result<void>& outcome) {
     const auto waiting = held_.extract(change);
     if (waiting.empty()) return;
     const bool promotes = change.second;
@@ -96,7 +100,7 @@ void RecordWrites::pump(const port::Turn& turn) {
         held.request.item.value = held.value;
         held.request.item.context = held.context;
         held.request.user = nullptr;  // The permissions were checked, and the connection may be gone.
-        coordinator_.request(turn, held.request);
+        calls_.request(turn, held.request);
     }
     is_resuming_ = false;
 }

@@ -9,14 +9,14 @@
 #include <map>
 #include <vector>
 
-#include "node/module.h"
-#include "node/services.h"
+#include "node/interfaces.h"
+#include "request/admin/setting_changes.h"
 
 namespace ashlar::server {
 
 class RecordWrites final : public node::Module, private request::MirrorRecordWrites {
 public:
-    explicit RecordWrites(const node::Services& node);
+    RecordWrites(const node::Metadata& metadata, request::ClientCalls& calls, request::SettingChanges& settings);
 
     void pump(const port::Turn& turn) override;
     Instant due() const override { return ready_.empty() ? port::never : Instant{0}; }
@@ -33,11 +33,11 @@ private:
 
     bool defers(const port::Turn& turn, const port::Request& request) override;
     void propose(const port::Turn& turn, const port::Request& request, const port::Table& target, bool promotes);
-    void decided(const port::Turn& turn, Change change, const Result<void>& outcome);
+    void resume_writes(const port::Turn& turn, Change change, const Result<void>& outcome);
 
     tables::Catalogue& catalogue_;
     const access::Guard& guard_;
-    request::Coordinator& coordinator_;
+    request::ClientCalls& calls_;
     request::SettingChanges& settings_;
     std::map<Change, std::vector<Held>> held_;
     std::vector<Held> ready_;

@@ -1,6 +1,6 @@
 #include "server/modules/operator_modules.h"
 
-#include "node/services.h"
+#include "node/internals.h"
 #include "server/backup/checkpoints.h"
 #include "server/inspect/key_explain.h"
 #include "server/inspect/stop_check.h"
@@ -14,8 +14,8 @@ namespace ashlar::server {
 namespace {
 
 template <class Module, class... Arguments>
-Module& attach(node::Node& node, Arguments&... arguments) {
-    auto module = std::make_unique<Module>(arguments...);
+Module& attach(node::Node& node, Arguments&&... arguments) {
+    auto module = std::make_unique<Module>(std::forward<Arguments>(arguments)...);
     Module& attached = *module;
     node.attach(std::move(module));
     return attached;
@@ -24,20 +24,23 @@ Module& attach(node::Node& node, Arguments&... arguments) {
 }  // namespace
 
 OperatorModules::OperatorModules(node::Node& node)
-    : ring_view(node.services().changes, node.services().members, node.services().replicators) {
-    const node::Services at = node.services();
-    auto& watch = attach<CapacityWatch>(node, at.changes, at.members, at.replicators, *at.parts.log);
+    : ring_view(node.metadata().changes, node.peers().members, node.metadata().replicators) {
+    const node::Environment environment = node.environment();
+    const node::Metadata metadata = node.metadata();
+    const node::Peers peers = node.peers();
+    const node::Storage storage = node.storage();
+    const node::Controls controls = node.controls();
+    auto& watch = attach<CapacityWatch>(node, metadata.changes, peers.members, metadata.replicators, environment.log);
     capacity = &watch;
-    attach<RingChanges>(node, at.ring_mover, at.load_survey, watch, at.guard);
-    attach<KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
-    attach<Checkpoints>(node, at);
-    attach<UsageExchange>(node, at);
-    attach<RecordWrites>(node, at);
-    mirror_lags = &attach<LagWatch>(node, at);
-    stop_check = &attach<StopCheck>(node, at);
-    jobs = &attach<AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
-                              at.missing, at.changes, at.guard);
-    const auto& slow = attach<SlowLog>(node, at);
+    attach<RingChanges>(node, controls.ring_mover, controls.load_survey, watch, metadata);
+    attach<KeyExplain>(node, environment, metadata, peers, storage);
+    attach<Checkpoints>(node, environment, metadata, peers, storage);
+    attach<UsageExchange>(node, environment, metadata, peers, storage, controls);
+    attach<RecordWrites>(node, metadata, node.calls(), controls.setting_changes);
+    mirror_lags = &attach<LagWatch>(node, metadata, peers, node.reads());
+    stop_check = &attach<StopCheck>(node, metadata, peers, storage, controls);
+    jobs = &attach<AdminJobs>(node, metadata, storage, controls);
+    const auto& slow = attach<SlowLog>(node, environment, metadata, peers, node.calls().slow_requests());
     watch.explain_slowness([&slow] { return slow.recent_cause(); });
 }
 

@@ -175,11 +175,11 @@ void write_replication(const MetricsFacts& facts, MetricText& out) {
     if (!status.capacity.empty())
         out.metric("ashlar_nodes_wanted",
                    "Number of nodes that the current load requires, as reported by `ashlar cluster advice`.");
-    for (const port::CapacityAdvice& advice : status.capacity)
+    for (const CapacityAdvice& advice : status.capacity)
         out.value(advice.wanted, label_text({{"datacentre", advice.datacentre}}));
     if (!status.capacity.empty())
         out.metric("ashlar_capacity_advice_info", "The state reported by `ashlar cluster advice`, as a label.");
-    for (const port::CapacityAdvice& advice : status.capacity)
+    for (const CapacityAdvice& advice : status.capacity)
         out.value(1, label_text({{"datacentre", advice.datacentre}, {"state", server::name_of(advice.state)}}));
     repair::Convergence::Table sum;
     for (const ConvergenceFacts& table : status.convergence) {

@@ -1,7 +1,7 @@
 #include "server/monitoring/node_pages.h"
 
 #include "kit/text.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "server/mirrors/lag_watch.h"
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metrics_page.h"
@@ -75,7 +75,7 @@ HttpResponse NodePages::page(View path) {
 HttpResponse NodePages::caught_up() {
     HttpResponse out = page("/ready");
     if (out.status != 200 || has_caught_up_) return out;
-    has_caught_up_ = !node_.node->services().catalogue.stands_aside();
+    has_caught_up_ = !node_.node->metadata().catalogue.stands_aside();
     if (has_caught_up_) return out;
     return {unavailable, "not ready: this node is still receiving the writes that it missed\n"};
 }

@@ -89,10 +89,10 @@ int simulate_ring(const host::Flags& flags) {
         std::fprintf(stderr, "%s\n", simulated.error().detail.c_str());
         return 2;
     }
-    const port::RingReport& figures = simulated->figures;
+    const RingReport& figures = simulated->figures;
     std::uint32_t least = ~std::uint32_t{0}, most = 0;
     std::uint64_t receives = 0, held = 0;
-    for (const port::PlannedNode& node : figures.nodes) {
+    for (const PlannedNode& node : figures.nodes) {
         receives += node.receives;
         held += node.held_then;
         if (node.held_then == 0) continue;

@@ -1,18 +1,13 @@
-#include "balance/agreement_check.h"
+#include "server/planning/agreement_check.h"
 
 #include <algorithm>
 
 #include "kit/text.h"
 #include "ring/replicators.h"
-#include "tables/spoken_protocol.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
-/// The first protocol whose nodes can read cluster metadata with moving partitions.
-constexpr std::uint8_t protocol_of_moves = 4;
-/// The first protocol whose nodes can read a plan that has overtaken moving partitions.
-constexpr std::uint8_t protocol_of_overtaking = 5;
 /// The first protocol whose nodes can read cluster metadata that names the replicator.
 constexpr std::uint8_t protocol_of_replicators = 6;
 /// The first protocol whose nodes make balanced plans for a ring whose partitions were doubled.
@@ -54,7 +49,7 @@ Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
                     kit::text(found, "add --allow no-majority to go on without ", who,
                               ". Do that only for nodes that are stopped: if they are merely cut off, the cluster "
                               "splits in two"));
-    RingEdit removal;
+    balance::RingEdit removal;
     removal.dead = dead;
     const std::vector<NodeId> older = below(protocol_of_recoveries, removal);
     if (older.empty() || up * 2 == voters.size()) return {};
@@ -64,49 +59,8 @@ Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
                           names_.list_of(older), ". Upgrade them, which needs no majority, or force-remove them too"));
 }
 
-std::uint8_t AgreementCheck::protocol_of(NodeId node) const {
-    return tables::spoken_protocol(node, members_, changes_.state().addresses);
-}
-
-std::vector<NodeId> AgreementCheck::below(std::uint8_t protocol, const RingEdit& edit) const {
-    const ledger::Agreed& agreed = changes_.state().agreed;
-    std::vector<NodeId> asked;
-    for (const Member& member : agreed.members()) asked.push_back(member.node);
-    for (const Member& member : edit.join) asked.push_back(member.node);
-    for (const auto& [old, now] : edit.replace) asked.push_back(now.node);
-    std::erase_if(asked, [&](NodeId node) {
-        return std::ranges::count(edit.dead, node) != 0 || std::ranges::binary_search(agreed.move.dead, node) ||
-               protocol_of(node) >= protocol;
-    });
-    return asked;
-}
-
-Result<void> AgreementCheck::all_can_read(const RingEdit& edit) const {
-    std::vector<NodeId> older = below(protocol_of_moves, edit), unheard;
-    // If a rebalancing is already in progress, every member must support it.
-    const ledger::Agreed& agreed = changes_.state().agreed;
-    // Protocols are recorded only once every member has been reached. A member without a record has therefore joined
-    // since then, and was able to read the rebalancing that added it.
-    const bool has_notes = std::ranges::any_of(changes_.state().addresses,
-                                               [](const ledger::Address& noted) { return noted.protocol != 0; });
-    std::erase_if(older, [&](NodeId node) {
-        if (protocol_of(node) != 0) return false;
-        if (!agreed.move.any() && !has_notes) unheard.push_back(node);
-        return true;
-    });
-    if (!older.empty())
-        return fail(Code::unsupported,
-                    "these nodes run an older version that does not support rebalancing; upgrade them first: " +
-                        names_.list_of(older, ", "));
-    if (unheard.empty()) return {};
-    return fail(Code::unsupported,
-                kit::text(names_.list_of(unheard), unheard.size() == 1 ? " has" : " have",
-                          " not been reachable since this node started, so support for rebalancing cannot be "
-                          "confirmed. Start each such node, or force-remove it in the same plan (--dead ",
-                          names_.name_of(unheard.front()), ")"));
-}
-
-Result<void> AgreementCheck::all_have(const std::string& replicator, const std::vector<MeasuredNode>& measured) const {
+Result<void> AgreementCheck::all_have(const std::string& replicator,
+                                      const std::vector<balance::MeasuredNode>& measured) const {
     const std::vector<NodeId> older = below(protocol_of_replicators, {});
     if (!older.empty())
         return fail(Code::unsupported,
@@ -115,7 +69,7 @@ Result<void> AgreementCheck::all_have(const std::string& replicator, const std::
                         names_.list_of(older) + ". Start them with 0.4.0 or later first");
     const auto mine = [&replicator](const std::string& text) { return text.starts_with(replicator + " "); };
     const ledger::Agreed& agreed = changes_.state().agreed;
-    const auto own = std::ranges::find(measured, changes_.state().node, &MeasuredNode::node);
+    const auto own = std::ranges::find(measured, changes_.state().node, &balance::MeasuredNode::node);
     const auto wanted = std::ranges::find_if(own->replicators, mine);
     if (wanted == own->replicators.end())
         return fail(Code::unsupported, kit::text(names_.name_of(own->node), " does not have the plugin replicator_",
@@ -123,7 +77,7 @@ Result<void> AgreementCheck::all_have(const std::string& replicator, const std::
     std::vector<NodeId> silent, lacking, different;
     for (const Member& member : agreed.members()) {
         if (std::ranges::binary_search(agreed.move.dead, member.node)) continue;
-        const auto said = std::ranges::find(measured, member.node, &MeasuredNode::node);
+        const auto said = std::ranges::find(measured, member.node, &balance::MeasuredNode::node);
         if (said == measured.end())
             silent.push_back(member.node);
         else if (const auto theirs = std::ranges::find_if(said->replicators, mine); theirs == said->replicators.end())
@@ -159,8 +113,4 @@ Result<void> AgreementCheck::all_support_doubling() const {
                     names_.list_of(older) + ". Start them with 0.10.0 or later first");
 }
 
-bool AgreementCheck::may_overtake(const RingEdit& edit) const {
-    return below(protocol_of_overtaking, edit).empty();
-}
-
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -8,7 +8,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::port {
+namespace ashlar::server {
 
 struct CapacityRules {
     std::uint32_t load_milli = 600;  ///< The target utilisation of a node, in thousandths.
@@ -64,4 +64,4 @@ constexpr bool is_for_operators(CapacityAdvice::State state) {
            state == State::slow;
 }
 
-}  // namespace ashlar::port
+}  // namespace ashlar::server

@@ -13,8 +13,6 @@
 namespace ashlar::server {
 namespace {
 
-using port::CapacityAdvice;
-using port::CapacityRules;
 using State = CapacityAdvice::State;
 
 constexpr Duration average_most = seconds(60);

@@ -46,9 +46,8 @@ std::uint32_t count_units(const CapacityGroup& group);
 
 /// Returns the number of nodes that `load` needs. The targets in `rules` are scaled by `part_milli` / 1000.
 std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, std::uint32_t replicas,
-                              const port::CapacityRules& rules, std::uint32_t part_milli = 1000);
+                              const CapacityRules& rules, std::uint32_t part_milli = 1000);
 
-port::CapacityAdvice advise(const CapacityGroup& group, const CapacityHistory& history,
-                            const port::CapacityRules& rules);
+CapacityAdvice advise(const CapacityGroup& group, const CapacityHistory& history, const CapacityRules& rules);
 
 }  // namespace ashlar::server

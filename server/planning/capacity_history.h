@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "port/capacity.h"
+#include "server/planning/capacity.h"
 
 namespace ashlar::server {
 

@@ -4,10 +4,10 @@
 #include <set>
 
 #include "access/rights.h"
-#include "balance/named_machines.h"
 #include "balance/ring_plan.h"
 #include "kit/text.h"
 #include "server/planning/group_notes.h"
+#include "server/planning/named_machines.h"
 
 namespace ashlar::server {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t note_bytes_max = 64 * 1024;
 
 /// Counts the units (see count_units) among the members in `datacentre`.
-std::uint32_t units_among(const std::vector<Member>& members, const balance::NamedMachines& machines,
+std::uint32_t units_among(const std::vector<Member>& members, const NamedMachines& machines,
                           const std::string& datacentre) {
     CapacityGroup group;
     for (const Member& member : members) {
@@ -27,9 +27,9 @@ std::uint32_t units_among(const std::vector<Member>& members, const balance::Nam
     return count_units(group);
 }
 
-CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members,
-                         const balance::NamedMachines& machines, const std::string& datacentre, Instant now) {
-    const balance::SharedDisks disks(members);
+CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const NamedMachines& machines,
+                         const std::string& datacentre, Instant now) {
+    const SharedDisks disks(members);
     CapacitySample out;
     out.at = now;
     std::uint64_t capacity = 0;
@@ -72,17 +72,17 @@ void CapacityWatch::pump(const port::Turn& turn) {
     const bool is_divided = has_datacentres();
     for (const Member& member : ring.members) have.insert(is_divided ? member.datacentre : "");
     std::erase_if(watched_, [&have](const auto& one) { return !have.contains(one.first); });
-    const balance::NamedMachines machines(changes_, members_);
+    const NamedMachines machines(changes_, members_);
     for (const std::string& datacentre : have)
         watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
                                          units_among(ring.members, machines, datacentre), agreed().move.any());
-    for (const port::CapacityAdvice& advice : advice({})) log_advice(advice);
+    for (const CapacityAdvice& advice : advice({})) log_advice(advice);
 }
 
 /// Logs the advice if its state or the cluster's size has changed. The figures alone change all the time.
-void CapacityWatch::log_advice(const port::CapacityAdvice& advice) {
-    if (advice.state != port::CapacityAdvice::State::steady && !port::is_for_operators(advice.state)) return;
-    std::optional<port::CapacityAdvice>& said = watched_[advice.datacentre].said;
+void CapacityWatch::log_advice(const CapacityAdvice& advice) {
+    if (advice.state != CapacityAdvice::State::steady && !is_for_operators(advice.state)) return;
+    std::optional<CapacityAdvice>& said = watched_[advice.datacentre].said;
     if (said && said->state == advice.state && said->have == advice.have) return;
     log_.write(LogLevel::info, advice.sentence);
     said = advice;
@@ -109,7 +109,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     for (const auto& [name, replicas] : widest.per_datacentre)
         if (name == datacentre) out.replicas = replicas;
     const auto refused = members_.refused();
-    const balance::NamedMachines machines(changes_, members_);
+    const NamedMachines machines(changes_, members_);
     for (const Member& member : agreed().members()) {
         if (!datacentre.empty() && member.datacentre != datacentre) continue;
         if (std::ranges::binary_search(agreed().move.dead, member.node)) continue;
@@ -134,8 +134,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     }
     // Ignore waiting nodes on a machine that is already in the cluster, since they add no cores, and those on a machine
     // whose nodes have not all started yet.
-    const balance::NamedMachines::Entries all = names_.waiting();
-    balance::NamedMachines::Entries waiting;
+    const NamedMachines::Entries all = names_.waiting();
+    NamedMachines::Entries waiting;
     for (const wire::RosterEntry* entry : all) {
         if (!datacentre.empty() && entry->datacentre != datacentre) continue;
         if (entry->machine.empty() ||
@@ -146,23 +146,23 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     return out;
 }
 
-std::vector<port::CapacityAdvice> CapacityWatch::advice(const port::CapacityRules& rules) const {
-    std::vector<port::CapacityAdvice> out;
+std::vector<CapacityAdvice> CapacityWatch::advice(const CapacityRules& rules) const {
+    std::vector<CapacityAdvice> out;
     for (const auto& [datacentre, watched] : watched_) out.push_back(advise(group(datacentre), watched.history, rules));
     if (const std::string largest = group_notes(agreed(), members_.standings()).largest; !largest.empty())
-        for (port::CapacityAdvice& one : out) one.sentence += "; adding nodes cannot split " + largest;
+        for (CapacityAdvice& one : out) one.sentence += "; adding nodes cannot split " + largest;
     return out;
 }
 
-std::vector<port::CapacityAdvice> CapacityWatch::status() const {
-    std::vector<port::CapacityAdvice> out = advice({});
-    for (port::CapacityAdvice& one : out)
+std::vector<CapacityAdvice> CapacityWatch::status() const {
+    std::vector<CapacityAdvice> out = advice({});
+    for (CapacityAdvice& one : out)
         if (const auto said = note_.sentences.find(one.datacentre); said != note_.sentences.end())
             one.sentence += "; " + said->second;
     return out;
 }
 
-Result<void> CapacityWatch::keep(port::AutoscaleNote note, Instant now) {
+Result<void> CapacityWatch::keep(AutoscaleNote note, Instant now) {
     std::size_t bytes = note.memory.size();
     for (const auto& [datacentre, sentence] : note.sentences) bytes += datacentre.size() + sentence.size();
     if (bytes > note_bytes_max)

@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "ashlar/host.h"
-#include "balance/named_edits.h"
 #include "ledger/changes.h"
 #include "member/members.h"
 #include "node/module.h"
 #include "ring/replicators.h"
 #include "server/planning/capacity_advice.h"
+#include "server/planning/named_edits.h"
 
 namespace ashlar::server {
 
@@ -29,26 +29,26 @@ public:
     void pump(const port::Turn& turn) override;
     Instant due() const override { return look_at_; }
     /// Returns the advice for each data centre, or an empty list before the cluster has a ring.
-    std::vector<port::CapacityAdvice> advice(const port::CapacityRules& rules) const;
+    std::vector<CapacityAdvice> advice(const CapacityRules& rules) const;
     /// Returns the advice under the default rules, with the autoscaler's note for each data centre appended.
-    std::vector<port::CapacityAdvice> status() const;
+    std::vector<CapacityAdvice> status() const;
 
     /// `cause` supplies CapacityGroup::slow_cause.
     void explain_slowness(std::function<std::string()> cause) { slow_cause_ = std::move(cause); }
 
     /// Replaces the autoscaler's note. The note is kept only on this node.
-    Result<void> keep(port::AutoscaleNote note, Instant now);
-    const port::AutoscaleNote& note() const { return note_; }
+    Result<void> keep(AutoscaleNote note, Instant now);
+    const AutoscaleNote& note() const { return note_; }
 
 private:
     struct Watched {
         CapacityHistory history;
-        std::optional<port::CapacityAdvice> said;  ///< The advice that was last logged.
+        std::optional<CapacityAdvice> said;  ///< The advice that was last logged.
     };
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
     /// Whether each data centre has replicas of its own.
     bool has_datacentres() const;
-    void log_advice(const port::CapacityAdvice& advice);
+    void log_advice(const CapacityAdvice& advice);
     CapacityGroup group(const std::string& datacentre) const;
     std::string hot_key_of(const wire::RosterEntry& entry) const;
 
@@ -56,11 +56,11 @@ private:
     const member::Members& members_;
     const ring::Replicators& replicators_;
     Log& log_;
-    balance::NamedEdits names_;
+    NamedEdits names_;
     std::function<std::string()> slow_cause_;
     std::map<std::string, Watched> watched_;  ///< Indexed by data centre, or by "" for the whole cluster.
     Instant look_at_{0};
-    port::AutoscaleNote note_;
+    AutoscaleNote note_;
     Instant noted_at_{0};
 };
 

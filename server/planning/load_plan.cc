@@ -68,9 +68,9 @@ std::uint64_t factor_by_fill(const DiskUse& disk, const Disks& all) {
     return std::clamp(due / (disk.used / weight_one + 1), weight_one / most, weight_one * most);
 }
 
-std::string judge_disks(const port::RingReport& report) {
+std::string judge_disks(const RingReport& report) {
     std::uint64_t now = 0, then = 0;
-    for (const port::PlannedNode& node : report.nodes) {
+    for (const PlannedNode& node : report.nodes) {
         now = std::max(now, percent(node.data_now, node.disk_bytes));
         then = std::max(then, percent(node.data_then, node.disk_bytes));
     }
@@ -78,7 +78,7 @@ std::string judge_disks(const port::RingReport& report) {
     return kit::text("the fullest disk is ", now, "% full and would still be ", then, "% full");
 }
 
-std::string judge_requests(const port::RingReport& report) {
+std::string judge_requests(const RingReport& report) {
     const std::uint32_t now = report.load_busiest_now, then = report.load_busiest_then;
     if (report.requests < requests_least)
         return kit::text("the cluster serves only ", report.requests, " requests per minute, and at least ",
@@ -88,7 +88,7 @@ std::string judge_requests(const port::RingReport& report) {
     if (then + busy_gain > now)
         return kit::text("the busiest node receives ", ratio(now),
                          " times its fair share of requests and would still receive ", ratio(then), " times its share");
-    for (const port::PlannedNode& node : report.nodes)
+    for (const PlannedNode& node : report.nodes)
         if (node.data_then > node.data_now && percent(node.data_then, node.disk_bytes) >= full_least)
             return kit::text("the disk of ", node.name, " would be ", percent(node.data_then, node.disk_bytes),
                              "% full");
@@ -118,11 +118,11 @@ balance::RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, cons
     return out;
 }
 
-void judge_balance(port::RingReport& report, const KeyOwners& now, const KeyOwners& then, const ClaimLoads& loads,
+void judge_balance(RingReport& report, const KeyOwners& now, const KeyOwners& then, const ClaimLoads& loads,
                    const std::vector<DiskUse>& disks) {
     const auto shares_now = load_shares(now, now.ring, loads);
     const auto shares_then = load_shares(then, now.ring, loads);
-    for (port::PlannedNode& node : report.nodes) {
+    for (PlannedNode& node : report.nodes) {
         if (const auto share = shares_now.find(node.node); share != shares_now.end()) node.load_now = share->second;
         if (const auto share = shares_then.find(node.node); share != shares_then.end()) node.load_then = share->second;
         const auto disk = std::ranges::find(disks, node.node, &DiskUse::node);

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "balance/ring_plan.h"
-#include "port/ring_request.h"
 #include "server/planning/claim_loads.h"
+#include "server/planning/ring_request.h"
 
 namespace ashlar::server {
 
@@ -23,7 +23,7 @@ balance::RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, cons
 
 /// Adds each member's load and disk usage before and after the plan to `report`. Sets `no_gain` to the reason if the
 /// plan is not worth carrying out.
-void judge_balance(port::RingReport& report, const KeyOwners& now, const KeyOwners& then, const ClaimLoads& loads,
+void judge_balance(RingReport& report, const KeyOwners& now, const KeyOwners& then, const ClaimLoads& loads,
                    const std::vector<DiskUse>& disks);
 
 }  // namespace ashlar::server

@@ -60,7 +60,7 @@ Result<void> check_machine_spread(const balance::PlacedTables& now, const balanc
     return {};
 }
 
-std::vector<std::string> machine_warnings(const balance::PlacedTables& then, const port::RingReport& plan) {
+std::vector<std::string> machine_warnings(const balance::PlacedTables& then, const RingReport& plan) {
     std::vector<std::string> out;
     if (!port::has_machines(then.ring.members)) return out;
     for (const port::Table* table : tables_that_differ(then.tables)) {
@@ -71,7 +71,7 @@ std::vector<std::string> machine_warnings(const balance::PlacedTables& then, con
         return out;
     }
     std::map<std::string, std::size_t> nodes;
-    for (const port::PlannedNode& node : plan.nodes)
+    for (const PlannedNode& node : plan.nodes)
         if (!node.machine.empty() && then.ring.member(node.node) != nullptr) ++nodes[node.machine];
     const std::size_t all = then.ring.members.size();
     for (const auto& [machine, count] : nodes)

@@ -15,6 +15,6 @@ Result<void> check_machine_spread(const balance::PlacedTables& now, const balanc
 
 /// Returns warnings about what the loss of one machine would cost after the plan. `plan` supplies the names of the
 /// machines.
-std::vector<std::string> machine_warnings(const balance::PlacedTables& then, const port::RingReport& plan);
+std::vector<std::string> machine_warnings(const balance::PlacedTables& then, const RingReport& plan);
 
 }  // namespace ashlar::server

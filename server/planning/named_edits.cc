@@ -1,4 +1,4 @@
-#include "balance/named_edits.h"
+#include "server/planning/named_edits.h"
 
 #include <algorithm>
 #include <set>
@@ -7,7 +7,7 @@
 #include "kit/text.h"
 #include "port/machine.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 Error refused_member(const std::string& name) {
@@ -18,27 +18,13 @@ Error refused_member(const std::string& name) {
 
 }  // namespace
 
-std::string NamedEdits::name_of(NodeId node) const {
-    if (const wire::RosterEntry* entry = members_.entry(node)) return entry->name;
-    for (const ledger::Address& noted : changes_.state().addresses)
-        if (noted.node == node && !noted.name.empty()) return noted.name;
-    return kit::hex16(node.value);
-}
-
-std::string NamedEdits::list_of(const std::vector<NodeId>& nodes, const char* last) const {
-    std::string out;
-    for (std::size_t i = 0; i < nodes.size(); ++i)
-        out += kit::text(i == 0 ? "" : i + 1 == nodes.size() ? last : ", ", name_of(nodes[i]));
-    return out;
-}
-
 std::vector<const wire::RosterEntry*> NamedEdits::waiting() const {
     std::vector<const wire::RosterEntry*> out;
     for (const member::MemberStatus& seen : members_.standings()) {
         if (seen.entry->epoch.value != 0 || seen.state == PeerState::down ||
             agreed().member(seen.entry->node) != nullptr)
             continue;
-        port::RingRequest asked;
+        RingRequest asked;
         asked.join = {seen.entry->name};
         if (edit_of(asked)) out.push_back(seen.entry);
     }
@@ -94,7 +80,7 @@ Result<NodeId> NamedEdits::find_staying(const std::string& name) const {
     return node;
 }
 
-Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit& edit) const {
+Result<void> NamedEdits::add_newcomers(const RingRequest& asked, balance::RingEdit& edit) const {
     std::set<std::string> taken;
     for (const Member& member : agreed().members()) taken.insert(name_of(member.node));
     for (const std::string& name : asked.join) {
@@ -129,7 +115,7 @@ Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit&
     return {};
 }
 
-Result<void> NamedEdits::add_changes(const port::RingRequest& asked, RingEdit& edit) const {
+Result<void> NamedEdits::add_changes(const RingRequest& asked, balance::RingEdit& edit) const {
     const auto changed = [&](const std::string& name) -> Result<Member*> {
         auto node = find_staying(name);
         if (!node) return node.error();
@@ -156,8 +142,8 @@ Result<void> NamedEdits::add_changes(const port::RingRequest& asked, RingEdit& e
     return {};
 }
 
-Result<RingEdit> NamedEdits::edit_of(const port::RingRequest& asked) const {
-    RingEdit edit;
+Result<balance::RingEdit> NamedEdits::edit_of(const RingRequest& asked) const {
+    balance::RingEdit edit;
     edit.replicator = asked.replicator;
     for (const std::string& name : asked.leave) {
         auto node = find_staying(name);
@@ -179,4 +165,4 @@ Result<RingEdit> NamedEdits::edit_of(const port::RingRequest& asked) const {
     return edit;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -1,29 +1,25 @@
-// Resolves the node and table names in an operator's request, and turns the request into a RingEdit. Event loop only.
+// Resolves the node and table names in an operator's request, and turns the request into a balance::RingEdit. Event
+// loop only.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "balance/node_names.h"
 #include "balance/ring_plan.h"
-#include "ledger/changes.h"
-#include "member/members.h"
-#include "port/ring_request.h"
+#include "server/planning/ring_request.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 
-class NamedEdits {
+class NamedEdits : public balance::NodeNames {
 public:
-    NamedEdits(const ledger::Changes& changes, const member::Members& members) : changes_(changes), members_(members) {}
+    using NodeNames::NodeNames;
 
-    /// Returns the node's name, or its ID in hexadecimal if the name is unknown.
-    std::string name_of(NodeId node) const;
-    /// Lists the names of the nodes, as in "n1, n2 and n3".
-    std::string list_of(const std::vector<NodeId>& nodes, const char* last = " and ") const;
     /// Returns the new nodes that can be added, with "n4" sorted before "n10". This excludes, for example, a node that
     /// is waiting to replace the member of the same name.
     std::vector<const wire::RosterEntry*> waiting() const;
     /// Fails with an explanation if a named node cannot join, leave or be replaced.
-    Result<RingEdit> edit_of(const port::RingRequest& asked) const;
+    Result<balance::RingEdit> edit_of(const RingRequest& asked) const;
 
 private:
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
@@ -31,11 +27,8 @@ private:
     Result<const wire::RosterEntry*> find(const std::string& name, bool is_new) const;
     Result<NodeId> find_member(const std::string& name) const;
     Result<NodeId> find_staying(const std::string& name) const;
-    Result<void> add_newcomers(const port::RingRequest& asked, RingEdit& edit) const;
-    Result<void> add_changes(const port::RingRequest& asked, RingEdit& edit) const;
-
-    const ledger::Changes& changes_;
-    const member::Members& members_;
+    Result<void> add_newcomers(const RingRequest& asked, balance::RingEdit& edit) const;
+    Result<void> add_changes(const RingRequest& asked, balance::RingEdit& edit) const;
 };
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -1,44 +1,12 @@
-#include "balance/named_machines.h"
+#include "server/planning/named_machines.h"
 
 #include <algorithm>
-#include <set>
 
 #include "kit/joined.h"
 #include "kit/machine_word.h"
 #include "kit/text.h"
-#include "ledger/agreed_machines.h"
-#include "port/machine.h"
 
-namespace ashlar::balance {
-
-std::string NamedMachines::machine_of(NodeId node) const {
-    const wire::RosterEntry* entry = members_.entry(node);
-    return entry != nullptr && !entry->machine.empty() ? entry->machine : ledger::machine_name(agreed(), node);
-}
-
-std::vector<NodeId> NamedMachines::members_on(View machine) const {
-    std::vector<NodeId> out;
-    for (const Member& member : agreed().members())
-        if (!std::ranges::binary_search(agreed().move.dead, member.node) && machine_of(member.node) == machine)
-            out.push_back(member.node);
-    return out;
-}
-
-std::vector<NodeId> NamedMachines::misplaced_on(View machine) const {
-    std::vector<NodeId> out;
-    for (const Member& member : agreed().ring.members) {
-        const wire::RosterEntry* entry = members_.entry(member.node);
-        if (entry != nullptr && entry->machine == machine && member.machine != port::machine_number(machine))
-            out.push_back(member.node);
-    }
-    return out;
-}
-
-bool NamedMachines::is_complete(const wire::RosterEntry& entry, const Entries& waiting) const {
-    if (entry.machine.empty()) return true;
-    const auto here = static_cast<std::size_t>(std::ranges::count(waiting, entry.machine, &wire::RosterEntry::machine));
-    return here >= entry.machine_nodes || here + members_on(entry.machine).size() >= entry.machine_nodes;
-}
+namespace ashlar::server {
 
 std::vector<std::string> NamedMachines::words_for(const Entries& waiting) const {
     Names out;
@@ -94,8 +62,8 @@ Result<NamedMachines::Names> NamedMachines::nodes_of(const std::string& word, Wh
     return out;
 }
 
-Result<port::RingRequest> NamedMachines::spelled_out(const port::RingRequest& asked) const {
-    port::RingRequest out = asked;
+Result<RingRequest> NamedMachines::spelled_out(const RingRequest& asked) const {
+    RingRequest out = asked;
     for (const auto& [list, who] :
          {std::pair{&out.join, Who::joins}, {&out.leave, Who::stays}, {&out.dead, Who::is_member}}) {
         for (const std::string& word : std::exchange(*list, {})) {
@@ -126,30 +94,7 @@ Result<port::RingRequest> NamedMachines::spelled_out(const port::RingRequest& as
     return out;
 }
 
-void NamedMachines::add_machines(RingEdit& edit) const {
-    std::set<std::string> machines(edit.machines.begin(), edit.machines.end());
-    for (const Member& member : edit.join) machines.insert(machine_of(member.node));
-    for (const auto& [old, fresh] : edit.replace) machines.insert(machine_of(fresh.node));
-    for (const Member& member : edit.change) machines.insert(machine_of(member.node));
-    machines.erase("");
-    edit.machines.assign(machines.begin(), machines.end());
-    const auto goes = [&edit](NodeId node) {
-        return std::ranges::count(edit.leave, node) + std::ranges::count(edit.dead, node) +
-                   std::ranges::count(edit.replace, node, &std::pair<NodeId, Member>::first) !=
-               0;
-    };
-    for (const std::string& machine : machines) {
-        for (const NodeId node : misplaced_on(machine)) {
-            if (goes(node)) continue;
-            const auto known = std::ranges::find(edit.change, node, &Member::node);
-            Member& changed =
-                known != edit.change.end() ? *known : edit.change.emplace_back(*agreed().ring.member(node));
-            changed.machine = port::machine_number(machine);
-        }
-    }
-}
-
-Result<RingEdit> NamedMachines::edit_of(const port::RingRequest& asked) const {
+Result<balance::RingEdit> NamedMachines::edit_of(const RingRequest& asked) const {
     const auto nodes = spelled_out(asked);
     if (!nodes) return nodes.error();
     auto edit = names_.edit_of(*nodes);
@@ -170,4 +115,4 @@ std::uint64_t SharedDisks::free_bytes(const wire::RosterEntry& entry) const {
     return sharing == nodes_.end() ? entry.disk_free_bytes : entry.disk_free_bytes / sharing->second;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -45,7 +45,8 @@ std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, c
 
 std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replicators& replicators,
                                 const DataSpread& spread, const std::vector<NodeId>& dead,
-                                const std::vector<NodeId>& incomplete, AtStake what) {
+                                const std::vector<NodeId>& incomplete, AtStake what,
+                                const ledger::SerialTest& is_serial) {
     std::vector<LostKeys> out;
     if (dead.empty()) return out;
     std::vector<NodeId> without = dead;
@@ -59,7 +60,7 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
     // Tables with the same replication share their placement.
     std::map<const ring::Placement*, std::uint32_t> shares;
     for (const port::Table& table : state.tables) {
-        if (what == AtStake::last_writes && !table.is_serial()) continue;
+        if (what == AtStake::last_writes && !is_serial(table)) continue;
         ring::Placement& placement = *catalogue.at(table.id).placement;
         const auto [known, is_new] = shares.try_emplace(&placement, 0);
         if (is_new) known->second = lost_share(placement, spread, given_up, without, what);

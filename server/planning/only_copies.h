@@ -22,8 +22,10 @@ struct LostKeys {
 
 /// Returns the loss of each table that loses any keys. `dead` lists the nodes that are being force-removed; nodes that
 /// were force-removed earlier count as well. `incomplete` lists nodes that do not yet have all the data that they own.
+/// AtStake::last_writes requires `is_serial`.
 std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replicators& replicators,
                                 const DataSpread& spread, const std::vector<NodeId>& dead,
-                                const std::vector<NodeId>& incomplete, AtStake what = AtStake::keys);
+                                const std::vector<NodeId>& incomplete, AtStake what = AtStake::keys,
+                                const ledger::SerialTest& is_serial = {});
 
 }  // namespace ashlar::server

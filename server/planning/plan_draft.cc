@@ -18,10 +18,10 @@ namespace {
 
 /// Estimates how many bytes each node receives, and how full its disk becomes. Received data eventually takes as much
 /// space per share as existing data does, but at first it is in the write-ahead log, at the size in which it was sent.
-void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
+void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
     constexpr std::uint64_t log_most = 128 << 20;
     std::uint64_t bytes = 0, shares = 0, one_copy = 0;
-    for (const port::PlannedNode& node : report.nodes) {
+    for (const PlannedNode& node : report.nodes) {
         const std::uint64_t data_bytes = nodes.at(node.node).data_bytes;
         if (node.held_now == 0 || data_bytes == 0) continue;
         bytes += data_bytes;
@@ -30,7 +30,7 @@ void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std
     for (const auto& [table, size] : copies) one_copy += size;
     const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // Bytes per share, times 1000.
     std::uint64_t most = 0;
-    for (port::PlannedNode& node : report.nodes) {
+    for (PlannedNode& node : report.nodes) {
         const std::uint64_t stored = by_share * node.receives / 1000;
         node.receives_bytes = one_copy == 0 ? stored : part_of(one_copy, node.receives);
         report.moved_bytes += node.receives_bytes;
@@ -47,7 +47,7 @@ void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std
 
 /// Fails if a plan that could be committed has a risk that is not allowed. For a mere preview, the risks become
 /// warnings.
-Result<void> judge_risks(port::RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
+Result<void> judge_risks(RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
                          const std::vector<std::string>& allow) {
     const bool is_offer = report.plan != 0;
     if (auto safe = check_risks(report, now, then, allow); !safe) {
@@ -83,7 +83,7 @@ public:
             std::ranges::find(tables, id, &port::Table::id)->replication = replication;
         const balance::PlacedTables then{out_.wanted.ring, tables, replicators_.of(out_.wanted.replicator)};
         describe(then);
-        port::RingReport& report = out_.report;
+        RingReport& report = out_.report;
         if (report.no_gain.empty() && !is_imagined(inputs_.asked)) report.plan = out_.wanted.plan;
         if (auto placed = judge_unplaced_tables(then); !placed) return placed.error();
         if (report.no_gain.empty())
@@ -149,17 +149,17 @@ private:
     }
 
     void describe(const balance::PlacedTables& then) {
-        port::RingReport& report = out_.report;
+        RingReport& report = out_.report;
         report = figures(now_, then, inputs_.datacentre, out_.spread, out_.copies);
         report.epoch = state_.epoch();
         report.partitions_now = static_cast<std::uint32_t>(now_.ring.claims.size());
         report.partitions_then = static_cast<std::uint32_t>(then.ring.claims.size());
         if (auto few = few_partitions_warning(then.ring, partitioner_)) report.warnings.push_back(std::move(*few));
-        for (port::PlannedNode& node : report.nodes) {
+        for (PlannedNode& node : report.nodes) {
             node.name = inputs_.nodes.at(node.node).name;
             node.machine = inputs_.nodes.at(node.node).machine;
         }
-        std::ranges::sort(report.nodes, {}, &port::PlannedNode::name);
+        std::ranges::sort(report.nodes, {}, &PlannedNode::name);
         estimate_bytes(report, out_.copies, inputs_.nodes);
         if (!inputs_.asked.balance) return;
         judge_balance(report, widest_in(now_), widest_in(then), loads_, disks_);

@@ -11,10 +11,10 @@
 
 #include "balance/load_survey.h"
 #include "balance/ring_plan.h"
-#include "port/ring_request.h"
 #include "server/planning/copy_bytes.h"
 #include "server/planning/data_spread.h"
 #include "server/planning/load_plan.h"
+#include "server/planning/ring_request.h"
 
 namespace ashlar::server {
 
@@ -27,7 +27,7 @@ struct NodeSnapshot {
 };
 
 struct PlanInputs {
-    port::RingRequest asked;
+    RingRequest asked;
     balance::RingEdit edit;
     ledger::Agreed state;
     /// The preference lists of the target ring in `state`.
@@ -40,7 +40,7 @@ struct PlanInputs {
 struct PlanDraft {
     balance::RingEdit edit;
     balance::WantedRing wanted;
-    port::RingReport report;  ///< Its plan number is 0 if there is nothing to commit.
+    RingReport report;  ///< Its plan number is 0 if there is nothing to commit.
     DataSpread spread;
     CopyBytes copies;
     /// With an order-preserving partitioner, the number of bytes whose position on the ring is known.
@@ -48,7 +48,7 @@ struct PlanDraft {
 };
 
 /// Whether the request is only a preview with hypothetical joins or removals.
-inline bool is_imagined(const port::RingRequest& asked) {
+inline bool is_imagined(const RingRequest& asked) {
     return asked.imagined_join + asked.imagined_leave != 0;
 }
 

@@ -70,7 +70,7 @@ std::vector<Change> changes(const balance::PlacedTables& now, const balance::Pla
     return out;
 }
 
-void lower(port::Survival& least, const port::Survival& found) {
+void lower(Survival& least, const Survival& found) {
     least.nodes = std::min(least.nodes, found.nodes);
     least.racks = std::min(least.racks, found.racks);
     if (found.machines) least.machines = std::min(least.machines.value_or(*found.machines), *found.machines);
@@ -84,7 +84,7 @@ public:
         : ring_(ring), down_(down), index_(ring.members), sites_(ring.members) {}
 
     /// Returns the number of failures that every partition tolerates while still meeting `need`.
-    port::Survival survived(const ring::PreferenceLists& lists, const Need& need) {
+    Survival survived(const ring::PreferenceLists& lists, const Need& need) {
         std::vector<unsigned char> counts(ring_.members.size() + 1);
         for (std::size_t i = 0; i < ring_.members.size(); ++i)
             counts[i] = !down_.contains(ring_.members[i].node) &&
@@ -162,9 +162,8 @@ std::uint32_t busiest(const Ring& ring, const std::map<NodeId, std::uint32_t>& h
     return static_cast<std::uint32_t>(most);
 }
 
-port::Survival survival(const balance::PlacedTables& placed, const std::string& datacentre,
-                        const std::set<NodeId>& down) {
-    port::Survival least{~std::uint32_t{0}, ~std::uint32_t{0}};
+Survival survival(const balance::PlacedTables& placed, const std::string& datacentre, const std::set<NodeId>& down) {
+    Survival least{~std::uint32_t{0}, ~std::uint32_t{0}};
     std::set<std::pair<std::size_t, std::pair<Level, std::uint32_t>>> seen;
     Losses losses(placed.ring, down);
     const auto known = replications(placed.tables, Weights(placed.tables, {}));
@@ -183,9 +182,9 @@ port::Survival survival(const balance::PlacedTables& placed, const std::string& 
     return {std::min(least.nodes, all), std::min(least.racks, all), least.machines};
 }
 
-port::RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then,
-                         const std::string& datacentre, const DataSpread& spread, const CopyBytes& copies) {
-    port::RingReport out;
+RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then, const std::string& datacentre,
+                   const DataSpread& spread, const CopyBytes& copies) {
+    RingReport out;
     const Weights weights(then.tables, copies);
     const auto held_now = held_shares(now, spread, copies);
     const auto held_then = held_shares(then, spread, copies);
@@ -213,7 +212,7 @@ port::RingReport figures(const balance::PlacedTables& now, const balance::Placed
     for (const auto* held : {&held_now, &held_then})
         for (const auto& [node, share] : *held) nodes.insert(node);
     for (const NodeId node : nodes) {
-        port::PlannedNode& planned = out.nodes.emplace_back();
+        PlannedNode& planned = out.nodes.emplace_back();
         const Member* member = then.ring.member(node) != nullptr ? then.ring.member(node) : now.ring.member(node);
         planned.node = node;
         planned.datacentre = member->datacentre;

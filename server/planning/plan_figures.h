@@ -6,9 +6,9 @@
 #include <set>
 
 #include "balance/ring_plan.h"
-#include "port/ring_request.h"
 #include "ring/placement.h"
 #include "server/planning/data_spread.h"
+#include "server/planning/ring_request.h"
 
 namespace ashlar::server {
 
@@ -25,11 +25,11 @@ std::map<NodeId, std::uint32_t> held_shares(const balance::PlacedTables& placed,
 std::uint32_t busiest(const Ring& ring, const std::map<NodeId, std::uint32_t>& shares);
 /// Returns how many nodes, racks and machines can fail while every partition of every table still meets the table's
 /// consistency levels. `down` lists the nodes that have already failed.
-port::Survival survival(const balance::PlacedTables& placed, const std::string& datacentre,
-                        const std::set<NodeId>& down = {});
+Survival survival(const balance::PlacedTables& placed, const std::string& datacentre,
+                  const std::set<NodeId>& down = {});
 
 /// Computes shares, movement, balance and fault tolerance. The caller adds names, byte counts and warnings.
-port::RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then,
-                         const std::string& datacentre, const DataSpread& spread, const CopyBytes& copies = {});
+RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables& then, const std::string& datacentre,
+                   const DataSpread& spread, const CopyBytes& copies = {});
 
 }  // namespace ashlar::server

@@ -96,8 +96,8 @@ Result<void> check_racks(const balance::PlacedTables& now, const balance::Placed
     return {};
 }
 
-Result<void> check_disks(const port::RingReport& report) {
-    for (const port::PlannedNode& node : report.nodes) {
+Result<void> check_disks(const RingReport& report) {
+    for (const PlannedNode& node : report.nodes) {
         if (node.receives_bytes == 0 || node.disk_bytes == 0) continue;
         const std::uint64_t percent = node.disk_used_then * 100 / node.disk_bytes;
         if (percent > full_percent)
@@ -120,8 +120,8 @@ std::string shares_text(const std::vector<LostKeys>& lost) {
     return keys;
 }
 
-Result<void> check_risks(const port::RingReport& report, const balance::PlacedTables& now,
-                         const balance::PlacedTables& then, const std::vector<std::string>& allowed) {
+Result<void> check_risks(const RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
+                         const std::vector<std::string>& allowed) {
     const auto is_allowed = [&allowed](const char* name) { return std::ranges::count(allowed, name) != 0; };
     if (!is_allowed("few-nodes"))
         if (auto safe = check_nodes(now.ring, then); !safe) return safe;

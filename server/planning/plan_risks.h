@@ -14,8 +14,8 @@ namespace ashlar::server {
 /// some key would be in one rack although there are others), "full-disk" (a disk would be over 80% full during the
 /// rebalancing) or "empty-datacentre" (a data centre would have no nodes). A problem that the plan does not make worse
 /// is not a risk.
-Result<void> check_risks(const port::RingReport& report, const balance::PlacedTables& now,
-                         const balance::PlacedTables& then, const std::vector<std::string>& allowed);
+Result<void> check_risks(const RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
+                         const std::vector<std::string>& allowed);
 
 /// Fails with the risk "data-loss" if `lost` is not empty. `dead` names the nodes that hold the only copies of these
 /// keys.

@@ -1,12 +1,12 @@
-// Plans `ashlar cluster cancel`. It reverts the rebalancing, but not the changes to tables that were made meanwhile.
+#include "server/planning/ring_cancel.h"
+
 #include <algorithm>
 
-#include "balance/ring_plan.h"
 #include "balance/unserved_table.h"
 #include "kit/text.h"
 #include "ring/rack_plan.h"
 
-namespace ashlar::balance {
+namespace ashlar::server {
 namespace {
 
 using Replications = std::vector<std::pair<TableId, Replication>>;
@@ -40,14 +40,15 @@ Result<Ring> ring_back(const ledger::Agreed& state, const std::vector<port::Tabl
     std::vector<Member> members = first.members;
     std::erase_if(members,
                   [&](const Member& member) { return std::ranges::binary_search(state.move.dead, member.node); });
-    const bool is_as_before = members.size() == first.members.size() &&
-                              neighbours_of(tables) == neighbours_of(with(state, altered_since(state)));
+    const bool is_as_before =
+        members.size() == first.members.size() &&
+        balance::neighbours_of(tables) == balance::neighbours_of(with(state, altered_since(state)));
     if (is_as_before) return first;
     PlanRequest request;
     request.members = members;
     request.current = &first;
-    request.replicas = neighbours_of(tables);
-    return ring::plan_over_racks(partitioner, replicator, widest_replication(tables), request);
+    request.replicas = balance::neighbours_of(tables);
+    return ring::plan_over_racks(partitioner, replicator, balance::widest_replication(tables), request);
 }
 
 bool same(const Ring& one, const Ring& other) {
@@ -56,8 +57,8 @@ bool same(const Ring& one, const Ring& other) {
 
 }  // namespace
 
-Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& partitioner,
-                             const ring::Replicators& replicators) {
+Result<balance::WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& partitioner,
+                                      const ring::Replicators& replicators) {
     if (!state.move.any()) return fail(Code::conflict, "no rebalancing is in progress, so there is nothing to cancel");
     const bool goes_back = state.move.plan != 0 && state.move.plan % 2 == 0;
     if (goes_back)
@@ -66,7 +67,7 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
                     "shows the progress");
     const std::string& before = state.move.former.front().replicator;
     // A cancellation has an even, non-zero number, whereas plans have odd numbers.
-    WantedRing out{{}, {}, {}, (state.move.plan | 2) & ~std::uint64_t{1}, before, {}};
+    balance::WantedRing out{{}, {}, {}, (state.move.plan | 2) & ~std::uint64_t{1}, before, {}};
     const Replicator& replicator = replicators.of(before);
     auto back = ring_back(state, state.tables, partitioner, replicator);
     if (!back) return back.error();
@@ -91,8 +92,8 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
                         ? "there is nothing to cancel: the partitions are already moving back to their previous owners"
                         : "this rebalancing only rebuilds the replicas of force-removed nodes, and a force-removal "
                           "cannot be undone");
-    } else if (const auto unserved = unserved_then({state.ring, state.tables, replicators.of(state.replicator)},
-                                                   {*back, state.tables, replicator})) {
+    } else if (const auto unserved = balance::unserved_then(
+                   {state.ring, state.tables, replicators.of(state.replicator)}, {*back, state.tables, replicator})) {
         // The table was altered to suit the newer ring.
         return fail(Code::conflict, kit::text("table '", unserved->name, "' could not be served by the previous ring: ",
                                               unserved->why, ". Alter the table first (`ashlar table alter`)"));
@@ -101,4 +102,4 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
     return out;
 }
 
-}  // namespace ashlar::balance
+}  // namespace ashlar::server

@@ -12,6 +12,7 @@
 #include "server/planning/imagined_nodes.h"
 #include "server/planning/lost_majority.h"
 #include "server/planning/plan_risks.h"
+#include "server/planning/ring_cancel.h"
 
 namespace ashlar::server {
 namespace {
@@ -32,7 +33,7 @@ std::string hung_disks_text(const ledger::Agreed& state, const member::Members& 
 
 }  // namespace
 
-Result<PlanInputs> RingChanges::inputs_of(const port::RingRequest& asked,
+Result<PlanInputs> RingChanges::inputs_of(const RingRequest& asked,
                                           const std::vector<balance::MeasuredNode>& measured) const {
     if (agreed().ring.claims.empty())
         return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
@@ -57,7 +58,7 @@ Result<PlanInputs> RingChanges::inputs_of(const port::RingRequest& asked,
 
 std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const balance::RingEdit& edit) const {
     std::map<NodeId, NodeSnapshot> out;
-    const balance::SharedDisks shared(parts_.members);
+    const SharedDisks shared(parts_.members);
     const auto add = [&](NodeId node) {
         NodeSnapshot& snapshot = out[node];
         snapshot.name = imagined_name(edit, node);
@@ -76,7 +77,7 @@ std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const balance::RingEdit& e
     return out;
 }
 
-void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
+void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request, RingRequest asked,
                        const std::vector<balance::MeasuredNode>& measured) {
     if (drafting_ >= drafts_max)
         return port::refuse(
@@ -100,14 +101,14 @@ void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request
                            const Result<void> offered = drafted ? offer(*draft, asked) : drafted;
                            if (!offered) return port::refuse(later, request.ticket, offered.error());
                            if (const std::uint64_t plan = draft->report.plan; plan != 0)
-                               guard_.audit().asked(request.user, kit::text(port::ChangeRing{asked}.need().what,
-                                                                            ", as plan ", kit::hex16(plan)));
+                               guard_.audit().asked(request.user, kit::text(ChangeRing{asked}.need().what, ", as plan ",
+                                                                            kit::hex16(plan)));
                            send_report(later, request, std::move(draft->report));
                        });
 }
 
-Result<void> RingChanges::offer(PlanDraft& draft, const port::RingRequest& asked) {
-    port::RingReport& report = draft.report;
+Result<void> RingChanges::offer(PlanDraft& draft, const RingRequest& asked) {
+    RingReport& report = draft.report;
     if (asked.balance) report.hot_keys = hot_keys();
     if (report.plan == 0) return {};
     if (auto able = check(draft.edit, draft.spread, asked.allow); !able) return able;
@@ -125,13 +126,13 @@ Result<void> RingChanges::offer(PlanDraft& draft, const port::RingRequest& asked
 }
 
 /// Collects the members' hot keys, merging the reports of replicas that name the same key.
-std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
-    std::vector<port::HotKeyReport> out;
+std::vector<HotKeyReport> RingChanges::hot_keys() const {
+    std::vector<HotKeyReport> out;
     for (const member::MemberStatus& seen : parts_.members.standings()) {
         const wire::HotKey& hot = seen.entry->hot_key;
         const auto table = std::ranges::find(agreed().tables, hot.table, &port::Table::id);
         if (table == agreed().tables.end() || seen.state == PeerState::down) continue;
-        auto known = std::ranges::find_if(out, [&](const port::HotKeyReport& one) {
+        auto known = std::ranges::find_if(out, [&](const HotKeyReport& one) {
             return one.table == table->name && one.key == hot.key && one.cut == hot.cut;
         });
         if (known == out.end()) known = out.insert(out.end(), {table->name, hot.key, hot.cut, 0, 0, {}});
@@ -139,7 +140,7 @@ std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
         known->load_milli = std::max(known->load_milli, hot.load_milli);
         known->nodes.push_back(seen.entry->name);
     }
-    for (port::HotKeyReport& hot : out) std::ranges::sort(hot.nodes);
+    for (HotKeyReport& hot : out) std::ranges::sort(hot.nodes);
     return out;
 }
 
@@ -150,7 +151,8 @@ std::vector<LostKeys> RingChanges::lost_keys(const balance::RingEdit& edit, cons
         const wire::RosterEntry* entry = parts_.members.entry(member.node);
         if (entry != nullptr && entry->refilling_milli != 0) incomplete.push_back(member.node);
     }
-    return lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete, what);
+    return lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete, what,
+                     [this](const port::Table& table) { return catalogue_.is_serial(table); });
 }
 
 Result<void> RingChanges::check(const balance::RingEdit& edit, const DataSpread& spread,
@@ -254,20 +256,20 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
 
 void RingChanges::cancel(const port::Turn& turn, const port::AdminRequest& request) {
     change(turn, request, [this, may_overtake = agreement_.may_overtake({})](ledger::Agreed& state) -> Result<void> {
-        auto back = balance::plan_back(state, parts_.partitioner, parts_.replicators);
+        auto back = plan_back(state, parts_.partitioner, parts_.replicators);
         if (!back) return back.error();
         return balance::begin_move(state, *back, may_overtake);
     });
 }
 
 bool RingChanges::administer(const port::Turn& turn, const port::AdminRequest& request) {
-    const auto* call = std::get_if<port::ChangeRing>(&request.call);
+    const auto* call = request.call.as<ChangeRing>();
     if (call != nullptr) handle(turn, request, call->ring);
     return call != nullptr;
 }
 
-void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked) {
-    using Action = port::RingRequest::Action;
+void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& request, const RingRequest& asked) {
+    using Action = RingRequest::Action;
     switch (asked.action) {
         case Action::status:
             return send_report(turn, request, status());
@@ -301,15 +303,14 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                 return port::refuse(turn, request.ticket, kept.error());
             return send_report(turn, request, status());
         case Action::advice:
-            port::RingReport report = status();
+            RingReport report = status();
             report.advice = capacity_.advice(asked.rules);
             return send_report(turn, request, report);
     }
 }
 
-void RingChanges::send_report(const port::Turn& turn, const port::AdminRequest& request,
-                              port::RingReport report) const {
-    std::erase_if(report.hot_keys, [&](const port::HotKeyReport& hot) {
+void RingChanges::send_report(const port::Turn& turn, const port::AdminRequest& request, RingReport report) const {
+    std::erase_if(report.hot_keys, [&](const HotKeyReport& hot) {
         return !guard_.allows(request.user, kit::right::read, access::table_named(agreed(), hot.table));
     });
     turn.effects.answer(request.ticket, std::move(report));
@@ -327,8 +328,8 @@ void RingChanges::pump(const port::Turn& turn) {
             estimate_.observe(observed_at_, member.node, entry->filling_milli + entry->refilling_milli);
 }
 
-port::RingReport RingChanges::status() const {
-    port::RingReport out;
+RingReport RingChanges::status() const {
+    RingReport out;
     out.epoch = agreed().epoch();
     out.hot_keys = hot_keys();
     out.note = capacity_.note();

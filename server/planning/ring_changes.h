@@ -12,32 +12,33 @@
 #include <vector>
 
 #include "access/guard.h"
-#include "balance/agreement_check.h"
 #include "balance/load_survey.h"
-#include "balance/named_edits.h"
-#include "balance/named_machines.h"
 #include "balance/ring_mover.h"
 #include "ledger/agreed.h"
-#include "node/module.h"
-#include "port/ring_request.h"
+#include "node/interfaces.h"
+#include "server/planning/agreement_check.h"
 #include "server/planning/capacity_watch.h"
 #include "server/planning/move_estimate.h"
+#include "server/planning/named_edits.h"
+#include "server/planning/named_machines.h"
 #include "server/planning/only_copies.h"
 #include "server/planning/plan_draft.h"
+#include "server/planning/ring_request.h"
 
 namespace ashlar::server {
 
 class RingChanges final : public node::Module {
 public:
     RingChanges(const balance::RingMover& mover, balance::LoadSurvey& survey, CapacityWatch& capacity,
-                access::Guard& guard)
+                const node::Metadata& metadata)
         : parts_(mover.parts()),
           names_(parts_.changes, parts_.members),
           agreement_(parts_.changes, parts_.members),
           mover_(mover),
           survey_(survey),
           capacity_(capacity),
-          guard_(guard) {}
+          guard_(metadata.guard),
+          catalogue_(metadata.catalogue) {}
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
     void pump(const port::Turn& turn) override;
@@ -50,16 +51,15 @@ private:
         std::shared_ptr<const balance::WantedRing> wanted;
     };
     const ledger::Agreed& agreed() const { return parts_.changes.state().agreed; }
-    void handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked);
-    void plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
+    void handle(const port::Turn& turn, const port::AdminRequest& request, const RingRequest& asked);
+    void plan(const port::Turn& turn, const port::AdminRequest& request, RingRequest asked,
               const std::vector<balance::MeasuredNode>& measured);
-    Result<PlanInputs> inputs_of(const port::RingRequest& asked,
-                                 const std::vector<balance::MeasuredNode>& measured) const;
+    Result<PlanInputs> inputs_of(const RingRequest& asked, const std::vector<balance::MeasuredNode>& measured) const;
     std::map<NodeId, NodeSnapshot> snapshots(const balance::RingEdit& edit) const;
     /// Checks a draft against the present state of the cluster, completes its report, and remembers it for a commit.
-    Result<void> offer(PlanDraft& draft, const port::RingRequest& asked);
-    balance::NamedMachines machines() const { return {parts_.changes, parts_.members}; }
-    std::vector<port::HotKeyReport> hot_keys() const;
+    Result<void> offer(PlanDraft& draft, const RingRequest& asked);
+    NamedMachines machines() const { return {parts_.changes, parts_.members}; }
+    std::vector<HotKeyReport> hot_keys() const;
     std::vector<LostKeys> lost_keys(const balance::RingEdit& edit, const DataSpread& spread, AtStake what) const;
     /// Checks that enough nodes are up to agree on the edit, and that it loses no data unless the operator has allowed
     /// the loss.
@@ -72,17 +72,18 @@ private:
     /// the remembered plans.
     void change(const port::Turn& turn, const port::AdminRequest& request,
                 std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned = nullptr);
-    port::RingReport status() const;
+    RingReport status() const;
     /// Sends the report as the reply, omitting the hot keys of tables that the user may not read.
-    void send_report(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const;
+    void send_report(const port::Turn& turn, const port::AdminRequest& request, RingReport report) const;
 
     const balance::RingMover::Parts& parts_;
-    balance::NamedEdits names_;
-    balance::AgreementCheck agreement_;
+    NamedEdits names_;
+    AgreementCheck agreement_;
     const balance::RingMover& mover_;
     balance::LoadSurvey& survey_;
     CapacityWatch& capacity_;
     access::Guard& guard_;
+    const tables::Catalogue& catalogue_;
     std::deque<Planned> planned_;  ///< The remembered plans, oldest first.
     std::size_t drafting_ = 0;
     MoveEstimate estimate_;

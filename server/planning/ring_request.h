@@ -9,9 +9,10 @@
 
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
-#include "port/capacity.h"
+#include "port/user.h"
+#include "server/planning/capacity.h"
 
-namespace ashlar::port {
+namespace ashlar::server {
 
 struct RingRequest {
     enum class Action : std::uint8_t {
@@ -44,6 +45,11 @@ struct RingRequest {
     std::uint64_t plan = 0;  ///< The ID of the plan to commit.
     CapacityRules rules;     ///< For Action::advice.
     AutoscaleNote note;      ///< For Action::note.
+};
+
+struct ChangeRing {
+    RingRequest ring;
+    port::Need need() const;
 };
 
 /// How many nodes, racks or machines can fail while every table still serves its default consistency levels.
@@ -118,4 +124,4 @@ struct RingReport {
     AutoscaleNote note;
 };
 
-}  // namespace ashlar::port
+}  // namespace ashlar::server

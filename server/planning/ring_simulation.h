@@ -6,7 +6,7 @@
 #include "ashlar/partitioner.h"
 #include "ashlar/replicator.h"
 #include "port/request.h"
-#include "port/ring_request.h"
+#include "server/planning/ring_request.h"
 
 namespace ashlar::server {
 
@@ -30,8 +30,8 @@ struct Loss {
 
 struct Simulation {
     std::size_t partitions = 0;
-    port::RingReport figures;  ///< "now" is the cluster as described, and "then" follows the joins and removals.
-    Loss loss;                 ///< Refers to the cluster after the joins and removals.
+    RingReport figures;  ///< "now" is the cluster as described, and "then" follows the joins and removals.
+    Loss loss;           ///< Refers to the cluster after the joins and removals.
 };
 
 /// Fails with invalid_request if the described cluster is impossible.

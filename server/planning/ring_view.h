@@ -12,8 +12,8 @@
 #include "ledger/agreed.h"
 #include "ledger/changes.h"
 #include "member/members.h"
-#include "port/ring_request.h"
 #include "ring/replicators.h"
+#include "server/planning/ring_request.h"
 
 namespace ashlar::server {
 
@@ -26,7 +26,7 @@ struct DataFlow {
 struct RingView {
     std::map<NodeId, std::uint32_t> held;  ///< Each member's share.
     std::vector<DataFlow> flows;           ///< Sorted by share, largest first.
-    port::Survival may_lose;               ///< The failures tolerated in addition to the nodes that are down.
+    Survival may_lose;                     ///< The failures tolerated in addition to the nodes that are down.
 };
 
 RingView ring_view(const ledger::Agreed& agreed, const ring::Replicators& replicators, const std::string& datacentre,

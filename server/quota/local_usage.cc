@@ -30,11 +30,12 @@ std::uint64_t coverage_of(const base::TokenRanges& tokens) {
 
 }  // namespace
 
-LocalUsage::LocalUsage(const node::Services& node, std::function<void()> notify)
-    : catalogue_(node.catalogue),
-      missing_(node.missing),
-      forest_(node.forest),
-      hashes_(node.range_hashes),
+LocalUsage::LocalUsage(const node::Metadata& metadata, const node::Storage& storage, const node::Controls& controls,
+                       std::function<void()> notify)
+    : catalogue_(metadata.catalogue),
+      missing_(storage.missing),
+      forest_(controls.forest),
+      hashes_(controls.range_hashes),
       notify_(std::move(notify)) {}
 
 void LocalUsage::follow(Instant now) {
@@ -61,8 +62,8 @@ void LocalUsage::follow(Instant now) {
     }
 }
 
-std::vector<wire::MeasuredTable> LocalUsage::measured() const {
-    std::vector<wire::MeasuredTable> out;
+std::vector<MeasuredTable> LocalUsage::measured() const {
+    std::vector<MeasuredTable> out;
     for (const auto& [id, table] : tables_)
         if (table.latest) out.push_back(*table.latest);
     return out;
@@ -171,7 +172,7 @@ void LocalUsage::record_step(const port::Turn& turn, TableId id, Measurement& me
 void LocalUsage::conclude(Instant now, TableId id, Table& table) {
     const std::shared_ptr<const Measurement> done = std::exchange(table.running, nullptr);
     const bool is_news = std::exchange(table.is_urgent, false) || !table.latest;
-    table.latest = wire::MeasuredTable{id, done->size->bytes, coverage_of(done->tokens)};
+    table.latest = MeasuredTable{id, done->size->bytes, coverage_of(done->tokens)};
     table.written_bytes = done->written_bytes;
     table.expires = done->size->expires;
     const Duration rest = std::min(Duration{(now - done->began).us * rest_factor}, rest_most);

@@ -14,17 +14,19 @@
 #include <optional>
 #include <vector>
 
-#include "node/services.h"
+#include "node/internals.h"
+#include "server/quota/messages.h"
 
 namespace ashlar::server {
 
-/// The value of wire::MeasuredTable::coverage that stands for the whole ring.
+/// The value of MeasuredTable::coverage that stands for the whole ring.
 inline constexpr std::uint64_t whole_ring = std::uint64_t{1} << 32;
 
 class LocalUsage {
 public:
     /// `notify` is called with each measurement that should not wait for the next routine report.
-    LocalUsage(const node::Services& node, std::function<void()> notify);
+    LocalUsage(const node::Metadata& metadata, const node::Storage& storage, const node::Controls& controls,
+               std::function<void()> notify);
 
     /// Adapts to new cluster metadata. This must be called before pump().
     void follow(Instant now);
@@ -35,7 +37,7 @@ public:
     bool any() const { return !tables_.empty(); }
     bool has(TableId table) const { return tables_.contains(table); }
     /// The latest measurements.
-    std::vector<wire::MeasuredTable> measured() const;
+    std::vector<MeasuredTable> measured() const;
 
 private:
     /// One measurement, which may be in progress.
@@ -49,7 +51,7 @@ private:
     struct Table {
         std::shared_ptr<const base::TokenRanges> owned;
         std::shared_ptr<Measurement> running;
-        std::optional<wire::MeasuredTable> latest;
+        std::optional<MeasuredTable> latest;
         std::uint64_t written_bytes = 0;  ///< BucketTree::written_bytes() of the latest measurement.
         WallTime expires{0};              ///< When a TTL expiry makes the latest measurement out of date.
         Instant not_before{0}, not_after{0};

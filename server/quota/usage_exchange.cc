@@ -24,29 +24,30 @@ std::optional<NodeId> parent_among(std::span<const NodeId> nodes, NodeId self) {
     return position == 0 ? std::nullopt : std::optional(nodes[(position - 1) / children_most]);
 }
 
-std::uint64_t usage_of(const wire::MeasuredTable& sum) {
+std::uint64_t usage_of(const MeasuredTable& sum) {
     if (sum.coverage <= whole_ring) return sum.bytes;
     const double copies = static_cast<double>(sum.coverage) / static_cast<double>(whole_ring);
     return static_cast<std::uint64_t>(static_cast<double>(sum.bytes) / copies);
 }
 
-UsageExchange::UsageExchange(const node::Services& node)
-    : catalogue_(node.catalogue),
-      guard_(node.guard),
-      members_(node.members),
-      log_(*node.parts.log),
-      local_(node, [this] { is_urgent_ = true; }) {}
+UsageExchange::UsageExchange(const node::Environment& environment, const node::Metadata& metadata,
+                             const node::Peers& peers, const node::Storage& storage, const node::Controls& controls)
+    : catalogue_(metadata.catalogue),
+      guard_(metadata.guard),
+      peers_(peers),
+      log_(environment.log),
+      local_(metadata, storage, controls, [this] { is_urgent_ = true; }) {}
 
 void UsageExchange::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
-    if (const auto* totals = std::get_if<wire::UsageTotals>(&message); totals != nullptr && from == parent_) {
+    if (const auto* totals = wire::get_if<UsageTotals>(message); totals != nullptr && from == parent_) {
         parent_heard_ = turn.now.steady;
         adopt(turn, *totals);
     }
-    const auto* report = std::get_if<wire::UsageReport>(&message);
+    const auto* report = wire::get_if<UsageReport>(message);
     if (report == nullptr || !local_.any() || guard_.agreed().member(from) == nullptr) return;
     const bool is_new = !children_.contains(from);
     Child& child = children_[from] = Child{{}, turn.now.steady};
-    for (const wire::MeasuredTable& table : report->tables)
+    for (const MeasuredTable& table : report->tables)
         if (local_.has(table.table) && std::max(table.bytes, table.coverage) <= reported_most)
             child.tables.push_back(table);
     is_urgent_ = is_urgent_ || is_new || report->urgent;
@@ -76,17 +77,17 @@ void UsageExchange::exchange(const port::Turn& turn) {
     const Instant now = exchanged_at_ = turn.now.steady;
     std::erase_if(children_, [now](const auto& child) { return child.second.heard + silence_most <= now; });
     choose_parent(now);
-    const std::vector<wire::MeasuredTable> sums = subtree_sums();
+    const std::vector<MeasuredTable> sums = subtree_sums();
     tables_exchanged_ = sums.size();
     const bool is_urgent = std::exchange(is_urgent_, false);
-    if (parent_) send(turn, *parent_, wire::UsageReport{sums, is_urgent});
+    if (parent_) send(turn, *parent_, UsageReport{sums, is_urgent});
     if (!parent_ || parent_heard_ + silence_most <= now) decide(turn, sums);
 }
 
 void UsageExchange::choose_parent(Instant now) {
     std::vector<NodeId> up;
     for (const Member& member : catalogue_.ring()->members)
-        if (members_.state(member.node) != PeerState::down) up.push_back(member.node);
+        if (peers_.members.state(member.node) != PeerState::down) up.push_back(member.node);
     std::ranges::sort(up);
     const std::optional<NodeId> parent = parent_among(up, catalogue_.self());
     if (placed_at_ && parent == parent_) return;
@@ -94,27 +95,27 @@ void UsageExchange::choose_parent(Instant now) {
     placed_at_ = parent_heard_ = now;
 }
 
-std::vector<wire::MeasuredTable> UsageExchange::subtree_sums() const {
-    std::map<TableId, wire::MeasuredTable> sums;
-    const auto add = [&sums](const std::vector<wire::MeasuredTable>& tables) {
-        for (const wire::MeasuredTable& table : tables) {
-            wire::MeasuredTable& sum = sums[table.table];
+std::vector<MeasuredTable> UsageExchange::subtree_sums() const {
+    std::map<TableId, MeasuredTable> sums;
+    const auto add = [&sums](const std::vector<MeasuredTable>& tables) {
+        for (const MeasuredTable& table : tables) {
+            MeasuredTable& sum = sums[table.table];
             sum = {table.table, sum.bytes + table.bytes, sum.coverage + table.coverage};
         }
     };
     add(local_.measured());
     for (const auto& [node, child] : children_) add(child.tables);
-    std::vector<wire::MeasuredTable> out;
+    std::vector<MeasuredTable> out;
     for (const auto& [table, sum] : sums) out.push_back(sum);
     return out;
 }
 
 /// Turns the sums of the whole tree into totals.
-void UsageExchange::decide(const port::Turn& turn, const std::vector<wire::MeasuredTable>& sums) {
+void UsageExchange::decide(const port::Turn& turn, const std::vector<MeasuredTable>& sums) {
     // A new root must not report a full table as nearly empty before its children have started to report to it.
     const bool is_established = *placed_at_ + silence_most <= turn.now.steady;
-    wire::UsageTotals totals;
-    for (const wire::MeasuredTable& sum : sums)
+    UsageTotals totals;
+    for (const MeasuredTable& sum : sums)
         if (sum.coverage >= whole_ring || (is_established && sum.coverage != 0))
             totals.tables.push_back({sum.table, usage_of(sum)});
     adopt(turn, totals);
@@ -128,7 +129,7 @@ void UsageExchange::decide(const port::Turn& turn, const std::vector<wire::Measu
     }
 }
 
-void UsageExchange::adopt(const port::Turn& turn, const wire::UsageTotals& totals) {
+void UsageExchange::adopt(const port::Turn& turn, const UsageTotals& totals) {
     for (const wire::TableBytes& total : totals.tables)
         if (local_.has(total.table)) catalogue_.usage().set(total.table, total.bytes);
     const wire::Message message = totals;
@@ -139,9 +140,9 @@ void UsageExchange::adopt(const port::Turn& turn, const wire::UsageTotals& total
 
 /// Sends without acknowledgement, because the next exchange supersedes a lost message.
 void UsageExchange::send(const port::Turn& turn, NodeId to, const wire::Message& message) const {
-    const wire::RosterEntry* entry = members_.entry(to);
+    const wire::RosterEntry* entry = peers_.members.entry(to);
     if (entry == nullptr || !wire::is_known(message, entry->protocol_max)) return;
-    (void)turn.effects.send(members_.peer(to, port::Channel::background), port::Channel::background, message);
+    (void)peers_.send(turn, to, message, port::Channel::background);
 }
 
 }  // namespace ashlar::server

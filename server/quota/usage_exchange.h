@@ -28,33 +28,35 @@ inline constexpr std::size_t children_most = 32;
 std::optional<NodeId> parent_among(std::span<const NodeId> nodes, NodeId self);
 /// Returns the size of one copy of a table. A sum that covers less than the ring is not extrapolated, because the data
 /// may be spread unevenly.
-std::uint64_t usage_of(const wire::MeasuredTable& sum);
+std::uint64_t usage_of(const MeasuredTable& sum);
 
 class UsageExchange final : public node::Module {
 public:
-    explicit UsageExchange(const node::Services& node);
+    UsageExchange(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
+                  const node::Storage& storage, const node::Controls& controls);
 
+    wire::MessageTypes messages() const override { return wire::types_of<UsageReport, UsageTotals>(); }
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void pump(const port::Turn& turn) override;
     Instant due() const override;
 
 private:
     struct Child {
-        std::vector<wire::MeasuredTable> tables;
+        std::vector<MeasuredTable> tables;
         Instant heard;
     };
 
     Instant exchange_due() const;
     void exchange(const port::Turn& turn);
     void choose_parent(Instant now);
-    std::vector<wire::MeasuredTable> subtree_sums() const;
-    void decide(const port::Turn& turn, const std::vector<wire::MeasuredTable>& sums);
-    void adopt(const port::Turn& turn, const wire::UsageTotals& totals);
+    std::vector<MeasuredTable> subtree_sums() const;
+    void decide(const port::Turn& turn, const std::vector<MeasuredTable>& sums);
+    void adopt(const port::Turn& turn, const UsageTotals& totals);
     void send(const port::Turn& turn, NodeId to, const wire::Message& message) const;
 
     tables::Catalogue& catalogue_;
     const access::Guard& guard_;
-    const member::Members& members_;
+    const node::Peers peers_;
     Log& log_;
     LocalUsage local_;
     Epoch followed_;  ///< The epoch of the cluster metadata that `local_` knows.

@@ -1,4 +1,4 @@
-// The answer to `ashlar slow`: the slow requests of all nodes, with names in place of IDs.
+// The admin call of `ashlar slow`, and its answer: the slow requests of all nodes, with names in place of IDs.
 #pragma once
 
 #include <cstdint>
@@ -6,8 +6,20 @@
 #include <vector>
 
 #include "port/request.h"
+#include "port/user.h"
 
-namespace ashlar::port {
+namespace ashlar::server {
+
+/// Asks all members for their slow requests.
+struct AskSlow {
+    Duration since = seconds(600);
+    std::string table{};  ///< If empty, all tables are included.
+    wire::TraceId trace{};
+    bool hides_keys = false;  ///< Keys are withheld even if the user may read them.
+    port::Need need() const {
+        return {.rights = kit::right::status, .what = "view slow requests", .may_be_late = true};
+    }
+};
 
 /// A group of slow requests or a single one, as wire::SlowEntry describes it.
 struct SlowRow {
@@ -45,4 +57,4 @@ struct SlowReport {
     std::vector<std::string> notes;  ///< The same gaps, as sentences for the operator.
 };
 
-}  // namespace ashlar::port
+}  // namespace ashlar::server

@@ -1,9 +1,9 @@
-// The fields of the messages of `ashlar slow`, as message_fields.h describes the others. Private to codec.cc.
-#pragma once
+// The numbers and fields of the messages in messages.h.
+#include "server/slow_log/messages.h"
 
-#include "wire/message_fields.h"
+#include "wire/fields.h"
 
-namespace ashlar::wire {
+namespace ashlar::server {
 
 template <class Io, class M>
 void fields(Io& io, M& m, const SlowLogRequest*) {
@@ -21,7 +21,7 @@ void slow_entries_fields(Io& io, L& entries) {
         one.u8(entry.call);
         for (auto* text : {&entry.client.user, &entry.client.address, &entry.client.library}) one.text(*text);
         one.flag(entry.many_clients);
-        one.choice(entry.wait.cause, WaitCause::unknown);
+        one.choice(entry.wait.cause, wire::WaitCause::unknown);
         one.word(entry.wait.node.value);
         one.word(entry.wait.from.value);
         one.number(entry.count);
@@ -44,4 +44,7 @@ void fields(Io& io, M& m, const SlowLogResponse*) {
     slow_entries_fields(io, m.slowest);
 }
 
-}  // namespace ashlar::wire
+const wire::MessageType SlowLogRequest::type = wire::describe<SlowLogRequest>(54, "slow_log_request", 13);
+const wire::MessageType SlowLogResponse::type = wire::describe<SlowLogResponse>(55, "slow_log_response", 13);
+
+}  // namespace ashlar::server

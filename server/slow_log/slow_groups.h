@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "wire/slow_log_messages.h"
+#include "wire/slow_entry.h"
 
 namespace ashlar::server {
 

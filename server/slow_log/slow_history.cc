@@ -9,7 +9,7 @@ namespace {
 constexpr Duration minute_length = seconds(60);
 /// These bound a response to some tens of kilobytes, since the node that asks may receive a thousand of them.
 constexpr std::size_t groups_sent = 128, slowest_sent = 32;
-static_assert(groups_sent <= wire::slow_entries_max && slowest_sent <= wire::slow_entries_max);
+static_assert(groups_sent <= slow_entries_max && slowest_sent <= slow_entries_max);
 
 bool is_same_request(const wire::SlowEntry& a, const wire::SlowEntry& b) {
     return a.ago == b.ago && a.took == b.took && a.trace == b.trace && a.table == b.table && a.key == b.key;
@@ -36,8 +36,8 @@ void History::add(Instant now, const wire::SlowEntry& entry) {
     keep_if_slowest(minute.slowest, slowest_a_minute, scratch_);
 }
 
-wire::SlowLogResponse History::collect(Instant now, const wire::SlowLogRequest& asked) const {
-    wire::SlowLogResponse out;
+SlowLogResponse History::collect(Instant now, const SlowLogRequest& asked) const {
+    SlowLogResponse out;
     out.ref = asked.ref;
     out.uptime = minutes_.empty() ? Duration{0} : now - started_;
     std::vector<wire::SlowEntry> groups;

@@ -7,6 +7,7 @@
 
 #include <deque>
 
+#include "server/slow_log/messages.h"
 #include "server/slow_log/slow_groups.h"
 
 namespace ashlar::server {
@@ -22,7 +23,7 @@ public:
     void add(Instant now, const wire::SlowEntry& entry);
     /// Returns the slow requests of the period asked for. The counts include the whole minute in which the period
     /// begins.
-    wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& asked) const;
+    SlowLogResponse collect(Instant now, const SlowLogRequest& asked) const;
 
 private:
     /// The records of one minute. The ages in its entries are relative to `began`, and therefore negative.

@@ -16,22 +16,23 @@ constexpr Duration members_patience = seconds(2);
 
 }  // namespace
 
-SlowLog::SlowLog(const node::Services& services)
-    : catalogue_(services.catalogue),
-      members_(services.members),
-      guard_(services.guard),
-      source_(services.slow_requests),
-      names_(services.changes, services.members),
-      requests_(services.parts.meter->counter("request_orders")) {
+SlowLog::SlowLog(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
+                 request::SlowRequests& source)
+    : catalogue_(metadata.catalogue),
+      peers_(peers),
+      guard_(metadata.guard),
+      source_(source),
+      names_(metadata.changes, peers.members),
+      requests_(environment.meter.counter("request_orders")) {
     for (std::size_t cause = 1; cause < by_cause_.size(); ++cause) {
         const View name = wire::wait_cause_names[cause];
-        by_cause_[cause] = &services.parts.meter->metric(
+        by_cause_[cause] = &environment.meter.metric(
             kit::text("ashlar_slow_requests_total{cause=\"", name, "\"}"),
             "Client requests that took longer than their table's slow-ms, by what they waited for longest.",
             kit::text("slow_requests_", name));
     }
     source_.observe([this](Instant now, const wire::SlowEntry& entry) {
-        if (entry.wait.cause != wire::WaitCause::silent || !members_.disk_hangs(entry.wait.node))
+        if (entry.wait.cause != wire::WaitCause::silent || !peers_.members.disk_hangs(entry.wait.node))
             return record(now, entry);
         // A replica that waits for its disk never sends the response that would say so.
         wire::SlowEntry explained = entry;
@@ -50,21 +51,21 @@ std::set<NodeId> SlowLog::coordinators() const {
     const ledger::Agreed& agreed = guard_.agreed();
     std::set<NodeId> out;
     for (const Member& member : agreed.members()) out.insert(member.node);
-    for (const member::MemberStatus& seen : members_.standings())
+    for (const member::MemberStatus& seen : peers_.members.standings())
         if (seen.state != PeerState::down && seen.entry->epoch.value != 0) out.insert(seen.entry->node);
     std::erase_if(
         out, [&](NodeId node) { return std::ranges::binary_search(agreed.move.dead, node) || agreed.has_lost(node); });
     return out;
 }
 
-wire::SlowLogResponse SlowLog::collect(Instant now, const wire::SlowLogRequest& request) {
+SlowLogResponse SlowLog::collect(Instant now, const SlowLogRequest& request) {
     source_.release(now, true);
     history_.count(now, static_cast<std::uint64_t>(requests_.value.load(std::memory_order_relaxed)));
     return history_.collect(now, request);
 }
 
 bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& request) {
-    const auto* call = std::get_if<port::AskSlow>(&request.call);
+    const auto* call = request.call.as<AskSlow>();
     if (call == nullptr) return false;
     const tables::ServedTable* table = catalogue_.find(View(call->table));
     Result<void> admitted;
@@ -84,8 +85,7 @@ bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& reque
     const Instant now = turn.now.steady;
     // References start from the time, so that no response to a question from before a restart matches.
     refs_ = std::max(refs_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
-    const wire::SlowLogRequest asked{
-        {refs_}, call->since, table == nullptr ? TableId{} : table->table->id, call->trace};
+    const SlowLogRequest asked{{refs_}, call->since, table == nullptr ? TableId{} : table->table->id, call->trace};
     const Instant until =
         request.deadline.us == 0 ? now + members_patience : std::min(now + members_patience, request.deadline);
     Question& question = questions_.emplace_back(
@@ -96,16 +96,16 @@ bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& reque
     return true;
 }
 
-void SlowLog::ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question) {
+void SlowLog::ask_members(const port::Turn& turn, const SlowLogRequest& request, Question& question) {
     const wire::Message message = request;
     for (const NodeId node : coordinators()) {
-        if (members_.disk_hangs(node)) question.report.add_hung_disk(node);
+        if (peers_.members.disk_hangs(node)) question.report.add_hung_disk(node);
         if (node == catalogue_.self()) continue;
-        const wire::RosterEntry* entry = members_.entry(node);
-        const bool is_up = entry != nullptr && members_.state(node) != PeerState::down;
+        const wire::RosterEntry* entry = peers_.members.entry(node);
+        const bool is_up = entry != nullptr && peers_.members.state(node) != PeerState::down;
         if (entry != nullptr && !wire::is_known(message, entry->protocol_max))
             question.report.add_older(node);
-        else if (is_up && turn.effects.send(members_.peer(node, port::Channel::link), port::Channel::link, message))
+        else if (is_up && peers_.send(turn, node, message))
             question.awaited.insert(node);
         else
             question.report.add_silent(node);
@@ -113,11 +113,10 @@ void SlowLog::ask_members(const port::Turn& turn, const wire::SlowLogRequest& re
 }
 
 void SlowLog::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
-    if (const auto* request = std::get_if<wire::SlowLogRequest>(&message)) {
+    if (const auto* request = wire::get_if<SlowLogRequest>(message)) {
         if (guard_.agreed().member(from) == nullptr) return;
-        (void)turn.effects.send(members_.peer(from, port::Channel::link), port::Channel::link,
-                                collect(turn.now.steady, *request));
-    } else if (const auto* response = std::get_if<wire::SlowLogResponse>(&message)) {
+        (void)peers_.send(turn, from, collect(turn.now.steady, *request));
+    } else if (const auto* response = wire::get_if<SlowLogResponse>(message)) {
         for (Question& question : questions_)
             if (question.ref == response->ref && question.awaited.erase(from) != 0)
                 question.report.add(from, *response);
@@ -179,7 +178,7 @@ void SlowLog::answer(const port::Turn& turn, Question& question) {
 }
 
 std::string SlowLog::recent_cause() const {
-    const wire::SlowLogResponse recent = history_.collect(pumped_at_, {{}, seconds(30), {}, {}});
+    const SlowLogResponse recent = history_.collect(pumped_at_, {{}, seconds(30), {}, {}});
     std::uint64_t slow = recent.ungrouped;
     for (const wire::SlowEntry& group : recent.groups) slow += group.count;
     const std::optional<MainCause> most = main_cause(recent.groups);

@@ -8,8 +8,9 @@
 #include <list>
 #include <set>
 
-#include "balance/named_edits.h"
-#include "node/services.h"
+#include "balance/node_names.h"
+#include "node/interfaces.h"
+#include "request/coordinator/slow_requests.h"
 #include "server/slow_log/slow_history.h"
 #include "server/slow_log/slow_report.h"
 
@@ -17,9 +18,11 @@ namespace ashlar::server {
 
 class SlowLog final : public node::Module {
 public:
-    explicit SlowLog(const node::Services& services);
+    SlowLog(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
+            request::SlowRequests& source);
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    wire::MessageTypes messages() const override { return wire::types_of<SlowLogRequest, SlowLogResponse>(); }
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void lost(const port::Turn& turn, NodeId peer) override;
     void pump(const port::Turn& turn) override;
@@ -44,16 +47,16 @@ private:
 
     void record(Instant now, const wire::SlowEntry& entry);
     std::set<NodeId> coordinators() const;
-    void ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question);
-    wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& request);
+    void ask_members(const port::Turn& turn, const SlowLogRequest& request, Question& question);
+    SlowLogResponse collect(Instant now, const SlowLogRequest& request);
     void answer_finished(const port::Turn& turn);
     void answer(const port::Turn& turn, Question& question);
 
     tables::Catalogue& catalogue_;
-    const member::Members& members_;
+    const node::Peers peers_;
     const access::Guard& guard_;
     request::SlowRequests& source_;
-    balance::NamedEdits names_;
+    balance::NodeNames names_;
     const Meter::Counter& requests_;
     std::array<Meter::Counter*, wire::wait_cause_names.size()> by_cause_{};
     History history_;

@@ -45,8 +45,8 @@ class RowWriter {
 public:
     explicit RowWriter(const Naming& naming) : naming_(naming) {}
 
-    port::SlowRow row_of(const wire::SlowEntry& entry) {
-        port::SlowRow row;
+    SlowRow row_of(const wire::SlowEntry& entry) {
+        SlowRow row;
         row.call = entry.call < port::call_names.size() ? port::call_names[entry.call] : "unknown";
         row.client = entry.client;
         row.many_clients = entry.many_clients;
@@ -119,7 +119,7 @@ std::string wait_phrase(const wire::Wait& wait, const std::function<std::string(
     return kit::text(article, wait_words(wait, name_of));
 }
 
-void ReportBuilder::add(NodeId from, const wire::SlowLogResponse& response) {
+void ReportBuilder::add(NodeId from, const SlowLogResponse& response) {
     requests_ += response.requests;
     groups_.add_ungrouped(response.ungrouped);
     for (const wire::SlowEntry& group : response.groups) groups_.add(group);
@@ -127,7 +127,7 @@ void ReportBuilder::add(NodeId from, const wire::SlowLogResponse& response) {
     if (response.uptime < asked_.since) restarted_.push_back(from);
 }
 
-std::string ReportBuilder::summary(const port::SlowReport& report, const Naming& naming) const {
+std::string ReportBuilder::summary(const SlowReport& report, const Naming& naming) const {
     std::string out = kit::text("in the last ", kit::written_seconds(asked_.since.us / 1'000'000), ", ");
     const bool is_filtered = !asked_.table.empty() || asked_.trace.given();
     // A request that began before the period may have ended within it.
@@ -156,8 +156,8 @@ std::string ReportBuilder::summary(const port::SlowReport& report, const Naming&
     return kit::text(out, "; ", share, " waited for ", wait_phrase(most->wait, naming.node));
 }
 
-port::SlowReport ReportBuilder::finish(const Naming& naming) const {
-    port::SlowReport out;
+SlowReport ReportBuilder::finish(const Naming& naming) const {
+    SlowReport out;
     out.since = asked_.since;
     out.requests = requests_;
     out.slow = groups_.ungrouped();

@@ -4,7 +4,8 @@
 #include <functional>
 #include <optional>
 
-#include "port/admin_calls.h"
+#include "server/slow_log/calls.h"
+#include "server/slow_log/messages.h"
 #include "server/slow_log/slow_groups.h"
 
 namespace ashlar::server {
@@ -28,20 +29,20 @@ std::string wait_phrase(const wire::Wait& wait, const std::function<std::string(
 
 class ReportBuilder {
 public:
-    explicit ReportBuilder(port::AskSlow asked) : asked_(std::move(asked)) {}
+    explicit ReportBuilder(AskSlow asked) : asked_(std::move(asked)) {}
 
-    void add(NodeId from, const wire::SlowLogResponse& response);
+    void add(NodeId from, const SlowLogResponse& response);
     void add_silent(NodeId node) { silent_.push_back(node); }
     void add_hung_disk(NodeId node) { hung_.push_back(node); }
     void add_older(NodeId node) { older_.push_back(node); }
-    port::SlowReport finish(const Naming& naming) const;
+    SlowReport finish(const Naming& naming) const;
 
 private:
     static constexpr std::size_t groups_merged = 1024, rows_shown = 100;
 
-    std::string summary(const port::SlowReport& report, const Naming& naming) const;
+    std::string summary(const SlowReport& report, const Naming& naming) const;
 
-    port::AskSlow asked_;
+    AskSlow asked_;
     Groups groups_{groups_merged};
     std::vector<wire::SlowEntry> slowest_;
     std::uint64_t requests_ = 0;

@@ -16,8 +16,9 @@
 #include "host/plugins/plugin_registry.h"
 #include "ledger/ledger.h"
 #include "port/admin_calls.h"
-#include "ring/shares.h"
 #include "server/inspect/admin_job.h"
+#include "server/inspect/shares.h"
+#include "server/planning/capacity.h"
 #include "tables/table_usage.h"
 #include "wire/message.h"
 
@@ -100,7 +101,7 @@ struct StatusFacts {
     std::vector<std::string> tombstones_wait_for;  ///< The nodes that tombstone purging waits for.
     Verdict verdict;
     SecurityStatus security;
-    std::vector<port::CapacityAdvice> capacity;               ///< One for each data centre.
+    std::vector<CapacityAdvice> capacity;                     ///< One for each data centre.
     std::optional<std::vector<ClientCertificate>> clients{};  ///< Set only on request.
     // The remaining members are used only for monitoring.
     std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.
@@ -120,7 +121,7 @@ struct OwnershipFacts {
     const Ring* ring = nullptr;
     std::string partitioner;
     const port::Table* table = nullptr;
-    std::vector<ring::Share> shares;  ///< In the order of the ring's members, like `names` and `addresses`.
+    std::vector<Share> shares;  ///< In the order of the ring's members, like `names` and `addresses`.
     std::vector<std::string> names;
     std::vector<std::string> addresses;
 };

@@ -19,7 +19,7 @@ std::string levels(const char* what, const std::vector<Level>& refused) {
 }
 
 /// Describes the consistency levels that are unavailable for at least some keys.
-std::string refusals(const request::RefusedRequests& refused) {
+std::string refusals(const RefusedRequests& refused) {
     const std::string reads = levels("reads", refused.reads);
     const std::string writes = levels("writes", refused.writes);
     return kit::text(reads, reads.empty() || writes.empty() ? "" : " and ", writes);
@@ -173,8 +173,8 @@ std::string because(const Causes& causes) {
 
 }  // namespace
 
-Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& refused,
-                   const std::vector<NodeStatus>& nodes, const std::string& own) {
+Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, const std::vector<NodeStatus>& nodes,
+                   const std::string& own) {
     Verdict out;
     const Causes causes = causes_of(nodes, out);
     if (!own.empty()) out.warn(own);

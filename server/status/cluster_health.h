@@ -3,14 +3,15 @@
 #pragma once
 
 #include "node/node.h"
+#include "server/inspect/refused_requests.h"
 #include "server/status/admin_info.h"
 
 namespace ashlar::server {
 
 /// `nodes` lists all known nodes, with their names and whether they are members of the ring. `own` is an additional
 /// warning about this node, and may be empty.
-Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& refused,
-                   const std::vector<NodeStatus>& nodes, const std::string& own);
+Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, const std::vector<NodeStatus>& nodes,
+                   const std::string& own);
 
 /// Whether `ashlar status` on this node reports a problem.
 bool names_problem(const StatusFacts& status);

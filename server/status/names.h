@@ -6,8 +6,8 @@
 #include "ashlar/failure_detector.h"
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
-#include "port/capacity.h"
-#include "port/explanation.h"
+#include "server/inspect/explanation.h"
+#include "server/planning/capacity.h"
 
 namespace ashlar::server {
 
@@ -21,10 +21,10 @@ static_assert(level_names.size() == static_cast<std::size_t>(Level::any) + 1);
 inline constexpr std::array<View, 5> channel_names{"gossip", "probe", "indirect", "data_path", "word"};
 static_assert(channel_names.size() == static_cast<std::size_t>(Channel::word) + 1);
 
-/// The names are in the order of port::CapacityAdvice::State.
+/// The names are in the order of CapacityAdvice::State.
 inline constexpr std::array<View, 10> advice_names{"steady", "quiet",   "ample",     "rising", "short",
                                                    "moving", "blocked", "no-relief", "uneven", "slow"};
-static_assert(advice_names.size() == static_cast<std::size_t>(port::CapacityAdvice::State::slow) + 1);
+static_assert(advice_names.size() == static_cast<std::size_t>(CapacityAdvice::State::slow) + 1);
 
 constexpr View name_of(Level level) {
     return level_names[static_cast<std::size_t>(level)];
@@ -32,13 +32,13 @@ constexpr View name_of(Level level) {
 constexpr View name_of(Channel channel) {
     return channel_names[static_cast<std::size_t>(channel)];
 }
-constexpr View name_of(port::CapacityAdvice::State state) {
+constexpr View name_of(CapacityAdvice::State state) {
     return advice_names[static_cast<std::size_t>(state)];
 }
 constexpr const char* name_of(VersionKind kind) {
     return kind == VersionKind::value ? "value" : kind == VersionKind::removed ? "removed" : "expired";
 }
-constexpr const char* name_of(port::ExplainedReplica::Said said) {
+constexpr const char* name_of(ExplainedReplica::Said said) {
     return std::array{"nothing", "entry", "failed", "unreachable", "silent"}.at(static_cast<std::size_t>(said));
 }
 

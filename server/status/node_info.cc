@@ -8,8 +8,8 @@
 #include "host/plugins/plugin_module.h"
 #include "kit/joined.h"
 #include "kit/text.h"
-#include "node/services.h"
-#include "request/admin/refused_requests.h"
+#include "node/interfaces.h"
+#include "server/inspect/refused_requests.h"
 #include "server/mirrors/lag_watch.h"
 #include "server/planning/group_notes.h"
 #include "server/status/cluster_health.h"
@@ -239,7 +239,7 @@ void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, En
 /// count on it.
 class HealthWithDisks final : public tables::Health {
 public:
-    explicit HealthWithDisks(const node::Services& node) : health_(node.health), members_(node.members) {}
+    explicit HealthWithDisks(const node::Peers& peers) : health_(peers.health), members_(peers.members) {}
     PeerState state(NodeId node) const override { return health_.state(node); }
     View datacentre(NodeId node) const override { return health_.datacentre(node); }
     bool is_whole(NodeId node) const override { return health_.is_whole(node); }
@@ -255,8 +255,8 @@ private:
 
 /// Returns the tables that no node stores any more. During a rebalancing, an unplaced table may still have its former
 /// replicas.
-std::vector<std::string> tables_without_replicas(const node::Services& node) {
-    std::vector<std::string> out = balance::unplaced_tables(node.changes.state().agreed, node.replicators);
+std::vector<std::string> tables_without_replicas(const node::Metadata& node) {
+    std::vector<std::string> out = balance::unplaced_tables(node.agreed(), node.replicators);
     std::erase_if(out, [&](const std::string& name) {
         const tables::ServedTable* table = node.catalogue.find(View(name));
         return table == nullptr || !table->placement->holders(0).empty();
@@ -283,9 +283,9 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.problem = facts.problem.empty() ? waiting_for(at, facts) : facts.problem;
     for (NodeStatus& node : out.nodes)
         node.is_force_removed = std::ranges::binary_search(state.agreed.move.dead, node.entry.node);
-    const node::Services services = at.node->services();
-    request::RefusedRequests refused = request::refused_now(services.catalogue, HealthWithDisks(services));
-    const std::vector<std::string> unplaced = tables_without_replicas(services);
+    const node::Metadata metadata = at.node->metadata();
+    RefusedRequests refused = refused_now(metadata.catalogue, HealthWithDisks(at.node->peers()));
+    const std::vector<std::string> unplaced = tables_without_replicas(metadata);
     for (const std::string& table : unplaced)
         if (std::ranges::count(refused.tables, table) == 0) refused.tables.push_back(table);
     host::CertificateNote certificate = at.security.certificate_note(at.clock.now().wall);
@@ -316,7 +316,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.serves_requests = facts.serves_requests;
     out.capacity = at.modules->capacity->status();
     out.engine = std::move(facts.engine);
-    const StorageEngine& engine = at.node->services().engine;
+    const StorageEngine& engine = at.node->storage().engine;
     engine.health(out.engine_health);
     add_disk_facts(engine.figures(), out.engine_health, out.engine);
     add_convergence(at, facts, out);
@@ -328,7 +328,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
 }
 
 Result<OwnershipFacts> ownership_of(const NodeInfo& at, const std::string& table) {
-    auto shares = at.node->shares(table);
+    auto shares = shares_of(at.node->metadata().catalogue, table);
     if (!shares) return shares.error();
     OwnershipFacts out{&at.node->ring(), at.setup.config.section("partitioner").text("use"), nullptr, *shares, {}, {}};
     for (const port::Table& one : at.node->tables())

@@ -11,8 +11,8 @@ import re
 import subprocess
 import sys
 
-# The layer of each module of kernel/core, and of the host and the server. A module may include lower layers and its own
-# files, but no other module of its layer. include_cycles.py checks the directories within a layer.
+# The layer of each module of kernel/core, and of the features, the host and the server. A module may include lower layers and
+# its own files, but no other module of its layer. include_cycles.py checks the directories within a layer.
 LAYERS = {
     "base": 1,
     "wire": 2,
@@ -24,13 +24,13 @@ LAYERS = {
     "tables": 6,
     "consensus": 7,
     "request": 7,
-    "feed": 7,
     "handoff": 7,
     "repair": 7,
     "balance": 7,
     "node": 8,
-    "host": 9,
-    "server": 10,
+    "features": 9,
+    "host": 10,
+    "server": 11,
 }
 # The directories of server/ that run inside the node's steps. They follow the rules of the core.
 DETERMINISTIC_IN_SERVER = ("server/planning/", "server/inspect/", "server/backup/", "server/quota/", "server/slow_log/", "server/mirrors/",
@@ -75,6 +75,12 @@ def module_of(path: str) -> str:
     return path.removeprefix("kernel/").removeprefix("core/").split("/")[0]
 
 
+def feature_of(path: str) -> str | None:
+    """Returns the directory of kernel/features that contains the file, if there is one."""
+    parts = path.split("/")
+    return parts[2] if parts[:2] == ["kernel", "features"] and len(parts) > 3 else None
+
+
 def check_layers(root: pathlib.Path) -> None:
     paths = [str(path.relative_to(root)) for path in sources(root / "kernel") + sources(root / "server")]
     for module in sorted(set(LAYERS) - set(map(module_of, paths))):
@@ -84,7 +90,7 @@ def check_layers(root: pathlib.Path) -> None:
         if module not in LAYERS:
             violation(path, f"'{module}' has no layer: give it one in tests/house/layers.py and docs/internals/code.md")
             continue
-        is_deterministic = path.startswith(("kernel/core/", *DETERMINISTIC_IN_SERVER))
+        is_deterministic = path.startswith(("kernel/core/", "kernel/features/", *DETERMINISTIC_IN_SERVER))
         for include in includes_of(root / path):
             name = include[1:-1]
             target = name.split("/")[0] if include[0] == '"' else None
@@ -92,6 +98,8 @@ def check_layers(root: pathlib.Path) -> None:
                 violation(path, f"includes {name}: name a header by its module, as in ring/placement.h or host/os/clocks.h")
             if target in LAYERS and target != module and LAYERS[target] >= LAYERS[module]:
                 violation(path, f"includes {name}: {target} (layer {LAYERS[target]}) is not below {module} (layer {LAYERS[module]})")
+            if target == "features" and feature_of(path) not in (None, feature_of("kernel/" + name)):
+                violation(path, f"includes {name}: a feature reaches other features only through the core")
             if is_deterministic and (WORLD.match(include) or (target in ("host", "server") and not name.startswith(DETERMINISTIC_IN_SERVER))):
                 violation(path, f"includes {include}: deterministic code must not use a clock, thread, socket, file or random source")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that the kernel gets preference lists only through ring::place_replicas, which puts replicas on different machines. Code
+"""Checks that the kernel gets preference lists only through ring::ReplicaPlacer, which puts replicas on different machines. Code
 that called the replicator directly would disagree with the rest of the node about the owners of a key.
 
     replica_lists.py ROOT
@@ -13,7 +13,7 @@ import sys
 EXCUSED = {"kernel/core/ring/machines.cc", "server/planning/ring_simulation.cc", "kernel/host/plugins/serialised_replicator.h"}
 
 root = pathlib.Path(sys.argv[1])
-found = [f"{path.relative_to(root)}:{number}: call ring::place_replicas instead"
+found = [f"{path.relative_to(root)}:{number}: use ring::ReplicaPlacer instead"
          for top in ("kernel", "server") for path in sorted((root / top).rglob("*.[ch]*"))
          if path.suffix in (".cc", ".h") and str(path.relative_to(root)) not in EXCUSED
          for number, line in enumerate(path.read_text().splitlines(), 1) if re.search(r"(?i)replicator\w*(\(.*\))?(\.|->)walk\(", line)]

@@ -47,6 +47,8 @@ class Structure(unittest.TestCase):
         for top in ("kernel", "server"):
             shutil.copytree(HERE.parents[1] / top, self.root / top)
         wrong = {"kernel/core/ring/up.h": '"node/node.h"', "kernel/core/node/clock.h": "<chrono>",
+                 "kernel/core/node/feature.h": '"features/feed/feed.h"', "kernel/features/feed/clock.h": "<chrono>",
+                 "kernel/features/feed/other.h": '"features/serial/votes.h"', "kernel/features/serial/up.h": '"host/os/clocks.h"',
                  "kernel/host/os/up.h": '"server/http/http_server.h"', "kernel/host/os/around.h": '"../../../server/http/http_server.h"',
                  "server/planning/clock.h": '"host/os/clocks.h"', "server/inspect/up.h": '"server/http/http_server.h"'}
         for name, include in wrong.items():

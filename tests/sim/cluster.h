@@ -155,8 +155,8 @@ private:
     void seat_on_machine(std::uint32_t place, Seat& seat) const;
     std::vector<Machine*> nodes_beside(std::size_t place) const;
     void crash_machine();
-    void name_whole_machines(port::RingRequest& request) const;
-    void check_leaving_machines(const port::RingRequest& request, const port::RingReport& plan);
+    void name_whole_machines(server::RingRequest& request) const;
+    void check_leaving_machines(const server::RingRequest& request, const server::RingReport& plan);
     void let_machine_die();
 
     // cluster_groups.cc
@@ -176,10 +176,10 @@ private:
     void change_ring();
     void resume_ring();
     void strike(Epoch epoch);
-    std::optional<port::RingRequest> draw_ring_change(const Machine& asked);
-    void ring_planned(std::uint32_t place, const port::RingRequest& request, const OwnedAnswer& answer);
-    void check_doubling(const port::RingRequest& request, const port::RingReport& plan);
-    void send_ring_request(std::uint32_t place, port::RingRequest request,
+    std::optional<server::RingRequest> draw_ring_change(const Machine& asked);
+    void ring_planned(std::uint32_t place, const server::RingRequest& request, const OwnedAnswer& answer);
+    void check_doubling(const server::RingRequest& request, const server::RingReport& plan);
+    void send_ring_request(std::uint32_t place, server::RingRequest request,
                            std::function<void(const OwnedAnswer&)> answered);
     bool is_member(const Post& post) const;
     /// What keeps the last move from its end; empty: nothing.
@@ -192,7 +192,7 @@ private:
     std::uint32_t busy_milli(std::uint32_t place) const;
     void note_move();
     void look_at_load();
-    void advised(std::size_t who, std::uint32_t place, const port::RingReport& report);
+    void advised(std::size_t who, std::uint32_t place, const server::RingReport& report);
     void hire(std::size_t who, const std::string& name);
     void let_go(const std::string& name);
     void change_size(std::size_t who, std::uint32_t place, const cli::autoscale::Step& step);
@@ -209,7 +209,7 @@ private:
     void lose_one();
     bool is_founder_lost() const;
     bool is_to_be_given_up(const Machine& asked) const;
-    port::RingRequest giving_up() const;
+    server::RingRequest giving_up() const;
     bool bury();
     void note_begun(const OwnedAnswer& answer);
     void check_given_up(const Machine& asked);

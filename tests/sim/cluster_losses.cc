@@ -69,9 +69,9 @@ bool Cluster::is_to_be_given_up(const Machine& asked) const {
     return buried_ && asked.up() && has(asked.agreed(), posts_[*buried_]->machine->node_id());
 }
 
-port::RingRequest Cluster::giving_up() const {
-    port::RingRequest out;
-    out.action = port::RingRequest::Action::plan;
+server::RingRequest Cluster::giving_up() const {
+    server::RingRequest out;
+    out.action = server::RingRequest::Action::plan;
     out.dead = {kit::text("n", *buried_)};
     return out;
 }
@@ -82,7 +82,7 @@ bool Cluster::bury() {
     const auto place = static_cast<std::uint32_t>(buried_ == 0 ? 1 : 0);
     const Machine& asked = *posts_[place]->machine;
     if (!buried_ || ring_busy_ || !asked.up() || asked.stopping() || !is_to_be_given_up(asked)) return false;
-    port::RingRequest request = giving_up();
+    server::RingRequest request = giving_up();
     // If no node knows the machine's name, the operator uses its ID, as `ashlar ring` shows it.
     if (is_buried_nameless_) request.dead = {kit::hex16(posts_[*buried_]->machine->node_id().value)};
     if (!asked.moves() && refusals_ < refusals_most && !began_another_) {

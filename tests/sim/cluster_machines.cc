@@ -47,7 +47,7 @@ void Cluster::crash_machine() {
 
 /// Replaces the chosen nodes with their machines, except for a machine that has a founding node, because founders never
 /// leave.
-void Cluster::name_whole_machines(port::RingRequest& request) const {
+void Cluster::name_whole_machines(server::RingRequest& request) const {
     for (std::vector<std::string>* names : {&request.join, &request.leave}) {
         std::set<std::string> words;
         for (const std::string& name : *names) {
@@ -59,8 +59,8 @@ void Cluster::name_whole_machines(port::RingRequest& request) const {
     }
 }
 
-void Cluster::check_leaving_machines(const port::RingRequest& request, const port::RingReport& plan) {
-    for (const port::PlannedNode& node : plan.nodes) {
+void Cluster::check_leaving_machines(const server::RingRequest& request, const server::RingReport& plan) {
+    for (const server::PlannedNode& node : plan.nodes) {
         for (std::size_t place = 0; place < posts_.size(); ++place) {
             const std::string word = kit::machine_word(machine_of(place));
             // The same plan may ask for the machine's waiting nodes to join while its members leave.

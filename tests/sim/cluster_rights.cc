@@ -70,8 +70,8 @@ void Cluster::change_rights() {
     for (std::size_t place = 0; place < posts_.size(); ++place)
         if (is_in(place)) users_.confirming.insert(place);
     users_.is_changing = true;
-    const bool makes = std::holds_alternative<port::CreateTable>(order.call);
-    const bool drops = std::holds_alternative<port::DropTable>(order.call);
+    const bool makes = order.call.as<port::CreateTable>() != nullptr;
+    const bool drops = order.call.as<port::DropTable>() != nullptr;
     machine->administer({std::move(order.call)}, [=, this, facts = order.facts](const OwnedAnswer& answer) {
         users_.is_changing = false;
         const bool done = answer.kind == OwnedAnswer::Kind::reply;

@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-std::string text_of(const port::RingRequest& request) {
+std::string text_of(const server::RingRequest& request) {
     static constexpr const char* actions[] = {"status", "plan", "commit", "pause", "resume", "cancel", "advice"};
     std::string out = actions[static_cast<std::size_t>(request.action)];
     for (const std::string& name : request.join) out += " +" + name;
@@ -42,16 +42,16 @@ std::vector<Cluster::Post*> Cluster::serving() const {
     return out;
 }
 
-void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
+void Cluster::send_ring_request(std::uint32_t place, server::RingRequest request,
                                 std::function<void(const OwnedAnswer&)> answered) {
-    port::ChangeRing order{std::move(request)};
+    server::ChangeRing order{std::move(request)};
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
     // Plans warn of lost writes while an owner is being rebuilt. Only one machine loses data here, so no write may
     // really be lost.
     order.ring.allow.emplace_back("lost-writes");
     if (plan_.machines) order.ring.allow.push_back("few-machines");
     if (allows_loss_) order.ring.allow.push_back("data-loss");
-    if (order.ring.action == port::RingRequest::Action::cancel) note_cancel();
+    if (order.ring.action == server::RingRequest::Action::cancel) note_cancel();
     ring_busy_ = true;
     const std::string what = text_of(order.ring);
     posts_[place]->machine->administer(
@@ -64,9 +64,9 @@ void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
 }
 
 /// Most rebalancings run to their end. The others are paused, cancelled or superseded by another plan.
-std::optional<port::RingRequest> Cluster::draw_ring_change(const Machine& asked) {
-    using Action = port::RingRequest::Action;
-    port::RingRequest request;
+std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& asked) {
+    using Action = server::RingRequest::Action;
+    server::RingRequest request;
     if (is_to_be_given_up(asked) && operator_.one_in(4)) return giving_up();
     // Once a founding node is lost, no other may leave, or there would be fewer nodes than replicas.
     const bool keeps_all = is_founder_lost();
@@ -122,16 +122,16 @@ void Cluster::change_ring() {
     });
 }
 
-void Cluster::check_doubling(const port::RingRequest& request, const port::RingReport& plan) {
+void Cluster::check_doubling(const server::RingRequest& request, const server::RingReport& plan) {
     planned_partitions_.insert(request.partitions);
     if (plan.partitions_then != request.partitions)
         complain(kit::text("a plan for ", request.partitions, " partitions has ", plan.partitions_then));
     if (is_outside(PluginKind::replicator, plan_.recipe.replicator)) return;
-    for (const port::PlannedNode& node : plan.nodes)
+    for (const server::PlannedNode& node : plan.nodes)
         if (node.receives != 0) return complain("doubling the partitions moves data to " + node.name);
 }
 
-void Cluster::ring_planned(std::uint32_t place, const port::RingRequest& request, const OwnedAnswer& answer) {
+void Cluster::ring_planned(std::uint32_t place, const server::RingRequest& request, const OwnedAnswer& answer) {
     allows_loss_ = allows_loss_ || answer.failure.error.detail.find("data-loss") != std::string::npos;
     if (!answer.ring || answer.ring->nodes.empty() || !posts_[place]->machine->up() ||
         posts_[place]->machine->stopping())
@@ -139,8 +139,8 @@ void Cluster::ring_planned(std::uint32_t place, const port::RingRequest& request
     if (request.partitions != 0) check_doubling(request, *answer.ring);
     if (plan_.machines) check_leaving_machines(request, *answer.ring);
     if (!request.dead.empty()) check_given_up(*posts_[place]->machine);
-    port::RingRequest commit;
-    commit.action = port::RingRequest::Action::commit;
+    server::RingRequest commit;
+    commit.action = server::RingRequest::Action::commit;
     commit.plan = answer.ring->plan;
     // Some operators send the commit twice.
     auto done = std::make_shared<int>(0);
@@ -189,8 +189,8 @@ void Cluster::resume_ring() {
     const std::uint32_t place = buried_ == 0 ? 1 : 0;
     const Machine& asked = *posts_[place]->machine;
     if (bury() || moves.empty() || ring_busy_ || !asked.up() || asked.stopping()) return;
-    port::RingRequest ask;
-    ask.action = asked.move().paused ? port::RingRequest::Action::resume : port::RingRequest::Action::status;
+    server::RingRequest ask;
+    ask.action = asked.move().paused ? server::RingRequest::Action::resume : server::RingRequest::Action::status;
     send_ring_request(place, ask, [this](const OwnedAnswer& answer) {
         if (answer.ring) move_waits_for_ = answer.ring->waits_for;
     });

@@ -27,14 +27,14 @@ constexpr Duration fits_within = seconds(3600);
 constexpr Duration fault_in_days_every = seconds(300);
 constexpr std::uint64_t loss_in_days_most = 20'000;
 
-const char* state_text(port::CapacityAdvice::State state) {
-    using State = port::CapacityAdvice::State;
+const char* state_text(server::CapacityAdvice::State state) {
+    using State = server::CapacityAdvice::State;
     if (state == State::lacking) return "short";
     if (state == State::ample) return "ample";
     return state == State::blocked ? "blocked" : "steady";
 }
 
-thrift::CapacityAdvice to_thrift(const port::CapacityAdvice& advice) {
+thrift::CapacityAdvice to_thrift(const server::CapacityAdvice& advice) {
     thrift::CapacityAdvice out;
     out.datacentre = advice.datacentre;
     out.state = state_text(advice.state);
@@ -166,8 +166,8 @@ void Cluster::look_at_load() {
         if (scaling_->operators[i].is_busy || !machine.up() || machine.stopping() ||
             machine.paused_until() > agenda_.now())
             continue;
-        port::ChangeRing order;
-        order.ring.action = port::RingRequest::Action::advice;
+        server::ChangeRing order;
+        order.ring.action = server::RingRequest::Action::advice;
         order.ring.rules = scaling_->rules;
         machine.administer({std::move(order)}, [this, place, i](const OwnedAnswer& answer) {
             if (answer.ring && posts_[place]->machine->up()) advised(i, place, *answer.ring);
@@ -175,11 +175,11 @@ void Cluster::look_at_load() {
     }
 }
 
-void Cluster::advised(std::size_t who, std::uint32_t place, const port::RingReport& report) {
+void Cluster::advised(std::size_t who, std::uint32_t place, const server::RingReport& report) {
     const Machine& machine = *posts_[place]->machine;
     cli::autoscale::Seen seen{
         {}, standings(machine), machine.moves(), static_cast<std::int64_t>(machine.node()->ring().epoch.value)};
-    for (const port::CapacityAdvice& advice : report.advice) {
+    for (const server::CapacityAdvice& advice : report.advice) {
         trace_.note(agenda_.now(), "n", place, " advises: ", advice.sentence);
         seen.advice.push_back(to_thrift(advice));
     }
@@ -225,9 +225,9 @@ void Cluster::let_go(const std::string& name) {
 }
 
 void Cluster::change_size(std::size_t who, std::uint32_t place, const Step& step) {
-    port::RingRequest request;
+    server::RingRequest request;
     request.action =
-        step.kind == Step::Kind::cancel ? port::RingRequest::Action::cancel : port::RingRequest::Action::plan;
+        step.kind == Step::Kind::cancel ? server::RingRequest::Action::cancel : server::RingRequest::Action::plan;
     if (step.kind == Step::Kind::join) request.join = step.nodes;
     if (step.kind == Step::Kind::leave) request.leave = step.nodes;
     bool& is_busy = scaling_->operators[who].is_busy;
@@ -236,8 +236,8 @@ void Cluster::change_size(std::size_t who, std::uint32_t place, const Step& step
         is_busy = false;
         if (!planned.ring || planned.ring->plan == 0 || !posts_[place]->machine->up()) return;
         is_busy = true;
-        port::RingRequest commit;
-        commit.action = port::RingRequest::Action::commit;
+        server::RingRequest commit;
+        commit.action = server::RingRequest::Action::commit;
         commit.plan = planned.ring->plan;
         send_ring_request(place, commit, [this, who, step, &is_busy](const OwnedAnswer& begun) {
             is_busy = false;

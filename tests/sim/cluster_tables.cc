@@ -86,7 +86,7 @@ void Cluster::change_table() {
     }
     watch_.state = TableWatch::State::changing;
     port::AdminRequest order = order_for(watch_.name, make);
-    if (make && storm_.own_terms) name_terms(std::get<port::CreateTable>(order.call), watch_.terms);
+    if (make && storm_.own_terms) name_terms(*order.call.as<port::CreateTable>(), watch_.terms);
     machine->administer(std::move(order), [this, make](const OwnedAnswer& answer) { table_answered(make, answer); });
 }
 

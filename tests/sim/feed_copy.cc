@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "feed/position.h"
+#include "features/feed/position.h"
 #include "kit/text.h"
 
 namespace ashlar::sim {

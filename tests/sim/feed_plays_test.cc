@@ -21,10 +21,10 @@ bool is_verbose() {
 
 /// Returns a request for a plan. Replicas that are resized to a capacity of 0 own nothing, but stay members and keep
 /// their logs.
-port::RingRequest plan_of(std::vector<std::string> join, std::vector<std::string> leave,
-                          const std::vector<std::string>& resized = {}, std::uint32_t capacity = 0) {
-    port::RingRequest request;
-    request.action = port::RingRequest::Action::plan;
+server::RingRequest plan_of(std::vector<std::string> join, std::vector<std::string> leave,
+                            const std::vector<std::string>& resized = {}, std::uint32_t capacity = 0) {
+    server::RingRequest request;
+    request.action = server::RingRequest::Action::plan;
     request.join = std::move(join);
     request.leave = std::move(leave);
     for (const std::string& name : resized) request.capacity.emplace_back(name, capacity);

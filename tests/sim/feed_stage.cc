@@ -21,11 +21,11 @@ FeedStage::FeedStage(std::uint32_t newcomers, Sabotage sabotage, bool verbose)
 }
 
 bool FeedStage::holds_back(std::size_t from, std::size_t to, const wire::Message& message) {
-    if (holds_one_of<wire::ReadRequest>(message)) return !readers_.contains(to);
-    if (holds_one_of<wire::LogRequest>(message)) return silent_.contains(to);
-    if (holds_one_of<wire::WriteNotice>(message)) return loses_notices_;
-    if (holds_one_of<wire::PushState, wire::Decided>(message)) return ignorant_.contains(to);
-    return holds_one_of<wire::WriteRequest>(message) && from != driver().place() && !written_.contains(to);
+    if (wire::holds_one_of<wire::ReadRequest>(message)) return !readers_.contains(to);
+    if (wire::holds_one_of<feed::LogRequest>(message)) return silent_.contains(to);
+    if (wire::holds_one_of<feed::WriteNotice>(message)) return loses_notices_;
+    if (wire::holds_one_of<wire::PushState, wire::Decided>(message)) return ignorant_.contains(to);
+    return wire::holds_one_of<wire::WriteRequest>(message) && from != driver().place() && !written_.contains(to);
 }
 
 OwnedOrder FeedStage::order_of(port::Call call) const {

@@ -103,11 +103,11 @@ bool KeyStage::intercepts(std::size_t to, const wire::Sender& sender, const wire
     const auto machine = std::ranges::find(machines_, sender.node, [](const auto& one) { return one->node_id(); });
     if (is_open_ || machine == machines_.end()) return false;
     const std::size_t from = (*machine)->place();
-    if (holds_one_of<wire::GroupRequest, wire::HashRequest, wire::FetchRequest, wire::PushEntries>(message))
+    if (wire::holds_one_of<wire::GroupRequest, wire::HashRequest, wire::FetchRequest, wire::PushEntries>(message))
         return !comparing_.contains(from) || !comparing_.contains(to);
-    if (holds_one_of<wire::Prepare, wire::Accept>(message))
+    if (wire::holds_one_of<wire::Prepare, wire::Accept>(message))
         return may_move_ != Move::arrived && (*machine)->moves() && move_at(**machine) == may_move_;
-    const bool is_write = holds_one_of<wire::SerialWrite, wire::WriteRequest>(message);
+    const bool is_write = wire::holds_one_of<serial::SerialWrite, wire::WriteRequest>(message);
     if ((is_write && late_receiver_ == to) || !holds_back(from, to, message)) return false;
     if (!is_write) return true;
     wire::FrameWriter writer(sender, wire::cluster_mark(node::Identity{}.cluster));
@@ -156,17 +156,17 @@ OwnedAnswer KeyStage::administer(port::AdminRequest order) {
     return **answer;
 }
 
-void KeyStage::change_ring(port::RingRequest request) {
+void KeyStage::change_ring(server::RingRequest request) {
     trace_.note(agenda_.now(), "STAGE the ring changes");
     may_move_ = Move::planned;
     request.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk"};
-    const OwnedAnswer planned = administer({port::ChangeRing{request}});
-    if (request.action == port::RingRequest::Action::plan && planned.ring) {
-        port::RingRequest commit;
-        commit.action = port::RingRequest::Action::commit;
+    const OwnedAnswer planned = administer({server::ChangeRing{request}});
+    if (request.action == server::RingRequest::Action::plan && planned.ring) {
+        server::RingRequest commit;
+        commit.action = server::RingRequest::Action::commit;
         commit.plan = planned.ring->plan;
         commit.allow = request.allow;
-        administer({port::ChangeRing{commit}});
+        administer({server::ChangeRing{commit}});
     }
     wait(seconds(1));
 }

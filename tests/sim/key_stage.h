@@ -44,7 +44,7 @@ public:
     void copy(std::size_t from, std::size_t to);
 
     // Plans and commits a ring change. The partition moves only as far as let_move() allows.
-    void change_ring(port::RingRequest request);
+    void change_ring(server::RingRequest request);
     /// Lets the partition move up to this stage, and returns when it has got there or has had ample time to.
     void let_move(Move until);
 

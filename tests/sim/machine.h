@@ -19,7 +19,7 @@
 #include "bent_resolver.h"
 #include "bent_tracking.h"
 #include "faulty_disk.h"
-#include "feed/log_files.h"
+#include "features/feed/log_files.h"
 #include "network.h"
 #include "node/entry_joiner.h"
 #include "node/first_start.h"
@@ -35,6 +35,11 @@
 #include "veiled_engine.h"
 #include "walls.h"
 #include "wire/frame.h"
+#include "features/feed/messages.h"
+#include "features/serial/messages.h"
+#include "server/slow_log/calls.h"
+#include "server/planning/ring_request.h"
+#include "port/admin_calls.h"
 
 namespace ashlar::sim {
 
@@ -102,9 +107,9 @@ struct OwnedAnswer {
     bool has_page = false;
     port::Failure failure;
     std::optional<port::Table> table;
-    std::optional<port::RingReport> ring;
+    std::optional<server::RingReport> ring;
     port::Confirmation confirmation;
-    std::optional<port::SlowReport> slow;
+    std::optional<server::SlowReport> slow;
     // For the calls that may wait. `table` is then the table as the node knew it when the call arrived.
     port::Followed followed;  ///< Its position is in `position`.
     Bytes position;
@@ -112,11 +117,6 @@ struct OwnedAnswer {
     bool has_epoch_changed = false;
 };
 using Answered = std::function<void(const OwnedAnswer&)>;
-
-template <class... Kinds>
-bool holds_one_of(const wire::Message& message) {
-    return (std::holds_alternative<Kinds>(message) || ...);
-}
 
 /// What the machine is made of; the names are plugin names.
 struct Recipe {

@@ -126,12 +126,12 @@ void Machine::administer(port::AdminRequest order, Answered answered) {
     bend(order);
     bend_slow_call(order);
     // As the admin port does: a change of rights asks all members before its vote, and after it.
-    if (!std::holds_alternative<port::ChangeRing>(order.call)) order.deadline = steady() + admin_max;
+    if (order.call.as<server::ChangeRing>() == nullptr) order.deadline = steady() + admin_max;
     order.ticket = port::Ticket{++tickets_};
     open_[order.ticket] = Open{std::move(answered), true};
     expect_answer(order.ticket, agenda_.now() + admin_max + answer_slack);
     trace_.note(agenda_.now(), seat_.name, " administers ", order.ticket.value, ": ",
-                std::visit([](const auto& call) { return call.need().what; }, order.call));
+                order.call.need().what);
     step(&order);
 }
 
@@ -179,13 +179,13 @@ void Machine::refuse(port::Ticket ticket, const port::Failure& failure) {
 
 void Machine::answer(port::Ticket ticket, const port::AdminAnswer& given) {
     OwnedAnswer out;
-    if (const auto* changed = std::get_if<port::TableChanged>(&given)) {
+    if (const auto* changed = given.as<port::TableChanged>()) {
         out.table = changed->table;
         out.confirmation = changed->confirmation;
     }
-    if (const auto* changed = std::get_if<port::ClusterChanged>(&given)) out.confirmation = changed->confirmation;
-    if (const auto* report = std::get_if<port::RingReport>(&given)) out.ring = *report;
-    if (const auto* report = std::get_if<port::SlowReport>(&given)) out.slow = *report;
+    if (const auto* changed = given.as<port::ClusterChanged>()) out.confirmation = changed->confirmation;
+    if (const auto* report = given.as<server::RingReport>()) out.ring = *report;
+    if (const auto* report = given.as<server::SlowReport>()) out.slow = *report;
     answer(ticket, std::move(out));
 }
 

@@ -2,10 +2,10 @@
 #include <algorithm>
 
 #include "access/guard.h"
-#include "feed/position.h"
+#include "features/feed/position.h"
 #include "kit/hash.h"
 #include "machine.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 
 namespace ashlar::sim {
 namespace {
@@ -108,7 +108,7 @@ void Machine::bend_position(const OwnedOrder& order, Bytes& bytes) {
 void Machine::bend_feed(NodeId from, wire::Message& message) {
     const Sabotage bug = recipe_.sabotage;
     if (bug == Sabotage::none) return;
-    if (auto* log = std::get_if<wire::LogResponse>(&message)) {
+    if (auto* log = wire::get_if<feed::LogResponse>(message)) {
         if (bug == Sabotage::heal_gap_unverified) log->is_gap_repaired = true;
         if (bug == Sabotage::trust_log_with_gap) log->has_gap = false;
         const bool is_new_gap = log->has_gap && bent_feed_.with_gap.insert(from).second;
@@ -122,7 +122,7 @@ void Machine::bend_feed(NodeId from, wire::Message& message) {
 }
 
 bool Machine::is_joint(Token token) const {
-    return node_->services().catalogue.topology().span_of(token).stage == port::MoveStage::joint;
+    return node_->metadata().catalogue.topology().span_of(token).stage == port::MoveStage::joint;
 }
 
 /// Returns true if the message is not to be sent. Only a feed reads the next replicas of a joint partition, and a
@@ -158,10 +158,10 @@ void Machine::bend_recording(const Write& write) {
 }
 
 const wire::Message& Machine::bend_log(const wire::Message& message, wire::Message& room) const {
-    if (bent_feed_.unrecorded_keys.empty() || !std::holds_alternative<wire::LogResponse>(message)) return message;
+    if (bent_feed_.unrecorded_keys.empty() || !wire::holds_one_of<feed::LogResponse>(message)) return message;
     room = message;
-    std::erase_if(std::get<wire::LogResponse>(room).records,
-                  [this](const wire::LogRecord& record) { return bent_feed_.unrecorded_keys.contains(record.key); });
+    std::erase_if(wire::get_if<feed::LogResponse>(room)->records,
+                  [this](const feed::LogRecord& record) { return bent_feed_.unrecorded_keys.contains(record.key); });
     return room;
 }
 

@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include "machine.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 
 namespace ashlar::sim {
 
 void Machine::audit_gossip(bool ends_turn) {
     if (!seat_.gossips_large) return;
-    const member::Members& members = node_->services().members;
+    const member::Members& members = node_->peers().members;
     GossipAudit& audit = seat_.network->gossip_audit();
     audit.record(members.self());
     if (!ends_turn || stopping()) return;
@@ -19,15 +19,14 @@ void Machine::bend_gossip(wire::Message& message) {
     auto* digest = std::get_if<wire::GossipDigest>(&message);
     auto* delta = std::get_if<wire::GossipDelta>(&message);
     if (digest != nullptr && recipe_.sabotage == Sabotage::revive_by_old_mark) {
-        const member::Members& members = node_->services().members;
+        const member::Members& members = node_->peers().members;
         for (wire::HeartbeatMark& mark : digest->heartbeats)
             if (members.state(mark.node) == PeerState::down && members.entry(mark.node) != nullptr)
                 mark.heartbeat = std::max(mark.heartbeat, members.heartbeat(mark.node) + 1);
     }
     if (delta != nullptr && recipe_.sabotage == Sabotage::keep_withdrawn_accusation) {
         for (wire::RosterEntry& entry : delta->entries)
-            if (const auto* held = node_->services().members.entry(entry.node);
-                held != nullptr && entry.accuses.empty())
+            if (const auto* held = node_->peers().members.entry(entry.node); held != nullptr && entry.accuses.empty())
                 entry.accuses = held->accuses;
     }
     auto* response = std::get_if<wire::ClearResponse>(&message);

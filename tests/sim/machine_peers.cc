@@ -5,10 +5,11 @@
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
 #include "machine.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "ring/key_groups.h"
 #include "ring/machines.h"
 #include "tables/deduplicating_resolver.h"
+#include "place_replicas.h"
 
 namespace ashlar::sim {
 namespace {
@@ -28,17 +29,17 @@ View detail_of(const wire::Message& message) {
     if (const auto* written = std::get_if<wire::WriteResponse>(&message)) return written->fault.detail;
     if (const auto* read = std::get_if<wire::ReadResponse>(&message)) return read->fault.detail;
     if (const auto* order = std::get_if<wire::ForwardResponse>(&message)) return order->fault.detail;
-    if (const auto* ask = std::get_if<wire::SerialRequest>(&message)) return ask->key.key;
-    if (const auto* ask = std::get_if<wire::SerialRead>(&message)) return ask->key.key;
-    if (const auto* ask = std::get_if<wire::SerialWrite>(&message)) return ask->key.key;
-    if (const auto* vote = std::get_if<wire::SerialVote>(&message)) return vote->fault.detail;
-    if (const auto* told = std::get_if<wire::SerialResponse>(&message)) return told->fault.detail;
+    if (const auto* ask = wire::get_if<serial::SerialRequest>(message)) return ask->key.key;
+    if (const auto* ask = wire::get_if<serial::SerialRead>(message)) return ask->key.key;
+    if (const auto* ask = wire::get_if<serial::SerialWrite>(message)) return ask->key.key;
+    if (const auto* vote = wire::get_if<serial::SerialVote>(message)) return vote->fault.detail;
+    if (const auto* told = wire::get_if<serial::SerialResponse>(message)) return told->fault.detail;
     return {};
 }
 
 bool is_feed_message(const wire::Message& message) {
-    return holds_one_of<wire::LogRequest, wire::LogResponse, wire::WatchRequest, wire::WatchResponse,
-                        wire::WriteNotice>(message);
+    return wire::holds_one_of<feed::LogRequest, feed::LogResponse, feed::WatchRequest, feed::WatchResponse,
+                        feed::WriteNotice>(message);
 }
 
 }  // namespace
@@ -221,7 +222,7 @@ void Machine::pause(Duration length) {
 }
 
 void Machine::check_owners() {
-    tables::Catalogue& catalogue = node_->services().catalogue;
+    tables::Catalogue& catalogue = node_->metadata().catalogue;
     const Ring& ring = agreed().ring;
     if (ring.members.size() < 2 || agreed().ring_epoch() != catalogue.ring()->epoch) return;
     ring::ReplicaPlacer placer(replicator(agreed().replicator), ring);

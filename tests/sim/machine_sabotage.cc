@@ -8,6 +8,7 @@
 #include "kit/setting_text.h"
 #include "kit/text.h"
 #include "machine.h"
+#include "place_replicas.h"
 #include "port/machine.h"
 #include "ring/machines.h"
 
@@ -154,16 +155,16 @@ void Machine::bend(port::Request& order) {
 /// Plants the bugs that change the meaning of an admin call.
 void Machine::bend(port::AdminRequest& order) {
     if (recipe_.sabotage == Sabotage::inherit_rights) {
-        if (const auto* drop = std::get_if<port::DropTable>(&order.call))
+        if (const auto* drop = order.call.as<port::DropTable>())
             if (const port::Table* table = access::table_named(agreed(), drop->name)) dropped_ = *table;
-        if (auto* make = std::get_if<port::CreateTable>(&order.call); make != nullptr && make->table.named_only) {
+        if (auto* make = order.call.as<port::CreateTable>(); make != nullptr && make->table.named_only) {
             make->table.readers = dropped_.readers;
             make->table.writers = dropped_.writers;
         }
     }
-    auto* change = std::get_if<port::ChangeRing>(&order.call);
+    auto* change = order.call.as<server::ChangeRing>();
     if (change == nullptr) return;
-    port::RingRequest& asked = change->ring;
+    server::RingRequest& asked = change->ring;
     if (recipe_.sabotage == Sabotage::wait_for_dead)
         for (std::string& name : std::exchange(asked.dead, {})) asked.leave.push_back(std::move(name));
     if (recipe_.sabotage == Sabotage::leave_one_of_machine)
@@ -172,7 +173,7 @@ void Machine::bend(port::AdminRequest& order) {
                 if (member.machine != 0 && member.machine == port::machine_number(kit::machine_in(word)))
                     word = kit::hex16(member.node.value);
     if (recipe_.sabotage == Sabotage::lose_silently) asked.allow.emplace_back("data-loss");
-    const bool cancels = asked.action == port::RingRequest::Action::cancel && moves();
+    const bool cancels = asked.action == server::RingRequest::Action::cancel && moves();
     if (recipe_.sabotage != Sabotage::cancel_tables || !cancels) return;
     for (const auto& [id, replication] : move().former.front().replication) {
         const auto table = std::ranges::find(agreed().tables, id, &port::Table::id);

@@ -21,11 +21,11 @@ Token Machine::token_of(View key, View group_by) const {
 
 /// Fakes a positive vote from the recipient. Returns true if it did, so that the message is not sent.
 bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) {
-    const auto* read = std::get_if<wire::SerialRead>(&message);
-    const auto* write = std::get_if<wire::SerialWrite>(&message);
+    const auto* read = wire::get_if<serial::SerialRead>(message);
+    const auto* write = wire::get_if<serial::SerialWrite>(message);
     if (read == nullptr && write == nullptr) return false;
     reports_.leads(write != nullptr);
-    const bool reads_entry = read != nullptr && read->wants != wire::SerialRead::Wants::promise;
+    const bool reads_entry = read != nullptr && read->wants != serial::SerialRead::Wants::promise;
     const Sabotage bug = recipe_.sabotage;
     if (reads_entry && (bug == Sabotage::show_minority || bug == Sabotage::show_majority))
         serial_reads_.try_emplace(read->ref.value, SerialReading{stored_under(read->key), {}})
@@ -40,7 +40,7 @@ bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) 
 
 void Machine::pretend_yes(NodeId node, wire::Ref ref) {
     later(Duration{0}, [this, node, ref] {
-        wire::Message yes = wire::SerialVote{ref, {}, 0, true, {}, true, true};
+        wire::Message yes = serial::SerialVote{ref, {}, 0, true, {}, true, true};
         step(port::Heard{wire::Sender{node, 0}, port::Channel::link, &yes});
     });
 }
@@ -48,24 +48,24 @@ void Machine::pretend_yes(NodeId node, wire::Ref ref) {
 /// Alters an incoming message. Returns true if the node must not receive it.
 bool Machine::bend_serial(NodeId from, wire::Message& message) {
     const Sabotage bug = recipe_.sabotage;
-    if (auto* read = std::get_if<wire::SerialRead>(&message)) {
-        if (bug == Sabotage::show_unsynced && read->wants == wire::SerialRead::Wants::synced_entry)
-            read->wants = wire::SerialRead::Wants::entry;
-        if (bug != Sabotage::read_without_promise || read->wants == wire::SerialRead::Wants::promise ||
+    if (auto* read = wire::get_if<serial::SerialRead>(message)) {
+        if (bug == Sabotage::show_unsynced && read->wants == serial::SerialRead::Wants::synced_entry)
+            read->wants = serial::SerialRead::Wants::entry;
+        if (bug != Sabotage::read_without_promise || read->wants == serial::SerialRead::Wants::promise ||
             read->term != agreed().epoch() || gaps_milli() != 0)
             return false;
         const Bytes entry = stored_under(read->key);
         const bool same = read->digest == (entry.empty() ? 0 : kit::hash64(entry));
-        send(port::Peer{from, {}}, port::Channel::link, wire::SerialVote{read->ref, {}, 0, same, entry, true, false});
+        send(port::Peer{from, {}}, port::Channel::link, serial::SerialVote{read->ref, {}, 0, same, entry, true, false});
         end_turn_soon();
         return true;
     }
-    if (auto* write = std::get_if<wire::SerialWrite>(&message); write != nullptr && bug == Sabotage::forget_repeats) {
+    if (auto* write = wire::get_if<serial::SerialWrite>(message); write != nullptr && bug == Sabotage::forget_repeats) {
         kit::SerialEntry entry = kit::open_serial(write->entry).value();
         entry.forgotten_repeat = {};
         write->entry = bent_entry_ = kit::write_serial(entry);
     }
-    auto* vote = std::get_if<wire::SerialVote>(&message);
+    auto* vote = wire::get_if<serial::SerialVote>(message);
     if (vote != nullptr && bug == Sabotage::not_yet_is_no && static_cast<Code>(vote->fault.code) == Code::conflict &&
         vote->promised == 0 && vote->fault.detail.ends_with("its promise"))
         vote->fault.code = static_cast<std::uint8_t>(Code::unavailable);

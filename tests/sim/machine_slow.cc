@@ -1,7 +1,7 @@
 // The part of Machine that reports pauses to the node, as the host does, and plants bugs in the report of slow
 // requests.
 #include "machine.h"
-#include "node/services.h"
+#include "request/coordinator/slow_requests.h"
 
 namespace ashlar::sim {
 
@@ -14,7 +14,7 @@ void Machine::report_stall(const Now& now) {
 
 void Machine::bend_slow_log() {
     if (recipe_.sabotage != Sabotage::blame_helper) return;
-    request::SlowRequests& slow = node_->services().slow_requests;
+    request::SlowRequests& slow = node_->calls().slow_requests();
     slow.observe([this, honest = slow.observe(nullptr)](Instant now, wire::SlowEntry entry) {
         if (entry.wait.cause == wire::WaitCause::silent) entry.wait.node = last_reader_;
         honest(now, entry);
@@ -28,10 +28,12 @@ void Machine::bend_waits(NodeId from, wire::Message& message) {
         if constexpr (requires { response.waited.total; }) response.waited = {};
     };
     std::visit(forget, message);
+    if (auto* response = wire::get_if<serial::SerialResponse>(message)) forget(*response);
+    if (auto* vote = wire::get_if<serial::SerialVote>(message)) forget(*vote);
 }
 
 void Machine::bend_slow_call(port::AdminRequest& order) {
-    if (recipe_.sabotage != Sabotage::show_revoked_keys || !std::holds_alternative<port::AskSlow>(order.call)) return;
+    if (recipe_.sabotage != Sabotage::show_revoked_keys || order.call.as<server::AskSlow>() == nullptr) return;
     if (!shown_keys_.insert(order.user.name()).second) order.user = port::node_user();
 }
 

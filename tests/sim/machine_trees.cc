@@ -3,7 +3,7 @@
 
 #include "kit/text.h"
 #include "machine.h"
-#include "node/services.h"
+#include "node/internals.h"
 #include "ring/key_groups.h"
 
 namespace ashlar::sim {
@@ -61,7 +61,7 @@ void Machine::bend_tracking(node::Parts& parts) {
 void Machine::remember_trees() {
     if (recipe_.sabotage != Sabotage::save_unsynced) return;
     bool has_more = false;
-    unsynced_trees_ = node_->services().forest.take_changed(~std::size_t{0}, has_more);
+    unsynced_trees_ = node_->controls().forest.take_changed(~std::size_t{0}, has_more);
 }
 
 /// The planted bugs leave the file that a faulty save would have left, with valid checksums.

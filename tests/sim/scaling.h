@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "autoscale/next_step.h"
-#include "port/capacity.h"
 #include "random.h"
+#include "server/planning/capacity.h"
 
 namespace ashlar::sim {
 
@@ -24,7 +24,7 @@ struct Tide {
 
 struct Scaling {
     Tide tide;
-    port::CapacityRules rules;
+    server::CapacityRules rules;
     std::uint32_t least = 3, most = 6;
     struct Operator {
         cli::autoscale::Autoscale next;

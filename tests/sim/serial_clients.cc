@@ -4,8 +4,8 @@
 #include <array>
 #include <cstdlib>
 
+#include "features/serial/key_changes.h"
 #include "kit/text.h"
-#include "request/serial/key_changes.h"
 
 namespace ashlar::sim {
 namespace {
@@ -132,7 +132,7 @@ RequestId timed_request_id(WallTime when, SeededRandom& random) {
     RequestId out;
     for (std::size_t i = 0; i < out.bytes.size(); ++i)
         out.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random.next());
-    request::mark_as_timed(out);
+    serial::mark_as_timed(out);
     return out;
 }
 
@@ -283,7 +283,7 @@ void SerialClients::check_service(const Machine& machine, const std::function<Ow
     };
     std::vector<std::string> names{"beside a fast client"};
     const Duration lead = seconds(30) + up_to(random_.one_in(2) ? seconds(30) : seconds(86'400));
-    for (std::size_t i = 0; i <= request::KeyChanges::records_max; ++i) {
+    for (std::size_t i = 0; i <= serial::KeyChanges::records_max; ++i) {
         // While the purge time is ahead of the clock, a client whose clock exceeds the allowed skew is rejected.
         const bool is_kept_out = machine.wall() < machine.agreed().purged_before;
         serves(port::Call::put, names.front(), is_kept_out ? seconds(30) : lead);

@@ -8,8 +8,8 @@
 
 #include <cstdlib>
 
+#include "features/serial/key_changes.h"
 #include "kit/invariant.h"
-#include "request/serial/key_changes.h"
 #include "serial_model/protocol.h"
 #include "serial_stage.h"
 
@@ -120,8 +120,8 @@ void the_earlier_of_two_unfinished_writes_is_copied(SerialStage& stage) {
 /// Writes the value 1, and begins to move the key from the owners 0, 1 and 2 to 0, 3 and 4, which get a copy.
 void begin_move(SerialStage& stage) {
     stage.write({0, everybody}, {1});
-    port::RingRequest plan;
-    plan.action = port::RingRequest::Action::plan;
+    server::RingRequest plan;
+    plan.action = server::RingRequest::Action::plan;
     plan.join = {"n3", "n4"};
     plan.leave = {"n1", "n2"};
     stage.change_ring(plan);
@@ -161,8 +161,8 @@ void a_write_follows_the_copy(SerialStage& stage) {
 void the_owners_that_stay_have_missed_a_write(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     stage.write({2, {3, 4}}, {2});
-    port::RingRequest plan;
-    plan.action = port::RingRequest::Action::plan;
+    server::RingRequest plan;
+    plan.action = server::RingRequest::Action::plan;
     plan.replication.emplace_back("seats", Replication{}).second.replicas = 3;
     stage.change_ring(plan);
     stage.let_move(Move::arrived);
@@ -188,8 +188,8 @@ void a_former_owner_returns_with_a_later_write(SerialStage& stage) {
     stage.let_move(Move::arrived);
     stage.restart({0});
     stage.get({0, {3, 4}});
-    port::RingRequest cancel;
-    cancel.action = port::RingRequest::Action::cancel;
+    server::RingRequest cancel;
+    cancel.action = server::RingRequest::Action::cancel;
     stage.change_ring(cancel);
     stage.keep_ignorant({});
     stage.compare(everybody);
@@ -220,8 +220,8 @@ void a_first_try_follows_its_refusal(SerialStage& stage) {
 
 void a_first_try_outlives_its_record(SerialStage& stage) {
     const OwnedOrder first_try = stage.repeat({1, everybody}, {1});
-    stage.wait(request::KeyChanges::young);
-    for (std::uint64_t i = 0; i < request::KeyChanges::records_least; ++i) stage.write({1, everybody}, {2 + i});
+    stage.wait(serial::KeyChanges::young);
+    for (std::uint64_t i = 0; i < serial::KeyChanges::records_least; ++i) stage.write({1, everybody}, {2 + i});
     stage.wait(seconds(2));
     stage.arrive({0, {2}}, first_try);
 }

@@ -26,10 +26,10 @@ SerialStage::SerialStage(Cast cast, Sabotage sabotage, bool verbose) : KeyStage(
 bool SerialStage::holds_back(std::size_t from, std::size_t to, const wire::Message& message) {
     const bool leads = via_ && via_->leader == from;
     // A node leads by itself if no other node accepts the request that it forwards.
-    if (holds_one_of<wire::SerialRequest>(message)) return true;
-    if (holds_one_of<wire::SerialRead>(message)) return !leads || !via_->reads.contains(to);
-    if (holds_one_of<wire::SerialWrite>(message)) return !leads || !via_->writes.contains(to);
-    return holds_one_of<wire::PushState, wire::Decided>(message) && ignorant_.contains(to);
+    if (wire::holds_one_of<serial::SerialRequest>(message)) return true;
+    if (wire::holds_one_of<serial::SerialRead>(message)) return !leads || !via_->reads.contains(to);
+    if (wire::holds_one_of<serial::SerialWrite>(message)) return !leads || !via_->writes.contains(to);
+    return wire::holds_one_of<wire::PushState, wire::Decided>(message) && ignorant_.contains(to);
 }
 
 void SerialStage::purge() {

@@ -50,7 +50,7 @@ Diagnosis diagnose(std::uint64_t seed, Sabotage sabotage = Sabotage::none) {
     if (cause == Cause::network) stage.network().slow(place, other, by);
     if (cause == Cause::stall) stage.stall(place, by, between_ms(random, 50, 500));
     stage.run(workload, seconds(3));
-    const port::SlowReport report = stage.report();
+    const server::SlowReport report = stage.report();
     EXPECT_EQ(stage.trouble(), "") << "seed " << seed;
 
     Diagnosis out;
@@ -59,7 +59,7 @@ Diagnosis diagnose(std::uint64_t seed, Sabotage sabotage = Sabotage::none) {
                   by.us / 1000, " ms, ", stage.size(), " nodes", is_serial ? ", serial" : "",
                   workload.level.level == Level::all ? ", level all" : "", ", ", workload.write_percent, "% writes");
     if (report.groups.empty()) return out;
-    const port::SlowRow& first = report.groups.front();
+    const server::SlowRow& first = report.groups.front();
     out.first_row = kit::text(first.count, " ", first.call, ": ", first.waited_for, " (", report.summary, ")");
     const bool is_placed = cause == Cause::network
                                ? std::minmax(first.node, first.from) == std::minmax(name, other_name)
@@ -85,7 +85,8 @@ TEST(SlowRequests, TheFirstRowNamesTheSlowDiskLinkOrLoop) {
 }
 
 /// Writes through n0 to all replicas, while the last machine has a slow disk.
-port::SlowReport with_a_slow_replica(SlowStage& stage, Duration by = milliseconds(100), Duration timeout = seconds(5)) {
+server::SlowReport with_a_slow_replica(SlowStage& stage, Duration by = milliseconds(100),
+                                       Duration timeout = seconds(5)) {
     stage.at(stage.size() - 1).slow_disk(by);
     stage.run({.clients = 2, .write_percent = 100, .level = {Level::all, 0}, .only_via = 0, .timeout = timeout},
               seconds(1));
@@ -100,7 +101,7 @@ TEST(SlowRequests, PlantedBugThatCountsDiskTimeAsNetworkIsFound) {
     for (const Sabotage bug : {Sabotage::none, Sabotage::disk_counts_as_network}) {
         SlowStage stage(1, bug);
         stage.create_table(false);
-        const port::SlowReport report = with_a_slow_replica(stage);
+        const server::SlowReport report = with_a_slow_replica(stage);
         ASSERT_FALSE(report.groups.empty());
         EXPECT_EQ(report.groups.front().waited_for == "disk of " + last_name(stage), bug == Sabotage::none)
             << report.summary;
@@ -113,14 +114,14 @@ TEST(SlowRequests, PlantedBugThatBlamesTheReplicaThatHelpedIsFound) {
         stage.create_table(false);
         stage.stall(1, seconds(5), milliseconds(1));
         stage.run({.write_percent = 0, .only_via = 0}, milliseconds(500));
-        const port::SlowReport report = stage.report();
+        const server::SlowReport report = stage.report();
         ASSERT_FALSE(report.groups.empty());
         EXPECT_EQ(report.groups.front().waited_for == "unresponsive node n1", bug == Sabotage::none) << report.summary;
     }
 }
 
-bool shows_a_key(const port::SlowReport& report) {
-    const auto has_key = [](const port::SlowRow& row) { return !row.key.empty(); };
+bool shows_a_key(const server::SlowReport& report) {
+    const auto has_key = [](const server::SlowRow& row) { return !row.key.empty(); };
     return std::ranges::any_of(report.groups, has_key) || std::ranges::any_of(report.slowest, has_key);
 }
 
@@ -132,7 +133,7 @@ TEST(SlowRequests, PlantedBugThatShowsKeysAfterARevocationIsFound) {
         const port::User ann{{"ann", {}, {}}};
         EXPECT_TRUE(shows_a_key(stage.report({}, ann)));
         ASSERT_TRUE(stage.administer({port::AlterTable{SlowStage::table, {{"readers", "-ann"}}, true}}).table);
-        const port::SlowReport after = stage.report({}, ann);
+        const server::SlowReport after = stage.report({}, ann);
         ASSERT_FALSE(after.groups.empty());
         EXPECT_EQ(shows_a_key(after), bug != Sabotage::none);
     }
@@ -143,10 +144,10 @@ TEST(SlowRequests, EachRequestCountsOnceEvenIfItIsForwardedOrABatch) {
     stage.create_table(false);
     for (std::size_t place = 0; place < stage.size(); ++place) stage.at(place).slow_disk(milliseconds(50));
     stage.run({.write_percent = 100, .batch_percent = 30}, seconds(1));
-    const port::SlowReport report = stage.report();
+    const server::SlowReport report = stage.report();
     EXPECT_EQ(report.slow, stage.sent());
     EXPECT_EQ(report.requests, stage.sent());
-    for (const port::SlowRow& row : report.groups) EXPECT_EQ(row.cause, Cause::disk) << row.waited_for;
+    for (const server::SlowRow& row : report.groups) EXPECT_EQ(row.cause, Cause::disk) << row.waited_for;
 }
 
 TEST(SlowRequests, WritesOfOneKeyWaitInAQueue) {
@@ -155,7 +156,7 @@ TEST(SlowRequests, WritesOfOneKeyWaitInAQueue) {
     for (std::size_t from = 0; from < stage.size(); ++from)
         for (std::size_t to = 0; to < stage.size(); ++to) stage.network().slow(from, to, milliseconds(3));
     stage.run({.clients = 30, .keys = 1, .write_percent = 100, .overwrites = true, .only_via = 0}, seconds(1));
-    const port::SlowReport report = stage.report();
+    const server::SlowReport report = stage.report();
     ASSERT_FALSE(report.groups.empty());
     EXPECT_EQ(report.groups.front().cause, Cause::queue) << report.summary;
     EXPECT_EQ(report.groups.front().key, "key-0");
@@ -164,7 +165,7 @@ TEST(SlowRequests, WritesOfOneKeyWaitInAQueue) {
 TEST(SlowRequests, ARequestThatTimesOutNamesTheReplicaThatItWaitedFor) {
     SlowStage stage(1);
     stage.create_table(false);
-    const port::SlowReport report = with_a_slow_replica(stage, seconds(10), milliseconds(200));
+    const server::SlowReport report = with_a_slow_replica(stage, seconds(10), milliseconds(200));
     ASSERT_FALSE(report.groups.empty());
     EXPECT_EQ(report.groups.front().waited_for, "unresponsive node " + last_name(stage));
     EXPECT_EQ(report.groups.front().failed, report.groups.front().count);
@@ -175,7 +176,7 @@ TEST(SlowRequests, ALateResponseExplainsTheReadsThatWentOnWithoutIt) {
     stage.create_table(false);
     stage.network().slow(1, 0, milliseconds(300));
     stage.run({.write_percent = 0, .only_via = 0}, milliseconds(200));
-    const port::SlowReport report = stage.report();
+    const server::SlowReport report = stage.report();
     ASSERT_FALSE(report.groups.empty());
     EXPECT_EQ(report.groups.front().waited_for, "network from n0 to n1");
     EXPECT_LT(report.groups.front().took, milliseconds(300));
@@ -186,7 +187,7 @@ TEST(SlowRequests, AScanNamesTheSlowDisk) {
     stage.create_table(false);
     stage.at(1).slow_disk(milliseconds(100));
     stage.run({.clients = 1, .scan_percent = 100, .level = {Level::all, 0}, .only_via = 0}, seconds(1));
-    const port::SlowReport report = stage.report();
+    const server::SlowReport report = stage.report();
     ASSERT_FALSE(report.groups.empty());
     EXPECT_EQ(report.groups.front().call, "scan");
     EXPECT_EQ(report.groups.front().waited_for, "disk of n1");
@@ -195,7 +196,7 @@ TEST(SlowRequests, AScanNamesTheSlowDisk) {
 TEST(SlowRequests, AnOlderReplicaIsNamedWithoutACauseAndNeverAsTheNetwork) {
     SlowStage stage(1, Sabotage::none, 1);
     stage.create_table(false);
-    const port::SlowReport report = with_a_slow_replica(stage);
+    const server::SlowReport report = with_a_slow_replica(stage);
     ASSERT_FALSE(report.groups.empty());
     EXPECT_EQ(report.groups.front().waited_for, last_name(stage) + " (cause unknown)");
     EXPECT_EQ(report.older, std::vector{last_name(stage)});
@@ -209,7 +210,7 @@ TEST(SlowRequests, TheReportNamesNodesThatAreSilentOrHaveRestarted) {
     stage.at(1).start();
     stage.wait(seconds(8));
     stage.at(2).pause(seconds(3));
-    const port::SlowReport report = stage.report({.since = seconds(20)});
+    const server::SlowReport report = stage.report({.since = seconds(20)});
     EXPECT_EQ(report.restarted, std::vector<std::string>{"n1"});
     EXPECT_EQ(report.silent, std::vector<std::string>{"n2"});
 }
@@ -220,7 +221,7 @@ TEST(SlowRequests, TheKeysOfADroppedTableAreNotShown) {
     ASSERT_TRUE(shows_a_key(with_a_slow_replica(stage)));
     ASSERT_TRUE(stage.administer({port::DropTable{SlowStage::table}}).table);
     stage.create_table(false);
-    const port::SlowReport report = stage.report();
+    const server::SlowReport report = stage.report();
     ASSERT_FALSE(report.groups.empty());
     EXPECT_EQ(report.groups.front().table, "");
     EXPECT_FALSE(shows_a_key(report));

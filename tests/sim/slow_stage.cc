@@ -69,10 +69,10 @@ void SlowStage::create_table(bool is_serial, const kit::SettingTexts& settings) 
     wait(seconds(2));
 }
 
-port::SlowReport SlowStage::report(const port::AskSlow& asked, const port::User& user) {
+server::SlowReport SlowStage::report(const server::AskSlow& asked, const port::User& user) {
     const OwnedAnswer answer = administer({asked, {}, {}, user});
     if (!answer.slow) trouble_ = "there is no report: " + answer.failure.error.detail;
-    return answer.slow.value_or(port::SlowReport{});
+    return answer.slow.value_or(server::SlowReport{});
 }
 
 OwnedOrder SlowStage::draw_order(const Workload& workload) {

@@ -38,7 +38,7 @@ public:
     void stall(std::size_t place, Duration length, Duration between);
 
     OwnedAnswer administer(port::AdminRequest request, std::size_t via = 0);
-    port::SlowReport report(const port::AskSlow& asked = {}, const port::User& user = port::node_user());
+    server::SlowReport report(const server::AskSlow& asked = {}, const port::User& user = port::node_user());
     void wait(Duration length) { agenda_.run(agenda_.now() + length); }
 
     std::size_t size() const { return machines_.size(); }

@@ -102,16 +102,16 @@ bool SplitStage::has_table(std::size_t place, const std::string& name) {
 }
 
 std::string SplitStage::force_remove(std::size_t place, const Places& dead) {
-    port::RingRequest request;
-    request.action = port::RingRequest::Action::plan;
+    server::RingRequest request;
+    request.action = server::RingRequest::Action::plan;
     request.allow = {"no-majority", "few-nodes", "data-loss", "full-disk"};
     for (const std::size_t one : dead) request.dead.push_back(at(one).name());
-    const OwnedAnswer planned = administer(place, {port::ChangeRing{request}});
+    const OwnedAnswer planned = administer(place, {server::ChangeRing{request}});
     expect(planned.ring.has_value(), "the plan is refused: " + planned.failure.error.detail);
     if (!planned.ring) return {};
-    request.action = port::RingRequest::Action::commit;
+    request.action = server::RingRequest::Action::commit;
     request.plan = planned.ring->plan;
-    const OwnedAnswer committed = administer(place, {port::ChangeRing{request}});
+    const OwnedAnswer committed = administer(place, {server::ChangeRing{request}});
     expect(committed.ring.has_value(), "the commit is refused: " + committed.failure.error.detail);
     return kit::joined(planned.ring->warnings);
 }

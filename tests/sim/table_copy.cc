@@ -41,7 +41,7 @@ Result<TableCopy> read_table(const port::Table& table, const std::vector<const T
     OwnedOrder get;
     get.table = table.name;
     get.strict = true;
-    if (!table.is_serial()) get.consistency = Consistency{Level::all, 0};
+    if (table.resolver != kit::serial_name) get.consistency = Consistency{Level::all, 0};
     OwnedOrder scan = get;
     scan.call = port::Call::scan;
     scan.keys_only = true;

@@ -12,7 +12,7 @@
 #include "ashlar/storage_engine.h"
 #include "key_watch.h"
 #include "kit/serial_entry.h"
-#include "request/serial/forgotten_ids.h"
+#include "features/serial/forgotten_ids.h"
 #include "swarm.h"
 #include "tables/hint_record.h"
 
@@ -140,7 +140,7 @@ private:
     static Bytes without_spans(View bytes) {
         auto entry = kit::open_serial(bytes);
         if (!entry) return Bytes(bytes);
-        entry->records.remove_prefix(request::ForgottenIds::bytes_in(entry->records));
+        entry->records.remove_prefix(serial::ForgottenIds::bytes_in(entry->records));
         return kit::write_serial(*entry);
     }
     static bool only_tombstones(View entry) {

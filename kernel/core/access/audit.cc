@@ -46,21 +46,21 @@ void Audit::write(View kind, View user, View line) {
 }
 
 void Audit::follow(const port::Turn& turn, const port::AdminRequest& request, Edit& edit, ledger::Changes::Then& then) {
-    const std::string asked_for = std::visit([](const auto& call) { return call.need().what; }, request.call);
+    const port::Need need = request.call.need();
     const ledger::NotedChange change{
-        {}, turn.now.wall, clipped(changes_.state().name), clipped(user_words(request.user)), clipped(asked_for)};
-    const bool is_of_ring = std::holds_alternative<port::ChangeRing>(request.call);
+        {}, turn.now.wall, clipped(changes_.state().name), clipped(user_words(request.user)), clipped(need.what)};
+    const bool explains_changes = need.explains_changes;
     // The edit runs again if another change comes first, and its last run counts.
     const auto lines = std::make_shared<std::vector<std::string>>();
     undecided_.insert(change.at);
-    edit = [this, change, is_of_ring, lines, edit = std::move(edit)](ledger::Agreed& state) -> Result<void> {
+    edit = [this, change, explains_changes, lines, edit = std::move(edit)](ledger::Agreed& state) -> Result<void> {
         const ledger::Agreed before = state;
         lines->clear();
         if (auto edited = edit(state); !edited || state == before) return edited;
         *lines = describe_difference(before, state, changes_.state());
         if (lines->empty())
             lines->push_back(change.what);
-        else if (is_of_ring)
+        else if (explains_changes)
             lines->front().insert(0, change.what + "; ");
         state.history.push_back(change);
         state.history.back().what = history_text(*lines);

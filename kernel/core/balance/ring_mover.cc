@@ -3,10 +3,10 @@
 #include <memory>
 #include <utility>
 
-#include "balance/agreement_check.h"
 #include "balance/cut_ring.h"
-#include "balance/named_edits.h"
-#include "balance/named_machines.h"
+#include "balance/node_machines.h"
+#include "balance/node_names.h"
+#include "balance/version_check.h"
 #include "base/work_of.h"
 #include "kit/text.h"
 #include "port/machine.h"
@@ -63,7 +63,7 @@ MemberReports RingMover::reports() const {
                                        entry.hints,
                                        refused.contains(entry.node)};
     }
-    const NamedEdits names(parts_.changes, parts_.members);
+    const NodeNames names(parts_.changes, parts_.members);
     for (const Member& member : agreed().members())
         if (!out.contains(member.node)) out[member.node].name = names.name_of(member.node);
     return out;
@@ -104,7 +104,7 @@ void RingMover::pump(const port::Turn& turn) {
 /// Adds the waiting nodes that have cluster.join: auto. This is called only while no rebalancing is in progress.
 void RingMover::add_waiting_nodes(const port::Turn& turn) {
     std::vector<NodeId> waiting;
-    NamedMachines::Entries entries;
+    NodeMachines::Entries entries;
     for (const member::MemberStatus& seen : parts_.members.standings()) {
         const wire::RosterEntry& entry = *seen.entry;
         if (entry.join != wire::JoinMode::automatic || entry.epoch.value != 0 || seen.state != PeerState::alive)
@@ -112,7 +112,7 @@ void RingMover::add_waiting_nodes(const port::Turn& turn) {
         if (agreed().member(entry.node) != nullptr) continue;
         entries.push_back(&entry);
     }
-    const NamedMachines machines(parts_.changes, parts_.members);
+    const NodeMachines machines(parts_.changes, parts_.members);
     RingEdit edit;
     for (const wire::RosterEntry* entry : entries) {
         // Wait for all nodes of the machine, so that the data moves only once.
@@ -169,13 +169,13 @@ void RingMover::propose_join(const port::Turn& turn, const RingEdit& edit) {
 }
 
 Result<void> RingMover::move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const {
-    const AgreementCheck agreement(parts_.changes, parts_.members);
-    if (auto able = agreement.all_can_read({}); !able) return able;
+    const VersionCheck versions(parts_.changes, parts_.members);
+    if (auto able = versions.all_can_read({}); !able) return able;
     RingEdit edit;
     edit.replication.emplace_back(table, replication);
     auto wanted = plan_ring(state, edit, parts_.partitioner, parts_.replicators);
     if (!wanted) return wanted.error();
-    return begin_move(state, *wanted, agreement.may_overtake(edit));
+    return begin_move(state, *wanted, versions.may_overtake(edit));
 }
 
 MoveProgress RingMover::progress() const {

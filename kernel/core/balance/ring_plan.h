@@ -86,11 +86,4 @@ bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const Want
 /// while any partition is switched. It also fails with conflict if too many plans are running.
 Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake);
 
-/// Plans the cancellation of the running rebalancing. The target is the ring from before the first running plan, with
-/// its replicator, and without the nodes that were force-removed since. Tables keep a replication that was altered
-/// meanwhile, unless altering one table is all that the rebalancing does. Fails with conflict if there is nothing to
-/// cancel.
-Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& partitioner,
-                             const ring::Replicators& replicators);
-
 }  // namespace ashlar::balance

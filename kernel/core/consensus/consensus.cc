@@ -26,7 +26,8 @@ Consensus::Consensus(Parts parts)
                  parts_.rules.leap,
                  [this](const port::Turn& turn, ledger::Agreed decided, Decision decision, Then then) {
                      learn(turn, std::move(decided), std::move(decision), std::move(then));
-                 }}),
+                 },
+                 parts_.is_serial}),
       counters_{parts_.meter.metric("ashlar_consensus_refusals_total", "Consensus messages that this node rejected.",
                                     "accord_refused"),
                 parts_.meter.metric(

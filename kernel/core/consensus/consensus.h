@@ -64,6 +64,7 @@ struct Parts {
     std::function<Result<void>(const ledger::Agreed&)> check{};
     /// Computes what is needed to serve a state before it is stored. Without this, states are stored at once.
     tables::ListPreparation* preparation = nullptr;
+    ledger::SerialTest is_serial{};
 };
 
 /// A value, and the time since which it has not changed.

@@ -144,7 +144,7 @@ Result<void> Proposer::make_value(const ledger::Agreed& base) {
                                                    " must run version 0.10.0 or later to join a recovered cluster");
     }
     next.is_compact = should_be_compact(state, next, parts_.cluster_view, parts_.compact_from);
-    ledger::follow(base, epoch, next);
+    ledger::follow(base, epoch, next, parts_.is_serial);
     next.stamp = at_.stamp;
     Bytes value = ledger::encode_agreed(next);
     if (auto proper = proper_value(state.agreed, value, at_.mark); !proper) return proper.error();

@@ -54,6 +54,7 @@ public:
         std::uint64_t compact_from;  ///< as in Rules
         std::uint32_t leap;          ///< as in Rules
         Learn learn;
+        ledger::SerialTest is_serial{};
     };
     explicit Proposer(Parts parts) : parts_(std::move(parts)) {}
     Proposer(const Proposer&) = delete;

@@ -292,15 +292,15 @@ std::uint8_t protocol_of(const Agreed& agreed) {
     return std::ranges::lower_bound(formats, format_of(agreed), {}, &Format::number)->protocol;
 }
 
-void follow(const Agreed& before, Epoch epoch, Agreed& next) {
+void follow(const Agreed& before, Epoch epoch, Agreed& next, const SerialTest& is_serial) {
     next.ring.epoch = epoch;
     forget_unused_machines(next);
     note_departures(before, next);
     note_lost_nodes(before, next);
-    if (!next.has_serial_table()) {
+    if (!is_serial || std::ranges::none_of(next.tables, is_serial)) {
         next.owned_since = {};
         next.purged_before = {};
-    } else if (!before.has_serial_table() || !owners_alike(before, next)) {
+    } else if (std::ranges::none_of(before.tables, is_serial) || !owners_alike(before, next)) {
         next.owned_since = epoch;
     }
     const bool is_later = format_of(next) >= 700;
@@ -308,10 +308,6 @@ void follow(const Agreed& before, Epoch epoch, Agreed& next) {
     const std::size_t kept = is_later ? std::min(next.history.size(), history_max) : 0;
     next.history.erase(next.history.begin(), next.history.end() - static_cast<std::ptrdiff_t>(kept));
     if (!next.history.empty() && next.history.back().epoch.value == 0) next.history.back().epoch = epoch;
-}
-
-bool Agreed::has_serial_table() const {
-    return std::ranges::any_of(tables, [](const port::Table& table) { return table.is_serial(); });
 }
 
 bool Agreed::has_feed() const {

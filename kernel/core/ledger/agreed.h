@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -71,7 +72,6 @@ struct Agreed {
     std::vector<Recovery> recoveries;  ///< All recoveries of this cluster, oldest first.
     Departures departures;
     Epoch epoch() const { return ring.epoch; }
-    bool has_serial_table() const;
     bool has_feed() const;
     /// Returns the epoch of the ring as requests and clients see it. A change of settings alone does not raise it.
     Epoch ring_epoch() const { return placed.value != 0 ? placed : epoch(); }
@@ -105,8 +105,11 @@ struct Vote {
     bool operator==(const Vote&) const = default;
 };
 
-/// Turns `next`, an edited copy of `before`, into the metadata of `epoch`, and updates its derived fields.
-void follow(const Agreed& before, Epoch epoch, Agreed& next);
+/// Tells whether a table is serial. The metadata names only the table's resolver, whose capabilities decide that.
+using SerialTest = std::function<bool(const port::Table&)>;
+/// Turns `next`, an edited copy of `before`, into the metadata of `epoch`, and updates its derived fields. Without
+/// `is_serial`, no table is serial.
+void follow(const Agreed& before, Epoch epoch, Agreed& next, const SerialTest& is_serial = {});
 /// Returns the oldest format that can represent this metadata.
 std::uint64_t format_of(const Agreed& agreed);
 /// Returns the oldest protocol whose nodes can read the result of encode_agreed().

@@ -73,7 +73,7 @@ struct State {
     std::uint32_t times_marked = 0;    ///< how often a gap was opened
     /// All members have read request records at one time, so entries may have them: older releases must not start here.
     bool keeps_request_records = false;
-    /// No leader of a serial table was promised a higher round (request/serial/promises.h).
+    /// No leader of a serial table was promised a higher round (features/serial/promises.h).
     std::uint64_t round_lease = 0;
     /// Which life of this node it is: above that of every earlier one.
     std::uint32_t life() const { return incarnation << 16 | starts; }

@@ -37,22 +37,9 @@ Node::Components::Components(Parts given)
       entries(catalogue, stamps),
       past_actors(changes, members, parts.limits),
       run_id(parts.random->next()),
-      silent_nodes(members),
-      promises(
-          changes, catalogue, missing, parts.limits, *parts.meter,
-          [this](const port::Turn& turn, auto edit, auto then) {
-              consensus.propose(turn, readable(std::move(edit)), Instant{}, std::move(then));
-          },
-          [this](Instant now, Instant since) { return consensus.has_turn(now, since); }),
-      serial_owner(serial_parts()),
-      serial_leader(serial_parts(), *parts.meter, run_id,
-                    [this](const port::Turn& turn, const wire::SerialResponse& response) {
-                        coordinator.hear(turn, catalogue.self(), response);
-                    }),
       coordinator(request::AdmissionContext{*parts.partitioner, parts.limits, catalogue, dots, health, stamps, fence,
                                             replica_requests, past_actors, guard},
-                  engine, works, commits, dots, changes, members, hints, serial_leader, silent_nodes, *parts.meter,
-                  run_id),
+                  engine, works, commits, dots, changes, members, hints, *parts.meter, run_id),
       replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
                      *parts.meter),
       consensus(consensus_parts()),
@@ -83,16 +70,12 @@ Node::Components::Components(Parts given)
       tree_saver(
           parts.trees, [this] { return tree_header(parts, forest); }, forest, *parts.engine, commits, works,
           parts.limits, *parts.log),
-      feed(feed_parts(), parts.feed_files, works, *parts.log, wall),
       background_pressure(parts.meter->metric(
           "ashlar_background_throttle_percent",
           "How much background work is slowed down for clients, from 0 (not at all) to 100 (its minimum rate).")),
       quiet_read_p99(parts.meter->status_only("request_quiet_read_p99_us")),
       quiet_write_p99(parts.meter->status_only("request_quiet_write_p99_us")) {
     fence.connect(consensus);
-    engine.connect(feed);
-    coordinator.connect(feed);
-    if (parts.past.is_older()) feed.forget_logs();
     catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);
     // A node without a ring needs the default resolver for its first table.
@@ -100,11 +83,6 @@ Node::Components::Components(Parts given)
         members.use({parts.default_resolver});
     else
         members.use(resolvers_of(changes.state().agreed.tables));
-}
-
-request::SerialParts Node::Components::serial_parts() {
-    return {catalogue, fence,   promises, silent_nodes, record_history, engine,
-            works,     commits, hints,    members,      health,         parts.limits};
 }
 
 kit::TableSettings Node::Components::table_defaults() const {
@@ -160,20 +138,6 @@ balance::RingMover::Parts Node::Components::mover_parts() {
             [this](const port::Turn& turn, balance::LoadSurvey::Then then) { load_survey.ask(turn, std::move(then)); }};
 }
 
-feed::Parts Node::Components::feed_parts() {
-    return {catalogue,
-            changes,
-            members,
-            health,
-            *parts.partitioner,
-            guard,
-            coordinator,
-            parts.limits,
-            *parts.meter,
-            run_id,
-            [this] { return anti_entropy.in_sync_at(); }};
-}
-
 consensus::Parts Node::Components::consensus_parts() {
     auto first = [this](const std::vector<Member>& members) {
         return first_agreed(parts.identity, members, *parts.random, *parts.partitioner, parts.replicator);
@@ -183,7 +147,7 @@ consensus::Parts Node::Components::consensus_parts() {
         guard.follow();
         guard.audit().learned(before, now);
         table_changes.decided(turn, before, now);
-        feed.decided(turn, before, now);
+        for (const auto& module : modules) module->decided(turn, before, now);
         members.use(resolvers_of(now.tables));
         missing.ring_changed();
         if (missing.needs_owned()) missing.keep_to(turn, catalogue.owned());
@@ -215,11 +179,15 @@ consensus::Parts Node::Components::consensus_parts() {
                                       table.resolver, ".so in plugins.directory and restart the node"));
         return {};
     };
+    // If a resolver is not loaded here, the state of serial tables is kept in case its tables need it.
+    auto is_serial = [this](const port::Table& table) {
+        return catalogue.resolver(table.resolver) == nullptr || catalogue.is_serial(table);
+    };
     consensus::Rules rules = parts.consensus;
     rules.expect = parts.identity.expect;
     rules.joins = parts.identity.joins;
-    return consensus::Parts{changes, cluster_view, *parts.random, *parts.log, *parts.meter,     rules,
-                            first,   change,       decided,       check,      &list_preparation};
+    return consensus::Parts{changes, cluster_view, *parts.random, *parts.log, *parts.meter,      rules,
+                            first,   change,       decided,       check,      &list_preparation, is_serial};
 }
 
 }  // namespace ashlar::node

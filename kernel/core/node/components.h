@@ -2,11 +2,13 @@
 //
 // components.cc  connects the components                timers.cc  runs those that are due
 // messages.cc    routes each event to its component     node.cc    steps, shutdown and status
+// modules.cc     attaches modules
 #pragma once
+
+#include <array>
 
 #include "balance/ring_mover.h"
 #include "consensus/roster_cluster_view.h"
-#include "feed/feed.h"
 #include "handoff/awaited_hints.h"
 #include "node/address_book.h"
 #include "node/clock_watch.h"
@@ -28,7 +30,6 @@
 #include "request/admin/table_changes.h"
 #include "request/coordinator/coordinator.h"
 #include "request/replica/replica_server.h"
-#include "request/serial/serial_owner.h"
 #include "tables/entry_check.h"
 #include "tables/missing_ranges.h"
 #include "tables/past_actors.h"
@@ -38,6 +39,11 @@ namespace ashlar::node {
 struct Node::Components {
     explicit Components(Parts given);
 
+    request::SettingChanges::Propose propose();
+    // Defined in modules.cc.
+    /// Seals the modules from index `first` on, one after the other.
+    void seal_modules(const port::Turn& turn, std::size_t first, Module::Then then);
+    std::string problem_of_modules() const;
     // Defined in messages.cc.
     void handle(const port::Turn& turn, const port::Event& event);
     void hear(const port::Turn& turn, const port::Heard& heard);
@@ -87,11 +93,6 @@ struct Node::Components {
     tables::PastActors past_actors;
     request::RecentRequests replica_requests;
     const std::uint64_t run_id;  ///< A random number drawn at this start.
-    request::SilentNodes silent_nodes;
-    request::RecordHistory record_history;
-    request::SerialPromises promises;
-    request::SerialOwner serial_owner;
-    request::SerialLeader serial_leader;
     request::Coordinator coordinator;
     request::ReplicaServer replica_server;
     consensus::Consensus consensus;
@@ -110,9 +111,11 @@ struct Node::Components {
     WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, addresses.unconfirmed_start(), works,
                                *parts.log};
     WallTime wall{0};  ///< The wall-clock time of the current step.
-    feed::Feed feed;
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
     std::vector<std::unique_ptr<Module>> modules;  ///< They are destroyed before the components that they use.
+    std::array<std::vector<Module*>, 3> by_pump;   ///< The same modules, indexed by Pumped.
+    std::array<Module*, 256> receivers{};          ///< The module for each message number, if there is one.
+    const std::vector<Module*>& pumped(Pumped when) const { return by_pump[static_cast<std::size_t>(when)]; }
 
     ClockWatch clock_watch{parts.limits.clock_skew, *parts.log};
     std::vector<ledger::Gap> newly_missing;  ///< The ranges that the metadata being stored marks as missing.
@@ -149,17 +152,18 @@ private:
         bool each_turn = false;  ///< Requests leave work for it. Other timers may rest for `timers_rest`.
     };
     static const Timer timers[];
-    void pump_resting(const Timer& timer, const port::Turn& turn);
+    template <Pumped when>
+    static void pump_modules(Components& at, const port::Turn& turn);
+    template <Pumped when>
+    static Instant modules_due(const Components& at);
+    bool is_any_module_stirring() const;
     Instant due_of_resting() const;
     consensus::Parts consensus_parts();
-    request::SerialParts serial_parts();
     /// Wraps an edit so that it fails if some member could not read the resulting metadata.
     consensus::Edit readable(consensus::Edit edit);
-    request::SettingChanges::Propose propose();
     kit::TableSettings table_defaults() const;
     void cut_epochs(const port::Turn& turn);
     balance::RingMover::Parts mover_parts();
-    feed::Parts feed_parts();
 };
 
 }  // namespace ashlar::node

@@ -1,39 +1,74 @@
-// The components of a node that its modules may use. The references are valid for as long as the node exists.
+// What a node offers to its modules. Each module takes only the interfaces that it needs:
+//
+//   Environment              settings, log, metrics and worker threads
+//   Metadata                 reads the cluster metadata, the tables and the permissions
+//   Peers                    knows the members, and sends to them
+//   Storage                  reads this node's own data, and observes writes
+//   request::InternalReads   reads a key from a quorum
+//   request::ClientCalls     takes part in clients' requests
+//
+// Two wider interfaces serve special purposes, and are in internals.h. All references are valid for as long as the node
+// exists, and only on the event loop.
 #pragma once
 
-#include "balance/ring_mover.h"
-#include "handoff/hints.h"
-#include "node/node.h"
-#include "repair/bad_block_repair.h"
-#include "repair/engine_maintenance.h"
-#include "repair/scheduler/anti_entropy.h"
-#include "request/admin/setting_changes.h"
-#include "request/coordinator/coordinator.h"
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "access/guard.h"
+#include "ashlar/disk.h"
+#include "ashlar/partitioner.h"
+#include "ledger/changes.h"
+#include "member/members.h"
+#include "node/module.h"
+#include "port/limits.h"
+#include "port/works.h"
+#include "request/coordinator/client_calls.h"
+#include "request/coordinator/internal_reads.h"
+#include "tables/replica_selection.h"
+#include "tables/write_observer.h"
 
 namespace ashlar::node {
 
-struct Services {
-    const Parts& parts;
-    StorageEngine& engine;  ///< Use this instead of `parts.engine`, so that the Merkle trees see every change.
+struct Environment {
+    const port::Limits& limits;
+    Log& log;
+    Meter& meter;
     port::Works& works;
-    ledger::Changes& changes;
+    const WallTime& wall;  ///< The wall-clock time of the current step.
+    std::uint64_t run_id;  ///< A random number drawn at this start.
+};
+
+struct Metadata {
+    const ledger::Changes& changes;
+    tables::Catalogue& catalogue;
     access::Guard& guard;
+    const Partitioner& partitioner;
+    const ring::Replicators& replicators;
+
+    const ledger::Agreed& agreed() const { return changes.state().agreed; }
+};
+
+struct Peers {
     member::Members& members;
     const tables::Health& health;
-    tables::Catalogue& catalogue;
-    const ring::Replicators& replicators;
+
+    /// Returns false if the node is unreachable or its send queue is full.
+    bool send(const port::Turn& turn, NodeId to, const wire::Message& message,
+              port::Channel channel = port::Channel::link) const {
+        return turn.effects.send(members.peer(to, channel), channel, message);
+    }
+};
+
+struct Storage {
+    StorageEngine& engine;  ///< Reports every change to the Merkle trees and to the observers.
+    const std::string& engine_name;
+    bool is_persistent;
+    Disk* disk;  ///< Where backups read checkpoints, or nullptr if there are none.
     const tables::MissingRanges& missing;
-    repair::EngineMaintenance& maintenance;
-    repair::AntiEntropy& anti_entropy;
-    const repair::BadBlockRepair& block_repair;
-    const balance::RingMover& ring_mover;
-    balance::LoadSurvey& load_survey;
-    repair::HashTrees& forest;
-    repair::RangeHashes& range_hashes;
-    const handoff::Hints& hints;
-    request::SlowRequests& slow_requests;
-    request::Coordinator& coordinator;
-    request::SettingChanges& setting_changes;
+    tables::WriteObservers& observers;  ///< A module may add itself before the first step.
+    /// Returns a time at which all replicas of this node's partitions held everything that this node held.
+    std::function<std::optional<Instant>()> in_sync_at;
 };
 
 }  // namespace ashlar::node

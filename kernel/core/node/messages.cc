@@ -12,23 +12,18 @@ struct Overloaded : Handlers... {
 template <class... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
-template <class... Kinds>
-bool is_one_of(const wire::Message& message) {
-    return (std::holds_alternative<Kinds>(message) || ...);
-}
-
 /// Whether the event is part of ordinary request traffic, which need not wake the resting timers (timers.cc).
 bool is_read_or_write(const port::Event& event) {
     if (const auto* heard = std::get_if<port::Heard>(&event))
-        return is_one_of<wire::ReadRequest, wire::ReadResponse, wire::WriteRequest, wire::WriteResponse,
-                         wire::ForwardRequest, wire::ForwardReady, wire::ForwardStart, wire::ForwardResponse>(
+        return wire::holds_one_of<wire::ReadRequest, wire::ReadResponse, wire::WriteRequest, wire::WriteResponse,
+                                  wire::ForwardRequest, wire::ForwardReady, wire::ForwardStart, wire::ForwardResponse>(
             *heard->message);
     return std::holds_alternative<const port::Request*>(event) || std::holds_alternative<port::TurnEnded>(event);
 }
 
 bool is_about_membership(const wire::Message& message) {
-    return is_one_of<wire::Greeting, wire::GossipDigest, wire::GossipDelta, wire::Probe, wire::ProbeResponse,
-                     wire::StateRequest, wire::PushState>(message);
+    return wire::holds_one_of<wire::Greeting, wire::GossipDigest, wire::GossipDelta, wire::Probe, wire::ProbeResponse,
+                              wire::StateRequest, wire::PushState>(message);
 }
 
 }  // namespace
@@ -37,7 +32,7 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
     const std::uint64_t plain_syncs = commits.plain_syncs();
     std::visit(Overloaded{
                    [&](const port::Request* request) {
-                       if (port::may_wait(request->call) && feed.defers(turn, *request)) return;
+                       if (coordinator.defers(turn, *request)) return;
                        if (!is_lost()) return coordinator.request(turn, *request);
                        port::refuse(turn, request->ticket,
                                     fail(Code::unavailable, std::string(consensus::lost_node_words)));
@@ -45,10 +40,10 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
                    [&](const port::AdminRequest* request) { administer(turn, *request); },
                    [&](const port::Heard& heard) { hear(turn, heard); },
                    [&](const port::LinkLost& lost) {
-                       serial_leader.lost(turn, lost.peer);
+                       for (Module* module : pumped(Pumped::every_turn)) module->lost(turn, lost.peer);
                        coordinator.lost(turn, lost.peer);
-                       feed.lost(turn, lost.peer);
-                       for (const auto& module : modules) module->lost(turn, lost.peer);
+                       for (const Pumped when : {Pumped::before_requests, Pumped::last})
+                           for (Module* module : pumped(when)) module->lost(turn, lost.peer);
                    },
                    [&](const port::WorkDone& done) { works.done(turn, done); },
                    [&](const port::Woken&) { armed = port::never; },
@@ -78,14 +73,11 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const auto check_and_gossip = [&] {
         const bool was_known = older_copy.is_found();
         if (!older_copy.hear(*catalogue.ring(), sender, message, members.self().node, turn.now.wall)) gossip();
-        if (older_copy.is_found() && !was_known) feed.forget_logs();
+        if (older_copy.is_found() && !was_known)
+            for (const auto& module : modules) module->disk_is_outdated();
     };
     const auto round = [&](const auto& m) { anti_entropy.hear(turn, from, m); };
     const auto round_answer = [&] { anti_entropy.hear_answer(turn, from, message); };
-    const auto follow = [&] { feed.hear(turn, from, message); };
-    const auto pass_on = [&] {
-        for (const auto& module : modules) module->hear(turn, from, message);
-    };
     std::visit(Overloaded{
                    [](const wire::Greeting&) {},  // The host has handled it.
                    // Client requests: reads and writes at replicas, and forwarded writes.
@@ -100,12 +92,6 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::ForwardReady& m) { answer(m); },
                    [&](const wire::ForwardStart& m) { answer(m); },
                    [&](const wire::ForwardResponse& m) { answer(m); },
-                   // Serial tables: a request goes to the leader of its key, which asks the replicas.
-                   [&](const wire::SerialRequest& m) { serial_leader.hear(turn, from, m); },
-                   [&](const wire::SerialResponse& m) { answer(m); },
-                   [&](const wire::SerialRead& m) { serial_owner.hear(turn, from, m); },
-                   [&](const wire::SerialWrite& m) { serial_owner.hear(turn, from, m); },
-                   [&](const wire::SerialVote& m) { serial_leader.hear(turn, from, m); },
                    // Hinted handoff: a replica stores the writes that it missed, and acknowledges them.
                    [&](const wire::PushHint& m) { ask(m); },
                    [&](const wire::HintAck& m) { hints.hear(turn, from, m); },
@@ -139,30 +125,15 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::GroupResponse&) { round_answer(); },
                    [&](const wire::ClearRequest& m) { round(m); },
                    [&](const wire::ClearResponse&) { round_answer(); },
-                   // `ashlar key explain`.
-                   [&](const wire::ExplainRequest&) { pass_on(); },
-                   [&](const wire::ExplainResponse&) { pass_on(); },
-                   // `ashlar node safe-to-stop`.
-                   [&](const wire::ConditionRequest&) { pass_on(); },
-                   [&](const wire::ConditionResponse&) { pass_on(); },
-                   // `ashlar slow`.
-                   [&](const wire::SlowLogRequest&) { pass_on(); },
-                   [&](const wire::SlowLogResponse&) { pass_on(); },
                    // `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },
-                   // The usage of tables with a quota.
-                   [&](const wire::UsageReport&) { pass_on(); },
-                   [&](const wire::UsageTotals&) { pass_on(); },
-                   // Watches and change feeds.
-                   [&](const wire::LogRequest&) { follow(); },
-                   [&](const wire::LogResponse&) { follow(); },
-                   [&](const wire::WatchRequest&) { follow(); },
-                   [&](const wire::WatchResponse&) { follow(); },
-                   [&](const wire::WriteNotice&) { follow(); },
                    // Changes of permissions.
                    [&](const wire::RightsRequest& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::RightsResponse& m) { rights_survey.hear(turn, from, m); },
+                   [&](const wire::ModuleMessage& m) {
+                       if (Module* module = receivers[m.type_of_body->number]) module->hear(turn, from, message);
+                   },
                },
                message);
 }
@@ -170,27 +141,21 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
 void Node::Components::administer(const port::Turn& turn, const port::AdminRequest& request) {
     const port::Ticket ticket = request.ticket;
     if (stopping != Stop::no) return port::refuse(turn, ticket, fail(Code::closed, "this node is stopping"));
-    if (turn.now.steady < away_until && !std::holds_alternative<port::ExplainKey>(request.call) &&
-        !std::holds_alternative<port::AskSlow>(request.call))
+    const port::AdminCall& call = request.call;
+    const port::Need need = call.need();
+    if (turn.now.steady < away_until && !need.may_be_late)
         return port::refuse(turn, ticket, fail(Code::unavailable, std::string(request::was_away_words)));
-    const port::Need need = std::visit([](const auto& call) { return call.need(); }, request.call);
     if (auto allowed = guard.admit(turn.now, request.user, need); !allowed)
         return port::refuse(turn, ticket, allowed.error());
-    std::visit(Overloaded{
-                   [&](const port::CreateTable& call) { table_changes.create(turn, request, call); },
-                   [&](const port::AlterTable& call) { table_changes.alter(turn, request, call); },
-                   [&](const port::DropTable& call) { table_changes.drop(turn, request, call); },
-                   [&](const port::RenameTable& call) { table_changes.rename(turn, request, call); },
-                   [&](const port::AlterCluster& call) { setting_changes.alter_cluster(turn, request, call); },
-                   [&](const port::AskUnnamed&) { setting_changes.report_ungranted_uses(turn, request); },
-                   [&](const auto&) {
-                       for (const auto& module : modules)
-                           if (module->administer(turn, request)) return;
-                       port::refuse(turn, ticket,
-                                    fail(Code::unsupported, "this node has no module that can " + need.what));
-                   },
-               },
-               request.call);
+    if (const auto* create = call.as<port::CreateTable>()) return table_changes.create(turn, request, *create);
+    if (const auto* alter = call.as<port::AlterTable>()) return table_changes.alter(turn, request, *alter);
+    if (const auto* drop = call.as<port::DropTable>()) return table_changes.drop(turn, request, *drop);
+    if (const auto* rename = call.as<port::RenameTable>()) return table_changes.rename(turn, request, *rename);
+    if (const auto* alter = call.as<port::AlterCluster>()) return setting_changes.alter_cluster(turn, request, *alter);
+    if (call.as<port::AskUnnamed>() != nullptr) return setting_changes.report_ungranted_uses(turn, request);
+    for (const auto& module : modules)
+        if (module->administer(turn, request)) return;
+    port::refuse(turn, ticket, fail(Code::unsupported, "this node has no module that can " + need.what));
 }
 
 }  // namespace ashlar::node

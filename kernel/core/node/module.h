@@ -1,30 +1,62 @@
-// The interface through which code outside the kernel takes part in a node's steps (Node::attach).
+// The interface through which code outside the core takes part in a node's steps (Node::attach). interfaces.h lists
+// what a module may use in return.
 //
 // A module is as deterministic as the node. Every method is called on the event loop, for the modules in the order in
 // which they were attached.
 #pragma once
 
-#include "port/effects.h"
-#include "port/event.h"
+#include <functional>
+#include <string>
+
+#include "ledger/agreed.h"
+#include "port/turn.h"
 
 namespace ashlar::node {
 
+/// When a module's pump() is called. Under load, most timers skip the turns that concern only reads and writes.
+enum class Pumped : std::uint8_t {
+    /// Before the coordinator, which therefore continues the module's reads in the same turn. Such a module may stir.
+    before_requests,
+    /// In every turn, before the turn's writes are synced, and also while the node is stopping. Such a module learns of
+    /// a lost connection before the coordinator does. This is meant for a request::TableProtocol.
+    every_turn,
+    last,
+};
+
 class Module {
 public:
+    using Then = std::function<void(const port::Turn&)>;
+
     virtual ~Module() = default;
 
     /// Offers an admin call whose permissions the node has checked. A module that returns true must answer or refuse
     /// the call, now or later.
     virtual bool administer(const port::Turn&, const port::AdminRequest&) { return false; }
-    /// Passes on a message from another node that the kernel does not handle itself.
+    /// Returns the module's own messages (wire/module_message.h), which the node passes to hear().
+    virtual wire::MessageTypes messages() const { return {}; }
     virtual void hear(const port::Turn&, NodeId, const wire::Message&) {}
     /// Reports that the connection to a node has broken, so that its responses will not arrive.
     virtual void lost(const port::Turn&, NodeId) {}
+    /// Reports new cluster metadata. The catalogue already reflects it, and no write has been stored under it yet.
+    virtual void decided(const port::Turn&, const ledger::Agreed& before, const ledger::Agreed& now) {}
+    /// Reports that this node's disk is an outdated copy, so that the module's files lack the data of a later run. If
+    /// that is already known at the start, Node::attach calls this.
+    virtual void disk_is_outdated() {}
     /// Is called at the time that due() returns, and may be called earlier.
     virtual void pump(const port::Turn&) {}
     virtual Instant due() const { return port::never; }
-    /// Reports that the node is stopping. Neither administer() nor pump() is called afterwards.
+    /// Returns a problem for the node's status, or an empty string.
+    virtual std::string problem() const { return {}; }
+    /// Reports that the node is stopping. Afterwards, administer() is not called, and pump() only for every_turn.
     virtual void close(const port::Turn&) {}
+    /// Is called during a clean stop, when the last write is durable. The module saves its files and calls `then`.
+    virtual void seal(const port::Turn& turn, Then then) { then(turn); }
+
+    bool is_stirring() const { return is_stirring_; }
+
+protected:
+    /// Asks for pump() without delay, because a read or a write has created work that due() has not reported yet.
+    bool is_stirring_ = false;
 };
 
 }  // namespace ashlar::node

@@ -5,7 +5,6 @@
 
 #include "kit/text.h"
 #include "node/components.h"
-#include "node/services.h"
 
 namespace ashlar::node {
 namespace {
@@ -22,10 +21,7 @@ void Node::Components::close(const port::Turn& turn) {
     if (stopping != Stop::no) return;
     stopping = Stop::draining;
     coordinator.close();
-    feed.close(turn);
     replica_server.close();
-    serial_owner.close();
-    serial_leader.close();
     for (const auto& module : modules) module->close(turn);
     consensus.close(turn, false);
     rights_survey.close(turn);
@@ -47,7 +43,7 @@ void Node::Components::stop(const port::Turn& turn) {
     if (stopping == Stop::draining && changes.idle()) {
         stopping = Stop::storing;
         commits.after_all([this](const port::Turn& synced) {
-            feed.seal(synced, [this](const port::Turn& sealed) {
+            seal_modules(synced, 0, [this](const port::Turn& sealed) {
                 tree_saver.finish(sealed, [this](const port::Turn& saved) {
                     watermarks.finish(saved,
                                       [this](const port::Turn& later, bool is_marked) { note_stop(later, is_marked); });
@@ -131,37 +127,8 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     if (pause) components.set_alarm(turn);
 }
 
-void Node::attach(std::unique_ptr<Module> module) {
-    components_->modules.push_back(std::move(module));
-}
-
 void Node::set_rebalance_rate(std::uint64_t bytes_per_second) {
     components_->parts.limits.rebalance_bytes_per_second = bytes_per_second;
-}
-
-Services Node::services() {
-    Components& c = *components_;
-    return {c.parts,
-            c.engine,
-            c.works,
-            c.changes,
-            c.guard,
-            c.members,
-            c.health,
-            c.catalogue,
-            c.replicators,
-            c.missing,
-            c.maintenance,
-            c.anti_entropy,
-            c.block_repair,
-            c.ring_mover,
-            c.load_survey,
-            c.forest,
-            c.range_hashes,
-            c.hints,
-            c.coordinator.slow_requests(),
-            c.coordinator,
-            c.setting_changes};
 }
 
 const Ring& Node::ring() const {
@@ -201,7 +168,7 @@ Facts Node::facts() const {
     std::string problem = components.consensus.problem();
     for (const std::string& more :
          {components.quarantine.problem(), components.older_copy.problem(), components.members.duplicate_problem(),
-          components.members.clock_problem(), components.stamps.problem(), components.promises.problem(),
+          components.members.clock_problem(), components.stamps.problem(), components.problem_of_modules(),
           ring().members.size() > 1 ? std::string() : components.clock_watch.problem(), components.changes.problem(),
           components.block_repair.problem(), components.hints.problem(), components.anti_entropy.problem()})
         if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
@@ -229,18 +196,6 @@ Facts Node::facts() const {
                  !components.quarantine.is_active() && !components.is_lost(),
                  components.members.refused(),
                  components.members.used()};
-}
-
-request::RefusedRequests Node::refused() const {
-    return request::refused_now(components_->catalogue, components_->health);
-}
-
-Result<std::vector<ring::Share>> Node::shares(View table) const {
-    if (ring().claims.empty())
-        return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
-    tables::ServedTable* served = components_->catalogue.find(table);
-    if (served == nullptr) return fail(Code::not_found, kit::text("there is no table '", table, "'"));
-    return ring::shares_of(*served->placement);
 }
 
 }  // namespace ashlar::node

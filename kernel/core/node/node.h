@@ -19,20 +19,17 @@
 #include "ashlar/replicator.h"
 #include "ashlar/storage_engine.h"
 #include "consensus/consensus.h"
-#include "feed/log_files.h"
 #include "handoff/hints.h"
 #include "ledger/ledger.h"
 #include "member/members.h"
 #include "node/first_start.h"
-#include "node/module.h"
+#include "node/interfaces.h"
 #include "node/watermark.h"
 #include "port/effects.h"
 #include "port/event.h"
 #include "port/limits.h"
 #include "repair/hash_tree/tree_file.h"
 #include "repair/repair_request.h"
-#include "request/admin/refused_requests.h"
-#include "ring/shares.h"
 
 namespace ashlar::node {
 
@@ -57,7 +54,6 @@ struct Parts {
     ledger::Ledger* ledger = nullptr;            ///< Must be open already.
     repair::TreeFile* trees = nullptr;           ///< Must be loaded already. If nullptr, Merkle trees are not saved.
     const WatermarkFiles* watermarks = nullptr;  ///< Must be checked already, or nullptr for a volatile engine.
-    feed::LogFiles* feed_files = nullptr;        ///< Must be loaded already. If nullptr, change logs stay in memory.
     Log* log = nullptr;
     Meter* meter = nullptr;
     Random* random = nullptr;
@@ -87,7 +83,8 @@ struct Facts {
     member::Resolvers resolvers_used;       ///< The conflict resolvers of all tables.
 };
 
-struct Services;
+struct Controls;
+struct ProtocolParts;
 
 class Node {
 public:
@@ -99,8 +96,17 @@ public:
     void step(const Now& now, const port::Event& event, port::Effects& effects);
 
     /// Adds a module, which the node then owns. Call this before the first step.
-    void attach(std::unique_ptr<Module> module);
-    Services services();
+    void attach(std::unique_ptr<Module> module, Pumped pumped = Pumped::last);
+    // The interfaces for modules (interfaces.h and internals.h).
+    Environment environment();
+    Metadata metadata();
+    Peers peers();
+    Storage storage();
+    request::InternalReads& reads();
+    request::ClientCalls& calls();
+    Controls controls();
+    ProtocolParts protocol_parts();
+
     /// Changes Limits::rebalance_bytes_per_second.
     void set_rebalance_rate(std::uint64_t bytes_per_second);
 
@@ -119,10 +125,6 @@ public:
     std::optional<TableSizes> table_sizes() const;
     /// Returns how much of their quotas the tables use.
     const tables::TableUsage& table_usage() const;
-    /// Returns the consistency levels and tables that are unavailable because too few nodes are up.
-    request::RefusedRequests refused() const;
-    /// Returns each member's share of a table. Fails with unavailable before there is a ring, or with not_found.
-    Result<std::vector<ring::Share>> shares(View table) const;
 
 private:
     struct Components;

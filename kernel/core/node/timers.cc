@@ -14,6 +14,24 @@ constexpr Duration timers_rest_most = milliseconds(20);
 
 }  // namespace
 
+template <Pumped when>
+void Node::Components::pump_modules(Components& at, const port::Turn& turn) {
+    for (Module* module : at.pumped(when)) module->pump(turn);
+}
+
+template <Pumped when>
+Instant Node::Components::modules_due(const Components& at) {
+    Instant first = port::never;
+    for (const Module* module : at.pumped(when)) first = std::min(first, module->due());
+    return first;
+}
+
+inline bool Node::Components::is_any_module_stirring() const {
+    for (const Module* module : pumped(Pumped::before_requests))
+        if (module->is_stirring()) return true;
+    return false;
+}
+
 const Node::Components::Timer Node::Components::timers[] = {
     {[](Components& at, const port::Turn& turn) { at.dots.keep_ahead(turn); }, nullptr, false, true},
     {[](Components& at, const port::Turn& turn) {
@@ -68,13 +86,9 @@ const Node::Components::Timer Node::Components::timers[] = {
      [](const Components& at) { return std::min(at.anti_entropy.due(), at.range_hashes.due()); }},
     {[](Components& at, const port::Turn& turn) { at.tree_saver.pump(turn); },
      [](const Components& at) { return at.tree_saver.due(); }, false},
-    {[](Components& at, const port::Turn& turn) { at.feed.pump(turn); },
-     [](const Components& at) { return at.feed.due(); }, false},
+    {pump_modules<Pumped::before_requests>, modules_due<Pumped::before_requests>, false},
     {[](Components& at, const port::Turn& turn) { at.stamps.pump(turn); }, nullptr, true, true},
-    {[](Components& at, const port::Turn& turn) { at.promises.pump(turn); },
-     [](const Components& at) { return at.promises.due(); }, false, true},
-    {[](Components& at, const port::Turn& turn) { at.serial_leader.pump(turn); },
-     [](const Components& at) { return at.serial_leader.due(); }, true, true},
+    {pump_modules<Pumped::every_turn>, modules_due<Pumped::every_turn>, true, true},
     {[](Components& at, const port::Turn& turn) { at.commits.pump(turn); },
      [](const Components& at) { return at.commits.due(); }, true, true},
     {[](Components& at, const port::Turn& turn) { at.coordinator.pump(turn); },
@@ -82,23 +96,15 @@ const Node::Components::Timer Node::Components::timers[] = {
     {[](Components& at, const port::Turn& turn) { at.older_copy.pump(turn); }, nullptr, false},
     {[](Components& at, const port::Turn& turn) { at.block_repair.pump(turn); },
      [](const Components& at) { return at.block_repair.due(); }, false},
-    {[](Components& at, const port::Turn& turn) {
-         for (const auto& module : at.modules) module->pump(turn);
-     },
-     [](const Components& at) {
-         Instant first = port::never;
-         for (const auto& module : at.modules) first = std::min(first, module->due());
-         return first;
-     },
-     false},
+    {pump_modules<Pumped::last>, modules_due<Pumped::last>, false},
     {[](Components& at, const port::Turn& turn) { at.maintenance.pump(turn); },
      [](const Components& at) { return at.maintenance.due(); }},
 };
 
 /// Runs the timers. Call this at the end of a turn and after a wake-up.
 void Node::Components::pump(const port::Turn& turn) {
-    rest.has_skipped =
-        !rest.is_stirred && !feed.is_stirring() && stopping == Stop::no && turn.now.steady < rest.since + timers_rest;
+    rest.has_skipped = !rest.is_stirred && !is_any_module_stirring() && stopping == Stop::no &&
+                       turn.now.steady < rest.since + timers_rest;
     if (rest.has_skipped) {
         for (const Timer& timer : timers)
             if (timer.each_turn) timer.pump(*this, turn);
@@ -109,17 +115,8 @@ void Node::Components::pump(const port::Turn& turn) {
     dots.hold(members.is_superseded());
     check_disk(turn);
     if (stopping == Stop::no) check_ledger(turn);
-    for (const Timer& timer : timers) {
-        if (!timer.while_stopping && stopping != Stop::no) continue;
-        if (timer.each_turn)
-            timer.pump(*this, turn);
-        else
-            pump_resting(timer, turn);
-    }
-}
-
-void Node::Components::pump_resting(const Timer& timer, const port::Turn& turn) {
-    timer.pump(*this, turn);
+    for (const Timer& timer : timers)
+        if (timer.while_stopping || stopping == Stop::no) timer.pump(*this, turn);
 }
 
 Instant Node::Components::due_of_resting() const {
@@ -137,7 +134,7 @@ void Node::Components::set_alarm(const port::Turn& turn) {
     for (const Timer& timer : timers)
         if (timer.due != nullptr && timer.each_turn && (timer.while_stopping || stopping == Stop::no))
             next = std::min(next, timer.due(*this));
-    if (feed.is_stirring()) next = turn.now.steady;
+    if (is_any_module_stirring()) next = turn.now.steady;
     // An overdue timer is set to now, so that its delay is not mistaken for a pause of this node.
     next = std::max(next, turn.now.steady);
     if (next >= armed) return;

@@ -9,7 +9,7 @@
 #include <span>
 
 #include "ashlar/storage_engine.h"
-#include "port/admin_calls.h"
+#include "port/admin_request.h"
 #include "port/event.h"
 #include "port/request.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <variant>
 
-#include "port/admin_calls.h"
+#include "port/admin_request.h"
 #include "port/request.h"
 #include "wire/message.h"
 

@@ -17,7 +17,7 @@
 #include "kit/serial_entry.h"
 #include "kit/table_settings.h"
 #include "wire/increment.h"
-#include "wire/slow_log_messages.h"
+#include "wire/slow_entry.h"
 
 namespace ashlar::port {
 
@@ -213,16 +213,10 @@ struct Reply {
     const MirrorState* mirror = nullptr;   ///< Set for a follower's multi_get.
 };
 
-/// Whether tables with this conflict resolver are serial, so that a leader orders the writes of each key.
-inline bool is_serial_resolver(View name) {
-    return name == kit::serial_name;
-}
-
 /// A table's definition, which is part of the cluster metadata.
 struct Table : kit::TableSettings {
     TableId id;
     std::string name;
-    bool is_serial() const { return is_serial_resolver(resolver); }
     bool operator==(const Table&) const = default;
 };
 

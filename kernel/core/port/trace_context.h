@@ -6,7 +6,7 @@
 #include <string>
 
 #include "kit/text.h"
-#include "wire/slow_log_messages.h"
+#include "wire/slow_entry.h"
 
 namespace ashlar::port {
 

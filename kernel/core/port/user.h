@@ -31,11 +31,15 @@ inline User node_user() {
     return User{{}, {}, true};
 }
 
-/// The permission that a call requires.
+/// The permission that a call requires, and what else the node must know before it passes the call on.
 struct Need {
     kit::Rights rights;
     std::string what;     ///< Describes the call so that it can follow "may not", as in "drop table 'carts'".
     std::string table{};  ///< The table, if the permission is to read or write.
+    /// The call is served even just after a pause of the node, because a late execution does no harm.
+    bool may_be_late = false;
+    /// The history and the audit log show `what` in front of the changes that the call has made.
+    bool explains_changes = false;
 };
 
 }  // namespace ashlar::port

@@ -33,14 +33,8 @@ private:
     std::vector<std::uint32_t> met_;  ///< A counter for each machine. All are 0 between calls.
 };
 
-/// Makes a single preference list. Use PreferenceLists for all partitions of a ring.
-inline void place_replicas(const Replicator& replicator, const Ring& ring, Token token, const Replication& replication,
-                           Walk& walk) {
-    ReplicaPlacer(replicator, ring).place(token, replication, walk);
-}
-
 /// Rewrites a plan request for the partitioner. If a data centre is a single rack, its machines are presented as racks.
-/// Neighbours on the ring then rarely share a machine, so place_replicas() disturbs the balance very little.
+/// Neighbours on the ring then rarely share a machine, so ReplicaPlacer disturbs the balance very little.
 class MachinesAsRacks {
 public:
     explicit MachinesAsRacks(const PlanRequest& asked);

@@ -12,7 +12,7 @@ bool table_name_ok(View name) {
     return !name.empty() && name.size() <= table_name_max && std::all_of(name.begin(), name.end(), fits);
 }
 
-Result<void> check_table(const port::Table& table) {
+Result<void> check_table(const port::Table& table, bool is_serial) {
     if (!table_name_ok(table.name)) {
         return fail(Code::invalid_request, kit::text("invalid table name (", table.name.size(), " bytes): use 1 to ",
                                                      table_name_max, " characters from a-z, 0-9, _ and -"));
@@ -22,7 +22,7 @@ Result<void> check_table(const port::Table& table) {
     if (table.replication.per_datacentre.empty() && table.replication.replicas == 0) {
         return fail(Code::invalid_request, "a table needs at least 1 replica");
     }
-    if (table.is_serial() && (table.read.level != Level::quorum || table.write.level != Level::quorum))
+    if (is_serial && (table.read.level != Level::quorum || table.write.level != Level::quorum))
         return fail(Code::invalid_request,
                     "a serial table supports only consistency level quorum, because every request needs a majority of "
                     "the replicas");

@@ -1,4 +1,4 @@
-// What a table must be like, whoever makes it. Pure.
+// The rules that every table definition must satisfy.
 #pragma once
 
 #include "ashlar/result.h"
@@ -7,12 +7,12 @@
 namespace ashlar::ring {
 
 inline constexpr std::size_t table_name_max = 48;
-/// A bound, so that the agreed state stays small: each table costs a placement per ring.
+/// This limit keeps the cluster metadata small, and bounds the placements that each ring needs.
 inline constexpr std::size_t tables_max = 1024;
 
-/// [a-z0-9_-]{1,48}
+/// Whether the name matches [a-z0-9_-]{1,48}.
 bool table_name_ok(View name);
-/// Name, TTL, counts and the level of reads; that resolver, engine and replicator suit is asked of them.
-Result<void> check_table(const port::Table& table);
+/// Checks the name, the TTL, the replica count and the consistency levels. The plugins check the rest themselves.
+Result<void> check_table(const port::Table& table, bool is_serial);
 
 }  // namespace ashlar::ring

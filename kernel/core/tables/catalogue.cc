@@ -9,7 +9,7 @@
 namespace ashlar::tables {
 
 void Catalogue::replace(const ledger::Agreed& agreed) {
-    serial_ = SerialState{agreed.has_serial_table(), agreed.epoch(), agreed.owned_since, agreed.purged_before};
+    serial_ = SerialState{has_serial_table(agreed), agreed.epoch(), agreed.owned_since, agreed.purged_before};
     if (agreed.placed.value != 0 && ring_ != nullptr && ring_->epoch == agreed.placed) {
         // Only settings have changed, so the tables are updated in place and requests in flight keep their placements.
         std::ranges::copy(agreed.tables, tables_.begin());
@@ -109,8 +109,8 @@ std::vector<NodeId> Catalogue::owners(TableId table, Token token) {
 
 WallTime Catalogue::purge_limit(TableId table, WallTime proven) const {
     const auto at = by_id_.find(table);
-    const bool is_serial = at != by_id_.end() && served_[at->second].is_serial();
-    return is_serial ? std::min(proven, serial_.purged_before) : proven;
+    const bool is_limited = at != by_id_.end() && served_[at->second].is_serial();
+    return is_limited ? std::min(proven, serial_.purged_before) : proven;
 }
 
 void Catalogue::want_purge(TableId table, WallTime proven) {

@@ -33,6 +33,7 @@ struct LoadedResolver {
     bool stamps_decide() const { return (capabilities & merges_blind_writes) != 0; }
     bool has_operations() const { return (capabilities & applies_operations) != 0; }
     bool takes_touches() const { return (capabilities & prefers_later_expiry) != 0; }
+    bool is_serial() const { return (capabilities & ordered_by_leader) != 0; }
 };
 
 struct ServedTable {
@@ -43,7 +44,7 @@ struct ServedTable {
     // Shared by all tables with the same replication.
     std::shared_ptr<ring::Placement> placement;
     std::shared_ptr<ReplicaOrders> orders;
-    bool is_serial() const { return table->is_serial(); }
+    bool is_serial() const { return resolver.is_serial(); }
 };
 
 /// The parts of the cluster metadata that serial tables need (ledger/agreed.h).
@@ -103,6 +104,14 @@ public:
     }
     /// Returns the epoch on which both nodes must agree for a request about these tokens (Topology::term).
     Epoch term(const TokenRange& tokens) const { return topology_->term(tokens); }
+    /// Whether the table's resolver is loaded and makes it a serial table. The table need not exist yet.
+    bool is_serial(const port::Table& table) const {
+        const LoadedResolver* loaded = resolver(table.resolver);
+        return loaded != nullptr && loaded->is_serial();
+    }
+    bool has_serial_table(const ledger::Agreed& state) const {
+        return std::ranges::any_of(state.tables, [this](const port::Table& table) { return is_serial(table); });
+    }
     const SerialState& serial() const { return serial_; }
     /// Returns the time up to which a table's tombstones may be purged, given the permit `proven`. A serial table is
     /// also limited by the purge time on which the members have agreed.

@@ -4,22 +4,66 @@
 #include <type_traits>
 #include <utility>
 
-#include "wire/feed_fields.h"
+#include "kit/invariant.h"
 #include "wire/repair_fields.h"
-#include "wire/serial_fields.h"
-#include "wire/slow_log_fields.h"
 
 namespace ashlar::wire {
 namespace {
 
-constexpr std::size_t kinds = std::variant_size_v<Message>;
+struct CoreType {
+    std::uint8_t number;
+    const char* name;
+    std::uint8_t since = protocol_min;
+};
 
-constexpr std::uint8_t greeting_kind = 0, digest_kind = 9, delta_kind = 10, rights_kind = 40, first_of_11 = 42;
-constexpr std::uint8_t first_of_13 = 47, first_of_14 = 56;
-static_assert(std::is_same_v<std::variant_alternative_t<greeting_kind, Message>, Greeting> &&
-              std::is_same_v<std::variant_alternative_t<digest_kind, Message>, GossipDigest> &&
-              std::is_same_v<std::variant_alternative_t<delta_kind, Message>, GossipDelta> &&
-              std::is_same_v<std::variant_alternative_t<rights_kind, Message>, RightsRequest>);
+/// In the order of Message. The gaps are the numbers of modules' messages (docs/internals/wire.md).
+constexpr CoreType core_types[] = {
+    {0, "greeting", 0},
+    {1, "read_request"},
+    {2, "read_response"},
+    {3, "write_request"},
+    {4, "write_response"},
+    {5, "scan_request"},
+    {6, "scan_response"},
+    {7, "forward_request"},
+    {8, "forward_response"},
+    {9, "gossip_digest", 0},
+    {10, "gossip_delta", 0},
+    {11, "probe"},
+    {12, "probe_response"},
+    {13, "prepare"},
+    {14, "promise"},
+    {15, "accept"},
+    {16, "accepted"},
+    {17, "state_request"},
+    {18, "push_state"},
+    {19, "push_hint"},
+    {20, "hint_ack"},
+    {23, "relay_request"},
+    {24, "hash_request"},
+    {25, "hash_response"},
+    {26, "fetch_request"},
+    {27, "fetch_response"},
+    {28, "push_entries"},
+    {29, "entries_ack"},
+    {30, "sync_result"},
+    {31, "forward_ready"},
+    {32, "forward_start"},
+    {33, "load_request"},
+    {34, "load_response"},
+    {35, "group_request"},
+    {36, "group_response"},
+    {37, "group_result"},
+    {38, "hints_request"},
+    {39, "hints_response"},
+    {40, "rights_request", 10},
+    {41, "rights_response", 10},
+    {47, "decided", 13},
+    {52, "clear_request", 13},
+    {53, "clear_response", 13},
+};
+constexpr std::size_t core_count = std::size(core_types);
+static_assert(core_count + 1 == std::variant_size_v<Message>);
 
 template <std::size_t I>
 bool decode_as(FieldReader& in, Message& message) {
@@ -29,26 +73,48 @@ bool decode_as(FieldReader& in, Message& message) {
     return std::is_same_v<M, Greeting> ? in.ok() : in.done();
 }
 
+/// How the message with a given number is decoded. At most one of the two pointers is set.
+struct Decoder {
+    std::uint8_t since = 0;
+    bool (*core)(FieldReader&, Message&) = nullptr;
+    const MessageType* module = nullptr;
+
+    bool is_used() const { return core != nullptr || module != nullptr; }
+};
+
 template <std::size_t... I>
-constexpr auto decoders(std::index_sequence<I...>) {
-    return std::array<bool (*)(FieldReader&, Message&), kinds>{&decode_as<I>...};
+constexpr std::array<Decoder, 256> core_decoders(std::index_sequence<I...>) {
+    std::array<Decoder, 256> out{};
+    ((out[core_types[I].number] = Decoder{core_types[I].since, &decode_as<I>}), ...);
+    return out;
+}
+
+/// Indexed by number. Modules add their messages before main() begins, and the table is constant afterwards.
+constinit std::array<Decoder, 256> decoders = core_decoders(std::make_index_sequence<core_count>());
+
+void fields(FieldSizer& io, const ModuleMessage& m, const ModuleMessage*) {
+    m.type_of_body->codec.count(io, m.body);
+}
+void fields(FieldWriter& io, const ModuleMessage& m, const ModuleMessage*) {
+    m.type_of_body->codec.write(io, m.body);
 }
 
 }  // namespace
 
-bool is_known_kind(std::size_t kind, std::uint8_t protocol) {
-    if (protocol < protocol_min) return kind == greeting_kind || kind == digest_kind || kind == delta_kind;
-    if (protocol >= protocol_of_feeds) return kind < kinds;
-    return kind < (protocol < 10   ? rights_kind
-                   : protocol < 11 ? first_of_11
-                   : protocol < 13 ? first_of_13
-                                   : first_of_14);
+MessageType::MessageType(std::uint8_t wire_number, const char* log_name, std::uint8_t first_protocol, Codec functions)
+    : number(wire_number), name(log_name), since(first_protocol), codec(functions) {
+    kit::invariant(!decoders[number].is_used(), "every message has a number of its own");
+    decoders[number] = Decoder{since, nullptr, this};
+}
+
+bool is_known_kind(std::uint8_t kind, std::uint8_t protocol) {
+    return decoders[kind].is_used() && protocol >= decoders[kind].since;
 }
 
 bool is_known(const Message& message, std::uint8_t protocol) {
-    const auto* serial = std::get_if<SerialRequest>(&message);
-    if (serial != nullptr && serial->kind == SerialRequest::Kind::increment) return protocol >= protocol_of_increments;
-    return is_known_kind(message.index(), protocol);
+    const auto* outer = std::get_if<ModuleMessage>(&message);
+    if (outer == nullptr) return protocol >= core_types[message.index()].since;
+    return protocol >= outer->type_of_body->since && outer->type_of_body->codec.fits(outer->body, protocol);
 }
 
 std::size_t encoded_bytes(const Message& message, std::uint8_t protocol) {
@@ -59,38 +125,30 @@ std::size_t encoded_bytes(const Message& message, std::uint8_t protocol) {
 
 void encode(const Message& message, Bytes& out, std::uint8_t protocol) {
     FieldWriter io(out, protocol);
-    io.u8(static_cast<std::uint8_t>(message.index()));
-    std::visit([&io]<class M>(const M& m) { fields(io, m, static_cast<const M*>(nullptr)); }, message);
+    io.u8(number_of(message));
+    std::visit([&io](const auto& m) { fields(io, m, &m); }, message);
 }
 
 bool decode(View bytes, Message& message, std::uint8_t protocol) {
-    if (bytes.empty()) return false;
-    auto kind = static_cast<std::uint8_t>(bytes[0]);
-    if (!is_known_kind(kind, protocol)) return false;
-    static constexpr auto table = decoders(std::make_index_sequence<kinds>());
+    if (bytes.empty() || !is_known_kind(static_cast<std::uint8_t>(bytes[0]), protocol)) return false;
+    const Decoder& decoder = decoders[static_cast<std::uint8_t>(bytes[0])];
     FieldReader in(bytes.substr(1), protocol);
-    return table[kind](in, message);
+    if (decoder.core != nullptr) return decoder.core(in, message);
+    auto* reused = std::get_if<ModuleMessage>(&message);
+    ModuleMessage& outer = reused != nullptr ? *reused : message.emplace<ModuleMessage>();
+    outer.type_of_body = decoder.module;
+    decoder.module->codec.read(in, outer.body);
+    return in.done();
+}
+
+std::uint8_t number_of(const Message& message) {
+    const auto* outer = std::get_if<ModuleMessage>(&message);
+    return outer != nullptr ? outer->type_of_body->number : core_types[message.index()].number;
 }
 
 const char* name_of(const Message& message) {
-    static constexpr std::array<const char*, kinds> names{
-        "greeting",         "read_request",    "read_response",     "write_request",
-        "write_response",   "scan_request",    "scan_response",     "forward_request",
-        "forward_response", "gossip_digest",   "gossip_delta",      "probe",
-        "probe_response",   "prepare",         "promise",           "accept",
-        "accepted",         "state_request",   "push_state",        "push_hint",
-        "hint_ack",         "explain_request", "explain_response",  "relay_request",
-        "hash_request",     "hash_response",   "fetch_request",     "fetch_response",
-        "push_entries",     "entries_ack",     "sync_result",       "forward_ready",
-        "forward_start",    "load_request",    "load_response",     "group_request",
-        "group_response",   "group_result",    "hints_request",     "hints_response",
-        "rights_request",   "rights_response", "serial_request",    "serial_response",
-        "serial_read",      "serial_write",    "serial_vote",       "decided",
-        "usage_report",     "usage_totals",    "condition_request", "condition_response",
-        "clear_request",    "clear_response",  "slow_log_request",  "slow_log_response",
-        "log_request",      "log_response",    "watch_request",     "watch_response",
-        "write_notice"};
-    return names[message.index()];
+    const auto* outer = std::get_if<ModuleMessage>(&message);
+    return outer != nullptr ? outer->type_of_body->name : core_types[message.index()].name;
 }
 
 }  // namespace ashlar::wire

@@ -1,11 +1,9 @@
-// Messages as bytes. docs/internals/wire.md has the tables.
+// Encodes and decodes messages. docs/internals/wire.md describes their bytes.
 //
-// Each message has one description (message_fields.h) that serves both directions, so writing and reading cannot drift
-// apart. Decoding refuses what is not canonical, what is too long and what is unknown; it takes memory in
-// proportion to the bytes that are there, whatever they claim. Within one protocol the bytes are exact: a kind that is
-// not known in it and a byte behind the last field are refused, for no node says them to one that does not know them.
-// The greeting alone, which is read before a protocol is agreed on, may have fields behind those that are known; they
-// are passed over. Pure, any thread.
+// Each message has one description (fields.h) for both directions, so writing and reading cannot drift apart. Decoding
+// rejects a message that is unknown in the protocol, not canonical, too long, or followed by further bytes, and
+// allocates only in proportion to the bytes that are present. Only a greeting may end with unknown fields, because it
+// is read before the nodes have agreed on a protocol. Any thread may call these functions.
 #pragma once
 
 #include "kit/bytes.h"
@@ -13,28 +11,30 @@
 
 namespace ashlar::wire {
 
-/// A message that claims more members than this in a roster or a list is refused.
+/// The maximum number of nodes in a roster or in any other list.
 inline constexpr std::size_t members_max = 4096;
-/// The same for entries of a page and siblings of an answer (limits.page_entries' ceiling).
+/// The maximum number of entries in a page and of siblings in a response. It is the ceiling of limits.page_entries.
 inline constexpr std::size_t lines_max = 100'000;
-/// Pieces of a table in one question, and partitions whose load one answer tells.
+/// The maximum number of ranges, partitions or tables in one message.
 inline constexpr std::size_t pieces_max = 65'536;
-/// Nodes that one relay hands a write on to.
+/// The maximum number of nodes to which a relay passes one write.
 inline constexpr std::size_t onward_max = 256;
-/// Plugins of one kind that a node tells of.
+/// The maximum number of plugins of one kind that a node reports.
 inline constexpr std::size_t plugins_max = 256;
 
-/// Whether this kind of message exists in a protocol. Below protocol_min only greetings and gossip do: releases up to
-/// 0.6.0 say them in protocol 1 to a node that they do not know yet, and they tell which node is too old.
-bool is_known_kind(std::size_t kind, std::uint8_t protocol);
+/// Whether a protocol has a message with this number. Below protocol_min, only greetings and gossip exist: releases up
+/// to 0.6.0 send them in protocol 1 to a node that they do not know yet, and they show which node is too old.
+bool is_known_kind(std::uint8_t kind, std::uint8_t protocol);
 bool is_known(const Message& message, std::uint8_t protocol);
-/// So many bytes encode() will append.
+/// Returns the number of bytes that encode() will append.
 std::size_t encoded_bytes(const Message& message, std::uint8_t protocol = protocol_max);
-/// Appends type and fields; fields that the protocol does not have are left out.
+/// Appends the message's number, and those of its fields that the protocol has.
 void encode(const Message& message, Bytes& out, std::uint8_t protocol = protocol_max);
-/// False: no known message, or damaged. Views borrow from `bytes`.
+/// Returns false if the message is unknown or damaged. The views in `message` point into `bytes`.
 bool decode(View bytes, Message& message, std::uint8_t protocol = protocol_max);
-/// For logs and metrics.
+/// Returns the number that identifies the message's type on the wire.
+std::uint8_t number_of(const Message& message);
+/// Returns the name of the message's type for logs and metrics.
 const char* name_of(const Message& message);
 
 }  // namespace ashlar::wire

@@ -1,10 +1,9 @@
-// The three things that can be done with the fields of a message: write them, count their bytes, read them.
+// Writes, counts and reads the fields of a message.
 //
-// All three have the same methods, one per sort of field, so that one description (message_fields.h) serves them.
-// FieldReader is handed what a stranger sent: it takes no more memory than the bytes that are there allow, and
-// whatever is odd spoils it for good. A field that came with a later protocol stands behind `if (io.speaks(N))`, with
-// io.lacks(field) in the other branch: there it reads as its default, which means "unknown". Private to codec.cc.
-// Pure, any thread.
+// The three classes have the same methods, one for each kind of field, so that one description (fields.h) serves them
+// all. FieldReader handles untrusted input: it allocates only in proportion to the bytes that are present, and any
+// invalid field makes the whole message invalid. A field of a later protocol is guarded by `if (io.speaks(N))`, with
+// io.lacks(field) in the other branch, which resets the field to its default when a message is read.
 #pragma once
 
 #include <bit>
@@ -19,7 +18,7 @@
 
 namespace ashlar::wire {
 
-/// Names, addresses, the list of plugins.
+/// The maximum length of a text field, such as a name, an address or the list of plugins.
 inline constexpr std::size_t text_max = 1024;
 
 /// Writes fields.
@@ -96,12 +95,12 @@ private:
     std::uint8_t protocol_;
 };
 
-/// Reads fields; anything odd spoils it.
+/// Reads fields. After an invalid one, ok() and done() return false.
 class FieldReader {
 public:
     FieldReader(View in, std::uint8_t protocol) : in_(in), protocol_(protocol) {}
     bool speaks(std::uint8_t protocol) const { return protocol_ >= protocol; }
-    /// The message may have held another one before.
+    /// Resets the fields, because the object may still hold an earlier message.
     template <class... Fields>
     void lacks(Fields&... fields) {
         ((fields = Fields{}), ...);
@@ -144,7 +143,7 @@ public:
         if (byte > static_cast<std::uint8_t>(Level::any)) in_.spoil();
         v = static_cast<Level>(byte);
     }
-    /// Of an enumeration that begins at 0 and ends with `last`.
+    /// Reads a value of an enumeration that begins at 0 and ends with `last`.
     template <class Choice>
     void choice(Choice& v, Choice last) {
         std::uint8_t byte = in_.u8();
@@ -157,7 +156,7 @@ public:
     void list(std::vector<T>& v, std::size_t least, std::size_t most, Each each) {
         v.clear();
         std::uint64_t n = in_.count(least);
-        // Members in memory are far larger than the least they take here: bounded before they are made.
+        // An element takes far more memory than its shortest encoding, so the count is checked first.
         if (n > most) in_.spoil();
         for (std::uint64_t i = 0; i < n && in_.ok(); ++i) each(*this, v.emplace_back());
     }

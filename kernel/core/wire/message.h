@@ -1,4 +1,4 @@
-// The messages between nodes, as plain values.
+// The core's messages between nodes, as plain values. Modules add their own (module_message.h).
 //
 // Views point into the frame that was decoded, or into the sender's memory, so a receiver copies what it needs for
 // longer. codec.h defines the encoding. A request carries a Ref chosen by its sender, and the response repeats it.
@@ -13,13 +13,11 @@
 #include "ashlar/result.h"
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
-#include "wire/feed_messages.h"
+#include "wire/module_message.h"
 #include "wire/ref.h"
 #include "wire/repair_messages.h"
 #include "wire/roster_entry.h"
 #include "wire/scan_line.h"
-#include "wire/serial_messages.h"
-#include "wire/slow_log_messages.h"
 #include "wire/wait.h"
 
 namespace ashlar::wire {
@@ -264,22 +262,7 @@ struct ForwardStart {
     Ref there;
 };
 
-// Queries for operators, on the peer link.
-
-/// Asks for a node's entry for a key, whatever its epoch, and for which of `owners` the node has a hint of that key.
-struct ExplainRequest {
-    Ref ref;
-    EntryKey key;
-    std::vector<NodeId> owners;
-    Duration left{0};
-};
-struct ExplainResponse {
-    Ref ref;
-    Fault fault;
-    Epoch epoch;               ///< The epoch of the sender's ring.
-    View entry;                ///< Empty if the key has no entry.
-    std::vector<NodeId> owes;  ///< The requested replicas for which the sender has a hint.
-};
+// Balancing, on the peer link.
 
 /// Asks for the load of each partition on the receiver, for a balancing plan.
 struct LoadRequest {
@@ -345,56 +328,30 @@ struct HintsResponse {
     bool none = false;  ///< The responder has no hints for the asker, and stores no more because it sees it as up.
 };
 
-// Quotas, on the background channel, since protocol 13.
-
-/// The size of a table on some nodes.
-struct MeasuredTable {
-    TableId table;
-    std::uint64_t bytes = 0;
-    std::uint64_t coverage = 0;  ///< The sum of the token ranges that were measured. The whole ring is 2^32.
-};
-/// The sums of a node and its descendants, which it sends to its parent (server/quota/usage_exchange.h).
-struct UsageReport {
-    std::vector<MeasuredTable> tables;
-    bool urgent = false;  ///< A table may be about to reach its quota.
-};
-/// The usage of the tables in the whole cluster, which a node passes on to its children.
-struct UsageTotals {
-    std::vector<TableBytes> tables;
-};
-
-// Safe restarts, on the peer link, since protocol 13.
-
-/// Asks a member whether it can be relied on while another node is stopped.
-struct ConditionRequest {
-    Ref ref;
-};
-struct ConditionResponse {
-    Ref ref;
-    Epoch epoch;
-    std::uint32_t incarnation = 0;
-    bool rebuilding = false;
-    bool rejects_writes = false;
-    bool awaits_hints = false;
-    bool stores_hints = false;
-    bool damaged = false;               ///< The node has a corrupt block that it cannot repair.
-    bool is_volatile = false;           ///< The node's storage engine loses all data when it stops.
-    std::vector<NodeId> behind = {};    ///< The nodes that it knows to have missed writes.
-    std::vector<NodeId> suspects = {};  ///< The members that it considers suspect or down.
-    bool disk_hangs = false;            ///< The sync for this check has not completed. Since protocol 15.
-};
-
-/// A message's index in this list is its number on the wire (codec.h), so new messages must be appended.
+/// codec.cc lists the numbers and names of the core's messages in the same order.
 using Message =
     std::variant<Greeting, ReadRequest, ReadResponse, WriteRequest, WriteResponse, ScanRequest, ScanResponse,
                  ForwardRequest, ForwardResponse, GossipDigest, GossipDelta, Probe, ProbeResponse, Prepare, Promise,
-                 Accept, Accepted, StateRequest, PushState, PushHint, HintAck, ExplainRequest, ExplainResponse,
-                 RelayRequest, HashRequest, HashResponse, FetchRequest, FetchResponse, PushEntries, EntriesAck,
-                 SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
-                 GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
-                 SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals, ConditionRequest,
-                 ConditionResponse, ClearRequest, ClearResponse, SlowLogRequest, SlowLogResponse, LogRequest,
-                 LogResponse, WatchRequest, WatchResponse, WriteNotice>;
+                 Accept, Accepted, StateRequest, PushState, PushHint, HintAck, RelayRequest, HashRequest, HashResponse,
+                 FetchRequest, FetchResponse, PushEntries, EntriesAck, SyncResult, ForwardReady, ForwardStart,
+                 LoadRequest, LoadResponse, GroupRequest, GroupResponse, GroupResult, HintsRequest, HintsResponse,
+                 RightsRequest, RightsResponse, Decided, ClearRequest, ClearResponse, ModuleMessage>;
+
+/// Works like std::get_if, but also for the messages of modules.
+template <class M, class MaybeConstMessage>
+auto* get_if(MaybeConstMessage& message) {
+    if constexpr (IsModuleMessage<M>) {
+        auto* outer = std::get_if<ModuleMessage>(&message);
+        return outer != nullptr && outer->type_of_body == &M::type ? std::any_cast<M>(&outer->body) : nullptr;
+    } else {
+        return std::get_if<M>(&message);
+    }
+}
+
+template <class... M>
+bool holds_one_of(const Message& message) {
+    return ((wire::get_if<M>(message) != nullptr) || ...);
+}
 
 /// The node that sent a frame.
 struct Sender {

@@ -1,35 +1,10 @@
-// The fields of each message in the order of their bytes, described once for all that is done with them.
-//
-// Io is one of field_io.h; the message is constant when it is written or counted. The last argument only names the
-// message. A list says the least bytes a member takes and how many members are believed. Private to codec.cc.
+// The fields of the core's messages, in the form that fields.h describes. Private to codec.cc.
 #pragma once
 
-#include "wire/codec.h"
-#include "wire/field_io.h"
+#include "wire/fields.h"
 
 namespace ashlar::wire {
 
-template <class Io, class Key>
-void key_fields(Io& io, Key& key) {
-    io.word(key.token);
-    io.u32(key.table.value);
-    io.bytes(key.key);
-}
-template <class Io, class F>
-void fault_fields(Io& io, F& fault) {
-    io.u8(fault.code);
-    io.bytes(fault.detail);
-}
-template <class Io, class W>
-void waited_fields(Io& io, W& waited) {
-    if (!io.speaks(protocol_of_waits)) return io.lacks(waited);
-    io.choice(waited.longest.cause, WaitCause::unknown);
-    if (waited.longest.cause == WaitCause::none) return io.lacks(waited);
-    io.number(waited.longest.node.value);
-    io.number(waited.longest.from.value);
-    io.span(waited.longest.time);
-    io.span(waited.total);
-}
 template <class Io, class B>
 void ballot_fields(Io& io, B& ballot) {
     io.number(ballot.round);
@@ -46,7 +21,6 @@ inline constexpr std::size_t entry_least = 45;
 inline constexpr std::size_t line_least = 10;
 inline constexpr std::size_t value_least = 28;
 inline constexpr std::size_t load_least = 12;
-inline constexpr std::size_t table_bytes_least = 2;
 
 template <class Io, class M>
 void fields(Io& io, M& m, const Greeting*) {
@@ -228,7 +202,7 @@ void roster_fields(Io& io, E& e) {
     io.flag(e.stopping);
     io.u32(e.load_milli);
     io.number(e.hints);
-    io.list(e.accuses, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
+    nodes_fields(io, e.accuses);
     io.number(e.counters);
     io.word(e.known);
     io.span(e.convergence_age);
@@ -334,7 +308,7 @@ void fields(Io& io, M& m, const Prepare*) {
     io.word(m.voters);
     if (!io.speaks(protocol_of_decisions)) return;
     ballot_fields(io, m.known);
-    io.list(m.lost, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
+    nodes_fields(io, m.lost);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const Decided*) {
@@ -395,25 +369,6 @@ void fields(Io& io, M& m, const RelayRequest*) {
     });
 }
 
-template <class Io, class L>
-void nodes_fields(Io& io, L& nodes) {
-    io.list(nodes, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
-}
-template <class Io, class M>
-void fields(Io& io, M& m, const ExplainRequest*) {
-    io.number(m.ref.value);
-    key_fields(io, m.key);
-    nodes_fields(io, m.owners);
-    io.span(m.left);
-}
-template <class Io, class M>
-void fields(Io& io, M& m, const ExplainResponse*) {
-    io.number(m.ref.value);
-    fault_fields(io, m.fault);
-    io.number(m.epoch.value);
-    io.bytes(m.entry);
-    nodes_fields(io, m.owes);
-}
 template <class Io, class M>
 void fields(Io& io, M& m, const LoadRequest*) {
     io.number(m.ref.value);
@@ -444,24 +399,6 @@ void fields(Io& io, M& m, const RightsResponse*) {
     io.list(m.users, 1, counted_uses_max, [](Io& one, auto& user) { one.text(user); });
 }
 template <class Io, class M>
-void fields(Io& io, M& m, const ConditionRequest*) {
-    io.number(m.ref.value);
-}
-template <class Io, class M>
-void fields(Io& io, M& m, const ConditionResponse*) {
-    io.number(m.ref.value);
-    io.number(m.epoch.value);
-    io.u32(m.incarnation);
-    for (auto* flag : {&m.rebuilding, &m.rejects_writes, &m.awaits_hints, &m.stores_hints, &m.damaged, &m.is_volatile})
-        io.flag(*flag);
-    for (auto* nodes : {&m.behind, &m.suspects})
-        io.list(*nodes, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
-    if (io.speaks(protocol_of_alarms))
-        io.flag(m.disk_hangs);
-    else
-        io.lacks(m.disk_hangs);
-}
-template <class Io, class M>
 void fields(Io& io, M& m, const HintsRequest*) {
     io.number(m.ref.value);
 }
@@ -481,28 +418,8 @@ void fields(Io& io, M& m, const LoadResponse*) {
         one.number(load.written_bytes);
         one.number(load.held_bytes);
     });
-    io.list(m.tables, table_bytes_least, pieces_max, [](Io& one, auto& table) {
-        one.u32(table.table.value);
-        one.number(table.bytes);
-    });
+    table_bytes_fields(io, m.tables);
     io.list(m.replicators, 1, plugins_max, [](Io& one, auto& replicator) { one.text(replicator); });
-}
-template <class Io, class M>
-void fields(Io& io, M& m, const UsageReport*) {
-    constexpr std::size_t measured_least = 3;
-    io.list(m.tables, measured_least, pieces_max, [](Io& one, auto& table) {
-        one.u32(table.table.value);
-        one.number(table.bytes);
-        one.number(table.coverage);
-    });
-    io.flag(m.urgent);
-}
-template <class Io, class M>
-void fields(Io& io, M& m, const UsageTotals*) {
-    io.list(m.tables, table_bytes_least, pieces_max, [](Io& one, auto& table) {
-        one.u32(table.table.value);
-        one.number(table.bytes);
-    });
 }
 
 }  // namespace ashlar::wire

@@ -1,18 +1,15 @@
-// The messages with which `ashlar slow` collects the slow requests of all nodes. They use the peer link, and exist from
-// protocol 13 on.
+// The description of a slow request, which the coordinator passes to the slow log (server/slow_log).
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
-#include "wire/ref.h"
+#include "ashlar/types.h"
 #include "wire/wait.h"
 
 namespace ashlar::wire {
 
 inline constexpr std::size_t slow_key_bytes_max = 128;
-inline constexpr std::size_t slow_entries_max = 256;
 
 /// A W3C trace ID. Zero means that the client sent none.
 struct TraceId {
@@ -45,21 +42,6 @@ struct SlowEntry {
     std::string key;  ///< For a scan, its prefix or first key.
     bool key_cut = false;
     TraceId trace;
-};
-
-struct SlowLogRequest {
-    Ref ref;
-    Duration since{0};  ///< How far to look back.
-    TableId table;      ///< If set, only requests to this table are wanted.
-    TraceId trace;      ///< If set, only requests of this trace are wanted.
-};
-struct SlowLogResponse {
-    Ref ref;
-    Duration uptime{0};
-    std::uint64_t requests = 0;   ///< All client requests of that time, whatever their table and latency.
-    std::uint64_t ungrouped = 0;  ///< Slow requests for which no group had room.
-    std::vector<SlowEntry> groups;
-    std::vector<SlowEntry> slowest;
 };
 
 }  // namespace ashlar::wire

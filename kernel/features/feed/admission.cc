@@ -1,4 +1,4 @@
-#include "feed/admission.h"
+#include "features/feed/admission.h"
 
 #include "kit/text.h"
 

@@ -1,8 +1,8 @@
 // Checks the arguments of the call `changes`.
 #pragma once
 
-#include "feed/parts.h"
-#include "feed/position.h"
+#include "features/feed/parts.h"
+#include "features/feed/position.h"
 
 namespace ashlar::feed {
 

@@ -1,4 +1,4 @@
-#include "feed/change_log.h"
+#include "features/feed/change_log.h"
 
 #include <algorithm>
 #include <cstring>
@@ -85,8 +85,7 @@ Segment* ChangeLog::segment_at(std::uint64_t cursor) {
     return found == state_.segments.end() ? nullptr : &*found;
 }
 
-void read_records(const Segment& segment, const TokenRange& tokens, WallTime now, std::size_t limit,
-                  wire::LogResponse& out) {
+void read_records(const Segment& segment, const TokenRange& tokens, WallTime now, std::size_t limit, LogResponse& out) {
     View rest = *segment.data;
     for (std::uint64_t number = segment.first; number < segment.end() && out.records.size() < limit; ++number) {
         const char* head = rest.data();

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "ashlar/types.h"
-#include "wire/feed_messages.h"
+#include "features/feed/messages.h"
 
 namespace ashlar::feed {
 
@@ -75,7 +75,6 @@ private:
 
 /// Adds the segment's records of `tokens` from `out.next` on to `out`, until that has `limit` records, and advances
 /// `out.next`. The keys point into the segment's data, which must be in memory.
-void read_records(const Segment& segment, const TokenRange& tokens, WallTime now, std::size_t limit,
-                  wire::LogResponse& out);
+void read_records(const Segment& segment, const TokenRange& tokens, WallTime now, std::size_t limit, LogResponse& out);
 
 }  // namespace ashlar::feed

@@ -1,4 +1,4 @@
-#include "feed/change_logs.h"
+#include "features/feed/change_logs.h"
 
 #include <algorithm>
 

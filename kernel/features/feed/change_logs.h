@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "ashlar/host.h"
-#include "feed/log_files.h"
+#include "features/feed/log_files.h"
 #include "port/limits.h"
 #include "port/works.h"
 

@@ -1,4 +1,4 @@
-#include "feed/coverage.h"
+#include "features/feed/coverage.h"
 
 #include <algorithm>
 #include <set>

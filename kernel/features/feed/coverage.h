@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <span>
 
-#include "feed/log_client.h"
+#include "features/feed/log_client.h"
 
 namespace ashlar::feed {
 

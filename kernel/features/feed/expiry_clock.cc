@@ -1,4 +1,4 @@
-#include "feed/expiry_clock.h"
+#include "features/feed/expiry_clock.h"
 
 #include <algorithm>
 

@@ -5,8 +5,8 @@
 // by the slowest clock that it knows: those of the other members, and this node's own before a recent jump.
 #pragma once
 
-#include "feed/parts.h"
-#include "feed/position.h"
+#include "features/feed/parts.h"
+#include "features/feed/position.h"
 
 namespace ashlar::feed {
 

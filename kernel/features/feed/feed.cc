@@ -1,7 +1,7 @@
-#include "feed/feed.h"
+#include "features/feed/feed.h"
 
+#include "features/feed/refused_waits.h"
 #include "kit/text.h"
-#include "port/refused_waits.h"
 
 namespace ashlar::feed {
 namespace {
@@ -11,14 +11,13 @@ constexpr std::size_t followers_part = 20, followers_least = 16;
 
 }  // namespace
 
-Feed::Feed(Parts parts, LogFiles* files, port::Works& works, Log& log, const WallTime& wall)
+Feed::Feed(Parts parts, LogFiles* files)
     : parts_(std::move(parts)),
-      wall_(wall),
       send_(
           [this](const port::Turn& turn, NodeId to, const wire::Message& message) { return send(turn, to, message); }),
-      logs_(files, works, parts_.limits, log, parts_.meter, parts_.run_id),
+      logs_(files, parts_.works, parts_.limits, parts_.log, parts_.meter, parts_.run_id),
       waiting_(parts_.meter.metric("ashlar_waiting_clients", "Calls of watchers and followers that are in progress.")),
-      refused_(port::refused_waits(parts_.meter)),
+      refused_(refused_waits(parts_.meter)),
       messages_(parts_.meter.metric("ashlar_feed_messages_total",
                                     "Messages that were sent to other nodes for watches and change feeds, without the "
                                     "reads of keys.")) {
@@ -32,10 +31,10 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
         return true;
     }
     // A notice that ends all subscriptions is retried until it has been sent, so it can wait for the node to return.
-    const auto* notice = std::get_if<wire::WriteNotice>(&message);
+    const auto* notice = wire::get_if<WriteNotice>(message);
     if (notice != nullptr && notice->table.value == 0 && parts_.health.state(to) == PeerState::down) return false;
     const port::Peer peer = parts_.members.peer(to, port::Channel::link);
-    if (peer.protocol < wire::protocol_of_feeds || !turn.effects.send(peer, port::Channel::link, message)) return false;
+    if (peer.protocol < protocol_of_feeds || !turn.effects.send(peer, port::Channel::link, message)) return false;
     messages_.add();
     return true;
 }
@@ -52,7 +51,7 @@ void Feed::serve(const port::Turn& turn, tables::ServedTable& table, const port:
                                                             " watchers and followers are already waiting, which is "
                                                             "the limit (limits.waits)")));
     }
-    const Duration wait = std::min(request.following->wait, wire::subscription_time);
+    const Duration wait = std::min(request.following->wait, subscription_time);
     is_stirring_ = true;
     if (request.call == port::Call::changes)
         followers_.serve(turn, table, request, wait);
@@ -70,7 +69,7 @@ void Feed::written(std::span<const Write> batch) {
         tables::ServedTable* table = log == nullptr ? nullptr : parts_.catalogue.find(key.table);
         if (table == nullptr || !tables::is_owner(table->placement->writers(key.token), parts_.catalogue.self()))
             continue;
-        logs_.record(*log, key, wall_);
+        logs_.record(*log, key, parts_.wall);
         subscriptions_.notify_shares(key.table, key.token);
     }
     if (subscriptions_.has_notices() && !is_closed_) is_stirring_ = true;
@@ -78,14 +77,14 @@ void Feed::written(std::span<const Write> batch) {
 
 void Feed::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
     const Instant now = turn.now.steady;
-    if (const auto* request = std::get_if<wire::LogRequest>(&message)) return server_.hear(turn, from, *request);
-    if (const auto* response = std::get_if<wire::LogResponse>(&message)) return followers_.hear(now, from, *response);
-    if (const auto* response = std::get_if<wire::WatchResponse>(&message)) return watches_.hear(from, *response);
-    if (const auto* request = std::get_if<wire::WatchRequest>(&message)) {
+    if (const auto* request = wire::get_if<LogRequest>(message)) return server_.hear(turn, from, *request);
+    if (const auto* response = wire::get_if<LogResponse>(message)) return followers_.hear(now, from, *response);
+    if (const auto* response = wire::get_if<WatchResponse>(message)) return watches_.hear(from, *response);
+    if (const auto* request = wire::get_if<WatchRequest>(message)) {
         const bool is_subscribed = !is_closed_ && subscriptions_.add_watch(now, from, request->table, request->token);
         update_activity();
-        (void)send(turn, from, wire::WatchResponse{request->ref, request->table, request->token, is_subscribed});
-    } else if (const auto* notice = std::get_if<wire::WriteNotice>(&message)) {
+        (void)send(turn, from, WatchResponse{request->ref, request->table, request->token, is_subscribed});
+    } else if (const auto* notice = wire::get_if<WriteNotice>(message)) {
         if (notice->table.value == 0 || notice->is_for_watch) watches_.hear(now, from, *notice);
         if (!notice->is_for_watch) followers_.hear(now, from, *notice);
     }
@@ -93,7 +92,7 @@ void Feed::hear(const port::Turn& turn, NodeId from, const wire::Message& messag
 
 void Feed::lost(const port::Turn& turn, NodeId peer) {
     subscriptions_.lost(turn.now.steady, peer);
-    watches_.hear(turn.now.steady, peer, wire::WriteNotice{});
+    watches_.hear(turn.now.steady, peer, WriteNotice{});
     followers_.lost(turn.now.steady, peer);
 }
 
@@ -107,7 +106,7 @@ void Feed::decided(const port::Turn& turn, const ledger::Agreed& before, const l
     followers_.end_waits(turn);
 }
 
-void Feed::forget_logs() {
+void Feed::disk_is_outdated() {
     logs_.begin_again(parts_.agreed());
     server_.forget_repairs();
     subscriptions_.notify_everyone();

@@ -1,10 +1,10 @@
-#include "feed/followers.h"
+#include "features/feed/followers.h"
 
 #include <algorithm>
 
-#include "feed/admission.h"
-#include "feed/coverage.h"
-#include "feed/gap_rules.h"
+#include "features/feed/admission.h"
+#include "features/feed/coverage.h"
+#include "features/feed/gap_rules.h"
 #include "kit/text.h"
 #include "tables/spoken_protocol.h"
 
@@ -123,7 +123,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
     const Instant now = turn.now.steady;
     if (call.reads != 0) return;
     tables::ServedTable* table = parts_.catalogue.find(call.position.table);
-    if (table == nullptr) return refuse(turn, call, fail(Code::not_found, "the table was dropped"));
+    if (table == nullptr) return fail_call(turn, call, fail(Code::not_found, "the table was dropped"));
     switch (call.stage) {
         case Stage::idle:
             if (call.wait_until <= now && call.notified_at == port::never) return answer(turn, call, call.idle_reply);
@@ -136,7 +136,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
             return look_at(call.deadline, call);
         case Stage::queued:
             if (now < call.deadline) return begin_attempt(turn, call, *table);
-            return refuse(turn, call, fail(Code::overloaded, "this node is serving too many followers at once"));
+            return fail_call(turn, call, fail(Code::overloaded, "this node is serving too many followers at once"));
         case Stage::fetching:
             if (call.fetch->awaited != 0) logs_.give_up(now, *call.fetch);
             return judge_logs(turn, call, *table);
@@ -153,7 +153,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
 void Followers::begin_attempt(const port::Turn& turn, Call& call, tables::ServedTable& table) {
     Position& position = call.position;
     const auto unreplicated = is_unreplicated(*table.placement, parts_.catalogue.topology(), position.level());
-    if (!unreplicated) return refuse(turn, call, unreplicated.error());
+    if (!unreplicated) return fail_call(turn, call, unreplicated.error());
     position.was_unreplicated = position.was_unreplicated || *unreplicated;
     follow_members(position, parts_.agreed());
     expiry_clock_.compare(turn.now.steady, position, parts_);
@@ -196,7 +196,7 @@ void Followers::judge_logs(const port::Turn& turn, Call& call, tables::ServedTab
         followed.unreachable = count_unreachable(logs);
         return answer(turn, call, followed);
     }
-    if (is_first) return refuse(turn, call, too_few_logs());
+    if (is_first) return fail_call(turn, call, too_few_logs());
     list_keys(turn, call, table);
 }
 
@@ -241,8 +241,9 @@ void Followers::list_keys(const port::Turn& turn, Call& call, tables::ServedTabl
     call.listed_through = *through;
     ++call.reads, ++reads_;
     const Instant half = turn.now.steady + Duration{call.timeout.us / 2};
-    parts_.reads.list_keys(turn, {*this, port::Ticket{std::uint64_t{call.id} << 32}, table, position.level(), half},
-                           position.snapshot->after, call.limit);
+    parts_.reads.list_keys(
+        turn, {*this, port::Ticket{std::uint64_t{call.id} << 32}, table, position.level(), half, feed_reads},
+        position.snapshot->after, call.limit);
 }
 
 void Followers::read_keys(const port::Turn& turn, Call& call, tables::ServedTable& table) {
@@ -258,10 +259,10 @@ void Followers::read_keys(const port::Turn& turn, Call& call, tables::ServedTabl
     call.reads += numbers.size();
     reads_ += numbers.size();
     for (const std::size_t number : numbers)
-        parts_.reads.read_key(
-            turn,
-            {*this, port::Ticket{std::uint64_t{call.id} << 32 | number}, table, call.position.level(), now + time},
-            call.page->key(number));
+        parts_.reads.read_key(turn,
+                              {*this, port::Ticket{std::uint64_t{call.id} << 32 | number}, table, call.position.level(),
+                               now + time, feed_reads},
+                              call.page->key(number));
 }
 
 void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTable& table) {
@@ -275,7 +276,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     const bool expects_failure = page.is_held && unreachable != 0 && !is_cut_off && call.waits;
     if (const auto& failure = call.page->failure() && !expects_failure ? call.page->failure() : call.listing_failure;
         failure && !page.has_moved)
-        return refuse(turn, call, as_retryable(*failure));
+        return fail_call(turn, call, as_retryable(*failure));
     const bool is_covered = covers_all_writes(logs, position, parts_.agreed(), table, parts_.catalogue.topology());
 
     const auto is_of_this_epoch = [&](const FetchedLog& log) {
@@ -307,10 +308,10 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
         delivered_.add(static_cast<std::int64_t>(page.changes.size()));
         return answer(turn, call, followed, page.changes);
     }
-    if (position.needs_snapshot && !call.waits) return refuse(turn, call, too_few_logs());
+    if (position.needs_snapshot && !call.waits) return fail_call(turn, call, too_few_logs());
     // After an error, clients retry at another node, which may reach more members than this one.
     if (!is_covered && unreachable != 0 && (is_cut_off || !call.waits))
-        return refuse(turn, call, too_few_to_catch_up(unreachable, logs.size()));
+        return fail_call(turn, call, too_few_to_catch_up(unreachable, logs.size()));
     if (!followed.is_caught_up) call.wait_until = std::max(call.wait_until, call.began + stalled_pause);
     if (call.wait_until <= now) return answer(turn, call, followed);
     wait(now, call, followed);
@@ -357,7 +358,7 @@ void Followers::answer(const port::Turn& turn, Call& call, port::Followed follow
     end(call);
 }
 
-void Followers::refuse(const port::Turn& turn, Call& call, Error error) {
+void Followers::fail_call(const port::Turn& turn, Call& call, Error error) {
     refuse_call(turn, call.ticket, std::move(error));
     end(call);
 }
@@ -403,17 +404,17 @@ void Followers::found(port::Ticket ticket, const port::ReplyItem& item) {
     if (Call* call = finish_read(ticket)) call->page->found(static_cast<std::uint32_t>(ticket.value), item);
 }
 
-void Followers::listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
-                       std::optional<tables::ScanPlace> next) {
+void Followers::listed(port::Ticket ticket, std::span<const request::ScanPlace> keys,
+                       std::optional<request::ScanPlace> next) {
     Call* call = finish_read(ticket);
     if (call == nullptr) return;
     const Token last = call->listed_through;
     Listing& listing = call->listing.emplace();
-    listing.keys.assign(keys.begin(), std::ranges::upper_bound(keys, last, {}, &tables::ScanPlace::token));
+    listing.keys.assign(keys.begin(), std::ranges::upper_bound(keys, last, {}, &request::ScanPlace::token));
     if (next && next->token <= last)
         listing.next = std::move(next);
     else if (last != call->position.tokens.last)
-        listing.next = tables::ScanPlace{last + 1, {}};
+        listing.next = request::ScanPlace{last + 1, {}};
 }
 
 void Followers::failed(port::Ticket ticket, const Error& error) {
@@ -425,7 +426,7 @@ void Followers::failed(port::Ticket ticket, const Error& error) {
         call->page->failed(static_cast<std::uint32_t>(ticket.value), error);
 }
 
-void Followers::hear(Instant now, NodeId from, const wire::WriteNotice& notice) {
+void Followers::hear(Instant now, NodeId from, const WriteNotice& notice) {
     logs_.hear(from, notice);
     const LogClient::Share share{notice.table, notice.tokens};
     const bool concerns_all = notice.table.value == 0;
@@ -442,7 +443,7 @@ void Followers::hear(Instant now, NodeId from, const wire::WriteNotice& notice) 
 /// one that is failing may break its connection at each attempt.
 void Followers::lost(Instant now, NodeId node) {
     logs_.lost(node);
-    if (logs_.has_promise(node)) hear(now, node, wire::WriteNotice{});
+    if (logs_.has_promise(node)) hear(now, node, WriteNotice{});
 }
 
 void Followers::end_waits(const port::Turn& turn) {
@@ -456,7 +457,7 @@ void Followers::end_waits(const port::Turn& turn) {
 
 void Followers::close(const port::Turn& turn) {
     while (!calls_.empty())
-        refuse(turn, calls_.begin()->second, fail(Code::closed, "this node is stopping; use another node"));
+        fail_call(turn, calls_.begin()->second, fail(Code::closed, "this node is stopping; use another node"));
 }
 
 void Followers::pump(const port::Turn& turn) {
@@ -478,7 +479,7 @@ void Followers::pump(const port::Turn& turn) {
         if (calls_.contains(id)) move_on(id);
     }
     if (now < next_expiry_) return;
-    next_expiry_ = now + wire::subscription_time;
+    next_expiry_ = now + subscription_time;
     logs_.drop_expired(now);
 }
 

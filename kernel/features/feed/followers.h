@@ -10,14 +10,14 @@
 #include <optional>
 #include <set>
 
-#include "feed/expiry_clock.h"
-#include "feed/later_epochs.h"
-#include "feed/log_client.h"
-#include "feed/page_builder.h"
+#include "features/feed/expiry_clock.h"
+#include "features/feed/later_epochs.h"
+#include "features/feed/log_client.h"
+#include "features/feed/page_builder.h"
 
 namespace ashlar::feed {
 
-class Followers final : private tables::FeedListener {
+class Followers final : private request::ReadListener {
 public:
     /// `is_stirring` is set when a call becomes due because its reads have ended.
     Followers(const Parts& parts, const Send& send, bool& is_stirring);
@@ -26,8 +26,8 @@ public:
     /// requests may be passed to serve().
     bool defers(const port::Turn& turn, const port::Request& request);
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait);
-    void hear(Instant now, NodeId from, const wire::LogResponse& response) { logs_.hear(now, from, response); }
-    void hear(Instant now, NodeId from, const wire::WriteNotice& notice);
+    void hear(Instant now, NodeId from, const LogResponse& response) { logs_.hear(now, from, response); }
+    void hear(Instant now, NodeId from, const WriteNotice& notice);
     void lost(Instant now, NodeId node);
     /// Ends all waits, so that the next calls are judged by the present cluster metadata.
     void end_waits(const port::Turn& turn);
@@ -79,7 +79,7 @@ private:
     void wait(Instant now, Call& call, const port::Followed& reply);
     void answer(const port::Turn& turn, Call& call, port::Followed followed,
                 std::span<const port::ReplyItem> changes = {});
-    void refuse(const port::Turn& turn, Call& call, Error error);
+    void fail_call(const port::Turn& turn, Call& call, Error error);
     void end_attempt(Call& call);
     void end(Call& call);
     void look_at(Instant when, Call& call);
@@ -87,8 +87,8 @@ private:
 
     WallTime expiry_time(const Now& now) const override { return expiry_clock_.read(now); }
     void found(port::Ticket ticket, const port::ReplyItem& item) override;
-    void listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
-                std::optional<tables::ScanPlace> next) override;
+    void listed(port::Ticket ticket, std::span<const request::ScanPlace> keys,
+                std::optional<request::ScanPlace> next) override;
     void failed(port::Ticket ticket, const Error& error) override;
 
     const Parts& parts_;

@@ -1,8 +1,8 @@
-#include "feed/gap_rules.h"
+#include "features/feed/gap_rules.h"
 
 #include <algorithm>
 
-#include "feed/coverage.h"
+#include "features/feed/coverage.h"
 
 namespace ashlar::feed {
 namespace {

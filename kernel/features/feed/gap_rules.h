@@ -7,8 +7,8 @@
 // to their ends.
 #pragma once
 
-#include "feed/log_client.h"
-#include "feed/position.h"
+#include "features/feed/log_client.h"
+#include "features/feed/position.h"
 #include "ledger/agreed.h"
 #include "ring/placement.h"
 

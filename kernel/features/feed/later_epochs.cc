@@ -1,4 +1,4 @@
-#include "feed/later_epochs.h"
+#include "features/feed/later_epochs.h"
 
 #include <algorithm>
 

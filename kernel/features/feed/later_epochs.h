@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 
-#include "feed/log_client.h"
+#include "features/feed/log_client.h"
 
 namespace ashlar::feed {
 

@@ -1,4 +1,4 @@
-#include "feed/log_client.h"
+#include "features/feed/log_client.h"
 
 #include <algorithm>
 
@@ -13,9 +13,9 @@ constexpr std::size_t pages_asked = 8, records_asked_least = 64;
 constexpr std::uint32_t held_records_asked = 128;
 constexpr std::size_t promises_most = 200'000;
 
-wire::LogRequest request_for(const Position& position, const LogCursor& cursor) {
-    using From = wire::LogRequest::From;
-    wire::LogRequest request;
+LogRequest request_for(const Position& position, const LogCursor& cursor) {
+    using From = LogRequest::From;
+    LogRequest request;
     request.table = position.table;
     request.tokens = position.tokens;
     // A member that has "joined after epoch 0" belongs to a position that has not been begun yet.
@@ -65,7 +65,7 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
     if (out->awaited == 0) on_complete();
     for (const std::size_t place : asked) {
         const LogCursor& cursor = position.logs[place];
-        wire::LogRequest request = request_for(position, cursor);
+        LogRequest request = request_for(position, cursor);
         request.subscribes = options.subscribes;
         request.limit = static_cast<std::uint32_t>(std::min<std::size_t>(
             options.limit, std::max(records_asked_least, pages_asked * options.limit / asked.size())));
@@ -74,14 +74,14 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
     // These records are fetched in vain for as long as their first key cannot be read, so few are asked for.
     for (const std::size_t place : held) {
         const LogCursor& cursor = position.logs[place];
-        wire::LogRequest request = request_for(position, {cursor.node, LogCursor::State::complete, cursor.held});
+        LogRequest request = request_for(position, {cursor.node, LogCursor::State::complete, cursor.held});
         request.limit = std::min(options.limit, held_records_asked);
         ask(turn, request, {out, &out->held[place], cursor.node, share, cursor.held, now, on_complete, cursor.next});
     }
     return out;
 }
 
-void LogClient::ask(const port::Turn& turn, wire::LogRequest request, const Pending& pending) {
+void LogClient::ask(const port::Turn& turn, LogRequest request, const Pending& pending) {
     request.ref.value = parts_.run_id + ++requests_;
     if (const auto silent = silent_.find(pending.node); silent != silent_.end()) {
         finish(pending, FetchedLog::State::unreachable);
@@ -124,10 +124,10 @@ void LogClient::keep_promise(const Pending& pending, FetchedLog& log) {
     quiet.end = log.end;
     quiet.epoch = log.epoch;
     const bool is_lagging = log.epoch < parts_.agreed().epoch();
-    log.quiet_until = quiet.until = pending.sent + (is_lagging ? lagging_member_pause : wire::subscription_time);
+    log.quiet_until = quiet.until = pending.sent + (is_lagging ? lagging_member_pause : subscription_time);
 }
 
-void LogClient::hear(Instant now, NodeId from, const wire::LogResponse& response) {
+void LogClient::hear(Instant now, NodeId from, const LogResponse& response) {
     silent_.erase(from);
     const auto found = pending_.find(response.ref.value);
     if (found == pending_.end() || found->second.node != from) return;
@@ -145,7 +145,7 @@ void LogClient::hear(Instant now, NodeId from, const wire::LogResponse& response
     log.end = response.end;
     log.next_at = Instant{now.us - response.next_age.us};
     log.records.reserve(response.records.size());
-    for (const wire::LogRecord& record : response.records)
+    for (const LogRecord& record : response.records)
         log.records.push_back({record.number, Instant{now.us - record.age.us}, Bytes(record.key)});
     if (pending.until != 0) {
         std::erase_if(log.records, [&](const FetchedLog::Record& record) { return record.number >= pending.until; });
@@ -159,7 +159,7 @@ void LogClient::hear(Instant now, NodeId from, const wire::LogResponse& response
     finish(pending, FetchedLog::State::fetched);
 }
 
-void LogClient::hear(NodeId from, const wire::WriteNotice& notice) {
+void LogClient::hear(NodeId from, const WriteNotice& notice) {
     if (notice.table.value != 0) {
         quiet_.erase({from, {notice.table, notice.tokens}});
         return;
@@ -189,7 +189,7 @@ void LogClient::drop_expired(Instant now) {
     began_ = std::min(began_, now);
     std::erase_if(read_at_, [this](const auto& one) { return parts_.agreed().member(one.first) == nullptr; });
     std::erase_if(quiet_, [now](const auto& one) { return one.second.until <= now; });
-    std::erase_if(silent_, [now](const auto& one) { return one.second + wire::subscription_time <= now; });
+    std::erase_if(silent_, [now](const auto& one) { return one.second + subscription_time <= now; });
 }
 
 }  // namespace ashlar::feed

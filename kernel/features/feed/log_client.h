@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "feed/parts.h"
-#include "feed/position.h"
+#include "features/feed/parts.h"
+#include "features/feed/position.h"
 
 namespace ashlar::feed {
 
@@ -23,7 +23,7 @@ struct FetchedLog {
         Bytes key;
     };
     State state = State::awaited;
-    /// The fields of wire::LogResponse.
+    /// The fields of LogResponse.
     Epoch epoch;
     bool has_gap = false;
     bool is_gap_repaired = false;
@@ -62,9 +62,9 @@ public:
     /// Stops waiting for the members that have not responded. Later fetches do not wait for them until they do.
     void give_up(Instant now, Fetch& fetch);
 
-    void hear(Instant now, NodeId from, const wire::LogResponse& response);
+    void hear(Instant now, NodeId from, const LogResponse& response);
     /// A notice without a table concerns all shares.
-    void hear(NodeId from, const wire::WriteNotice& notice);
+    void hear(NodeId from, const WriteNotice& notice);
     void lost(NodeId node);
     bool has_promise(NodeId node) const;
     void forget_promises() { quiet_.clear(); }
@@ -89,7 +89,7 @@ private:
         std::function<void()> on_complete;
         std::uint64_t until = 0;  ///< For the records of a held cursor, where they end.
     };
-    void ask(const port::Turn& turn, wire::LogRequest request, const Pending& pending);
+    void ask(const port::Turn& turn, LogRequest request, const Pending& pending);
     bool answer_from_promise(Instant now, const Share& share, const LogCursor& cursor, FetchedLog& log) const;
     void keep_promise(const Pending& pending, FetchedLog& log);
     static void finish(const Pending& pending, FetchedLog::State state);

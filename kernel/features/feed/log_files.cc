@@ -1,4 +1,4 @@
-#include "feed/log_files.h"
+#include "features/feed/log_files.h"
 
 #include <algorithm>
 #include <set>

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "ashlar/disk.h"
-#include "feed/change_log.h"
+#include "features/feed/change_log.h"
 #include "ledger/ledger.h"
 
 namespace ashlar::feed {

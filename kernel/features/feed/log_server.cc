@@ -1,4 +1,4 @@
-#include "feed/log_server.h"
+#include "features/feed/log_server.h"
 
 #include <algorithm>
 
@@ -12,7 +12,7 @@ constexpr std::size_t segment_loads_most = 32;
 }  // namespace
 
 void LogServer::refuse(const port::Turn& turn, NodeId from, wire::Ref ref, const Error& error) {
-    wire::LogResponse response;
+    LogResponse response;
     response.ref = ref;
     response.fault = wire::Fault::of(error);
     response.epoch = parts_.agreed().epoch();
@@ -32,8 +32,8 @@ bool LogServer::is_repaired(Instant now, TableId table, const ChangeLog& log, st
     return false;
 }
 
-void LogServer::hear(const port::Turn& turn, NodeId from, const wire::LogRequest& request) {
-    using From = wire::LogRequest::From;
+void LogServer::hear(const port::Turn& turn, NodeId from, const LogRequest& request) {
+    using From = LogRequest::From;
     if (is_closed_) return refuse(turn, from, request.ref, fail(Code::closed, "this node is stopping"));
     ChangeLog* log = logs_.find(request.table);
     if (log == nullptr) return refuse(turn, from, request.ref, fail(Code::not_found, "the table has no change log"));
@@ -42,14 +42,14 @@ void LogServer::hear(const port::Turn& turn, NodeId from, const wire::LogRequest
     if (request.from == From::end) start = log->end();
     if (request.from == From::beginning) start = log->complete_after(request.joined_after);
     if (request.from == From::cursor && log->fits(request.cursor)) start = request.cursor;
-    wire::LogResponse response;
+    LogResponse response;
     response.ref = request.ref;
     response.epoch = parts_.agreed().epoch();
     response.has_gap = !start;
     response.end = log->end();
     response.next = start.value_or(response.end);
 
-    const std::size_t limit = std::clamp<std::size_t>(request.limit, 1, wire::log_records_max);
+    const std::size_t limit = std::clamp<std::size_t>(request.limit, 1, log_records_max);
     std::uint64_t examined = 0;
     const Segment* segment = log->segment_at(response.next);
     for (; segment != nullptr && segment->data != nullptr && response.records.size() < limit &&

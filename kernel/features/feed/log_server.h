@@ -4,8 +4,8 @@
 #include <map>
 #include <optional>
 
-#include "feed/change_logs.h"
-#include "feed/subscriptions.h"
+#include "features/feed/change_logs.h"
+#include "features/feed/subscriptions.h"
 
 namespace ashlar::feed {
 
@@ -14,7 +14,7 @@ public:
     LogServer(const Parts& parts, const Send& send, ChangeLogs& logs, Subscriptions& subscriptions)
         : parts_(parts), send_(send), logs_(logs), subscriptions_(subscriptions) {}
 
-    void hear(const port::Turn& turn, NodeId from, const wire::LogRequest& request);
+    void hear(const port::Turn& turn, NodeId from, const LogRequest& request);
     /// Forgets what anti-entropy has verified, because some logs may have begun again.
     void forget_repairs();
     void close() { is_closed_ = true; }

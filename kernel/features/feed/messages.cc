@@ -1,10 +1,9 @@
-// The fields of the messages of watches and change feeds, as message_fields.h describes the others. Private to
-// codec.cc.
-#pragma once
+// The numbers and fields of the messages of watches and change feeds.
+#include "features/feed/messages.h"
 
-#include "wire/message_fields.h"
+#include "wire/fields.h"
 
-namespace ashlar::wire {
+namespace ashlar::feed {
 
 template <class Io, class M>
 void fields(Io& io, M& m, const LogRequest*) {
@@ -22,7 +21,7 @@ void fields(Io& io, M& m, const LogRequest*) {
 template <class Io, class M>
 void fields(Io& io, M& m, const LogResponse*) {
     io.word(m.ref.value);
-    fault_fields(io, m.fault);
+    wire::fault_fields(io, m.fault);
     io.number(m.epoch.value);
     for (auto* flag : {&m.has_gap, &m.is_gap_repaired, &m.is_subscribed}) io.flag(*flag);
     io.word(m.next);
@@ -56,4 +55,10 @@ void fields(Io& io, M& m, const WriteNotice*) {
     io.flag(m.is_for_watch);
 }
 
-}  // namespace ashlar::wire
+const wire::MessageType LogRequest::type = wire::describe<LogRequest>(56, "log_request", protocol_of_feeds);
+const wire::MessageType LogResponse::type = wire::describe<LogResponse>(57, "log_response", protocol_of_feeds);
+const wire::MessageType WatchRequest::type = wire::describe<WatchRequest>(58, "watch_request", protocol_of_feeds);
+const wire::MessageType WatchResponse::type = wire::describe<WatchResponse>(59, "watch_response", protocol_of_feeds);
+const wire::MessageType WriteNotice::type = wire::describe<WriteNotice>(60, "write_notice", protocol_of_feeds);
+
+}  // namespace ashlar::feed

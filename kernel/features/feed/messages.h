@@ -5,9 +5,10 @@
 #include <vector>
 
 #include "ashlar/types.h"
+#include "wire/module_message.h"
 #include "wire/ref.h"
 
-namespace ashlar::wire {
+namespace ashlar::feed {
 
 inline constexpr std::uint8_t protocol_of_feeds = 14;
 inline constexpr std::uint32_t log_records_max = 4096;
@@ -21,7 +22,7 @@ struct LogRequest {
         beginning,  ///< The member joined the cluster after the epoch `joined_after`.
         end,
     };
-    Ref ref;
+    wire::Ref ref;
     TableId table;
     TokenRange tokens;
     From from = From::cursor;
@@ -30,6 +31,7 @@ struct LogRequest {
     std::uint32_t limit = 0;
     std::uint64_t gap_end = 0;  ///< If set, the follower has missed records before this cursor.
     bool subscribes = false;    ///< If the response reaches the end of the log, the next record causes a WriteNotice.
+    static const wire::MessageType type;
 };
 
 struct LogRecord {
@@ -39,8 +41,8 @@ struct LogRecord {
 };
 
 struct LogResponse {
-    Ref ref;
-    Fault fault;
+    wire::Ref ref;
+    wire::Fault fault;
     Epoch epoch;
     bool has_gap = false;  ///< The log no longer has the requested place, so `next` is its end.
     /// All replicas hold everything that this member held when its log ended at LogRequest::gap_end.
@@ -50,19 +52,22 @@ struct LogResponse {
     Duration next_age{0};    ///< Unless `next` is the end, the age of the last record that was examined.
     std::uint64_t end = 0;
     std::vector<LogRecord> records;
+    static const wire::MessageType type;
 };
 
 /// Asks a replica for a WriteNotice when it next stores a write of this token.
 struct WatchRequest {
-    Ref ref;
+    wire::Ref ref;
     TableId table;
     Token token = 0;
+    static const wire::MessageType type;
 };
 struct WatchResponse {
-    Ref ref;
+    wire::Ref ref;
     TableId table;
     Token token = 0;
     bool is_subscribed = false;
+    static const wire::MessageType type;
 };
 
 /// Ends a subscription. Without a table, it ends all of the receiver's subscriptions at the sender.
@@ -70,6 +75,7 @@ struct WriteNotice {
     TableId table;
     TokenRange tokens;
     bool is_for_watch = false;
+    static const wire::MessageType type;
 };
 
-}  // namespace ashlar::wire
+}  // namespace ashlar::feed

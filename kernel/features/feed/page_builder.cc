@@ -1,4 +1,4 @@
-#include "feed/page_builder.h"
+#include "features/feed/page_builder.h"
 
 #include <algorithm>
 #include <queue>
@@ -124,7 +124,7 @@ void PageBuilder::failed(std::size_t number, const Error& error) {
 }
 
 void PageBuilder::finish_snapshot(Position& position, Page& page) {
-    const std::vector<tables::ScanPlace>& keys = listing_->keys;
+    const std::vector<request::ScanPlace>& keys = listing_->keys;
     (void)is_open(keys, listed_);
     // The end of the snapshot tells the follower which keys do not exist.
     for (std::size_t i = 0; i < listed_.read; ++i)

@@ -12,14 +12,14 @@
 #include <optional>
 #include <vector>
 
-#include "feed/log_client.h"
+#include "features/feed/log_client.h"
 
 namespace ashlar::feed {
 
 /// The next keys of a snapshot, all within the follower's share.
 struct Listing {
-    std::vector<tables::ScanPlace> keys;
-    std::optional<tables::ScanPlace> next;  ///< Where the snapshot continues after them, unless it ends.
+    std::vector<request::ScanPlace> keys;
+    std::optional<request::ScanPlace> next;  ///< Where the snapshot continues after them, unless it ends.
 };
 
 class PageBuilder {

@@ -3,14 +3,8 @@
 
 #include <functional>
 
-#include "access/guard.h"
-#include "ashlar/partitioner.h"
-#include "ledger/changes.h"
-#include "member/members.h"
-#include "port/limits.h"
-#include "tables/catalogue.h"
-#include "tables/feed_reads.h"
-#include "tables/replica_selection.h"
+#include "features/feed/messages.h"
+#include "node/interfaces.h"
 
 namespace ashlar::feed {
 
@@ -23,21 +17,12 @@ inline constexpr Duration response_time_most = milliseconds(500);
 /// message was not taken.
 using Send = std::function<bool(const port::Turn&, NodeId, const wire::Message&)>;
 
-struct Parts {
-    tables::Catalogue& catalogue;
-    const ledger::Changes& changes;
-    const member::Members& members;
-    const tables::Health& health;
-    const Partitioner& partitioner;
-    access::Guard& guard;
-    tables::FeedReads& reads;
-    const port::Limits& limits;
-    Meter& meter;
-    std::uint64_t run_id;  ///< A random number drawn at this start.
-    /// Returns a time at which all replicas of this node's partitions held everything that this node held.
-    std::function<std::optional<Instant>()> in_sync_at;
+/// A follower must never keep a state that one failure could undo, or miss a write during a rebalancing.
+inline constexpr request::ReadOptions feed_reads{.both_rings = true, .writes_back = true, .any_key_size = true};
 
-    const ledger::Agreed& agreed() const { return changes.state().agreed; }
+struct Parts : node::Environment, node::Metadata, node::Peers {
+    request::InternalReads& reads;
+    std::function<std::optional<Instant>()> in_sync_at;  ///< See node::Storage.
 };
 
 /// Fails a call that has had no effect.

@@ -1,4 +1,4 @@
-#include "feed/position.h"
+#include "features/feed/position.h"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "ashlar/result.h"
-#include "tables/feed_reads.h"
+#include "request/coordinator/internal_reads.h"
 
 namespace ashlar::feed {
 
@@ -36,7 +36,7 @@ struct LogCursor {
 };
 
 struct Snapshot {
-    tables::ScanPlace after;
+    request::ScanPlace after;
     Epoch began;  ///< The latest epoch that any member knew when the snapshot began.
     bool operator==(const Snapshot&) const = default;
 };

@@ -3,7 +3,7 @@
 
 #include "ashlar/host.h"
 
-namespace ashlar::port {
+namespace ashlar::feed {
 
 inline Meter::Counter& refused_waits(Meter& meter) {
     return meter.metric("ashlar_waits_refused_total",
@@ -11,4 +11,4 @@ inline Meter::Counter& refused_waits(Meter& meter) {
                         "waiting clients had their share of the connections.");
 }
 
-}  // namespace ashlar::port
+}  // namespace ashlar::feed

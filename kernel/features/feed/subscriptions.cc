@@ -1,4 +1,4 @@
-#include "feed/subscriptions.h"
+#include "features/feed/subscriptions.h"
 
 #include <algorithm>
 
@@ -14,7 +14,7 @@ constexpr std::size_t share_subscriptions_most = 1024;
 }  // namespace
 
 bool Subscriptions::add(Instant now, NodeId node, const TokenRange& tokens, List& list) {
-    const Instant until = now + wire::subscription_time + subscription_margin;
+    const Instant until = now + subscription_time + subscription_margin;
     const auto known =
         std::ranges::find_if(list, [&](const Subscription& one) { return one.node == node && one.tokens == tokens; });
     if (known != list.end()) {

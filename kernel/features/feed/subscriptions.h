@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "feed/parts.h"
+#include "features/feed/parts.h"
 
 namespace ashlar::feed {
 
@@ -46,7 +46,7 @@ private:
     std::map<TableId, List> shares_;
     std::size_t count_ = 0;
     std::map<NodeId, Instant> subscribers_;  ///< Until when each node may rely on a subscription.
-    std::vector<std::pair<NodeId, wire::WriteNotice>> notices_;
+    std::vector<std::pair<NodeId, WriteNotice>> notices_;
     std::map<NodeId, Instant> resets_;  ///< When to tell a node that all its subscriptions have ended.
     Instant next_expiry_{0};
 };

@@ -1,4 +1,4 @@
-#include "feed/watches.h"
+#include "features/feed/watches.h"
 
 #include <algorithm>
 
@@ -57,7 +57,7 @@ void Watches::begin_round(const port::Turn& turn, const Key& key, Topic& topic) 
         const Walk& walk = parts_.catalogue.at(key.first).placement->writers(key.second);
         topic.replicas.clear();
         for (std::uint32_t i = 0; i < walk.owners; ++i) topic.replicas.push_back({walk.nodes[i]});
-        topic.expires = now + wire::subscription_time;
+        topic.expires = now + subscription_time;
     }
     topic.mark = parts_.run_id + ++rounds_;
     topic.asked_until = now + response_time_most;
@@ -66,16 +66,16 @@ void Watches::begin_round(const port::Turn& turn, const Key& key, Topic& topic) 
         if (replica.state != Replica::State::notified) continue;
         replica.state = Replica::State::asked;
         const wire::RosterEntry* entry = parts_.members.entry(replica.node);
-        const bool is_older = entry != nullptr && entry->protocol_max < wire::protocol_of_feeds;
+        const bool is_older = entry != nullptr && entry->protocol_max < protocol_of_feeds;
         if (!is_older && parts_.health.state(replica.node) != PeerState::down &&
-            send_(turn, replica.node, wire::WatchRequest{{topic.mark}, key.first, key.second}))
+            send_(turn, replica.node, WatchRequest{{topic.mark}, key.first, key.second}))
             continue;
         replica.state = Replica::State::absent;
         topic.expires = std::min(topic.expires, now + (is_older ? older_replica_pause : absent_replica_pause));
     }
 }
 
-void Watches::hear(NodeId from, const wire::WatchResponse& response) {
+void Watches::hear(NodeId from, const WatchResponse& response) {
     const auto found = topics_.find({response.table, response.token});
     if (found == topics_.end() || found->second.mark != response.ref.value) return;
     Topic& topic = found->second;
@@ -100,7 +100,7 @@ void Watches::notify(Instant now, NodeId from, const Key& key, Topic& topic) {
     look_at(topic.wakes_at, key, topic);
 }
 
-void Watches::hear(Instant now, NodeId from, const wire::WriteNotice& notice) {
+void Watches::hear(Instant now, NodeId from, const WriteNotice& notice) {
     if (notice.table.value == 0) {
         for (auto& [key, topic] : topics_) notify(now, from, key, topic);
     } else if (const auto found = topics_.find({notice.table, notice.tokens.first}); found != topics_.end()) {

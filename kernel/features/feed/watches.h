@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "feed/parts.h"
+#include "features/feed/parts.h"
 
 namespace ashlar::feed {
 
@@ -20,9 +20,9 @@ public:
     Watches(const Parts& parts, const Send& send) : parts_(parts), send_(send) {}
 
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait);
-    void hear(NodeId from, const wire::WatchResponse& response);
+    void hear(NodeId from, const WatchResponse& response);
     /// A notice without a table also stands for a lost connection.
-    void hear(Instant now, NodeId from, const wire::WriteNotice& notice);
+    void hear(Instant now, NodeId from, const WriteNotice& notice);
     /// Ends all waits, so that the clients read again and are judged by the present cluster metadata.
     void end_all(const port::Turn& turn);
 

@@ -1,10 +1,10 @@
-#include "request/serial/counter.h"
+#include "features/serial/counter.h"
 
 #include <charconv>
 
 #include "kit/hash.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 using CounterOutcome = wire::IncrementResult::Outcome;
@@ -59,4 +59,4 @@ wire::IncrementResult stored_result(const kit::SerialRecord& record) {
     return {static_cast<CounterOutcome>(outcome), record.time.us};
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

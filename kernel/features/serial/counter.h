@@ -9,7 +9,7 @@
 #include "kit/serial_entry.h"
 #include "wire/increment.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 /// `stored` is the key's value, if it has one. Only canonical decimal text is a number, so that an increment by zero
 /// never changes the bytes.
@@ -25,4 +25,4 @@ void store_result(const wire::IncrementResult& result, kit::SerialRecord& record
 /// The outcome is `none` for the record of any other request.
 wire::IncrementResult stored_result(const kit::SerialRecord& record);
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -1,4 +1,4 @@
-#include "request/serial/forgotten_ids.h"
+#include "features/serial/forgotten_ids.h"
 
 #include <algorithm>
 #include <bit>
@@ -7,7 +7,7 @@
 
 #include "kit/hash.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 constexpr std::size_t past_spans_usual = 3, past_spans_max = 8, current_spans_max = 64;
@@ -197,4 +197,4 @@ void ForgottenIds::enforce_limits(std::vector<Span>& spans) const {
         if (!merge_cheapest_pair(spans, width)) break;
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -14,7 +14,7 @@
 
 #include "kit/serial_entry.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 class ForgottenIds {
 public:
@@ -59,4 +59,4 @@ private:
     Spans all_, retries_;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

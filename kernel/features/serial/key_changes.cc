@@ -1,12 +1,12 @@
-#include "request/serial/key_changes.h"
+#include "features/serial/key_changes.h"
 
 #include <algorithm>
 
+#include "features/serial/counter.h"
+#include "features/serial/steady_expiry.h"
 #include "kit/hash.h"
-#include "request/serial/counter.h"
-#include "request/serial/steady_expiry.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 /// An unmarked ID that is further than this from the clock may hold no timestamp, because libraries before API version
@@ -29,11 +29,10 @@ std::uint64_t serial_writer(const RequestId& id) {
     return kit::hash64(View(reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size())) | 1;
 }
 
-std::uint32_t serial_fingerprint(const wire::SerialRequest& asked) {
-    if (asked.kind == wire::SerialRequest::Kind::settle) return 0;
-    if (asked.kind == wire::SerialRequest::Kind::increment) return fingerprint_of(asked.increment);
-    return asked.kind == wire::SerialRequest::Kind::remove ? 2u
-                                                           : static_cast<std::uint32_t>(kit::hash64(asked.value)) | 1;
+std::uint32_t serial_fingerprint(const SerialRequest& asked) {
+    if (asked.kind == SerialRequest::Kind::settle) return 0;
+    if (asked.kind == SerialRequest::Kind::increment) return fingerprint_of(asked.increment);
+    return asked.kind == SerialRequest::Kind::remove ? 2u : static_cast<std::uint32_t>(kit::hash64(asked.value)) | 1;
 }
 
 /// The time of the version that a request wrote. The records of removes and increments do not have it.
@@ -41,9 +40,9 @@ WallTime written_time(const kit::SerialRecord& record) {
     return stored_result(record).outcome == wire::IncrementResult::Outcome::none ? record.time : WallTime{0};
 }
 
-wire::SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
-    wire::SerialResponse out;
-    out.outcome = wire::SerialResponse::Outcome::failed;
+SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
+    SerialResponse out;
+    out.outcome = SerialResponse::Outcome::failed;
     out.fault = wire::Fault{static_cast<std::uint8_t>(code), detail};
     out.may_have_landed = may_have_landed;
     return out;
@@ -68,12 +67,12 @@ void KeyChanges::expire_now() {
     if (std::exchange(entry_.has_value, false)) changed_ = true;
 }
 
-wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
-    using Kind = wire::SerialRequest::Kind;
-    using Outcome = wire::SerialResponse::Outcome;
+SerialResponse KeyChanges::apply(const SerialRequest& asked) {
+    using Kind = SerialRequest::Kind;
+    using Outcome = SerialResponse::Outcome;
     using Noted = kit::SerialRecord::Outcome;
     if (asked.kind == Kind::get) {
-        wire::SerialResponse out = shown(Outcome::done, !asked.without_value);
+        SerialResponse out = shown(Outcome::done, !asked.without_value);
         // A mirror tells a removed key from a lost one by its last writer. The writer 1 stands for none.
         if (entry_.writer > 1) out.writer = entry_.writer;
         return out;
@@ -92,19 +91,19 @@ wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
         return serial_failure(Code::no_space, growth_refusal_, false);
     write(asked, asked.value, expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made);
-    wire::SerialResponse out = shown(Outcome::done, false);
+    SerialResponse out = shown(Outcome::done, false);
     out.found = had_value;
     out.may_have_landed = true;
     expire();
     return out;
 }
 
-wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Bytes& digits) {
+SerialResponse KeyChanges::increment(const SerialRequest& asked, Bytes& digits) {
     using Noted = kit::SerialRecord::Outcome;
     if (auto earlier = recall(asked)) return *earlier;
     correct_expiry(asked);
     const bool had_value = entry_.has_value;
-    wire::SerialResponse out;
+    SerialResponse out;
     out.result = add_to_counter(had_value ? std::optional(entry_.value) : std::nullopt, asked.increment);
     const bool is_number = had_value && out.result.outcome != wire::IncrementResult::Outcome::not_a_number;
     // A rate limiter would otherwise stay closed for ever, so this also applies if the increment is refused.
@@ -112,7 +111,7 @@ wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Byt
     if (out.result.outcome != wire::IncrementResult::Outcome::applied) {
         if (had_value) out.expires = entry_.expires;
         if (asked.repeated) note(asked, Noted::refused, out.result);
-        out.outcome = wire::SerialResponse::Outcome::refused;
+        out.outcome = SerialResponse::Outcome::refused;
         return out;
     }
     // An existing counter can grow by only a few digits, so it keeps counting in a full table.
@@ -127,19 +126,19 @@ wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Byt
 
 /// A counter keeps the expiry time that it was created with. If a fast clock set that time, a rate limiter would stay
 /// closed long after the clock was corrected, so the TTL of the request then starts again.
-void KeyChanges::correct_expiry(const wire::SerialRequest& asked) {
+void KeyChanges::correct_expiry(const SerialRequest& asked) {
     const bool is_from_fast_clock = entry_.time > times_.now + wrong_clock_lead && entry_.expires > entry_.time;
     if (!entry_.has_value || !is_from_fast_clock || asked.ttl.us == 0 || entry_.expires <= expiry_of(asked)) return;
     restart_ttl(asked);
 }
 
-void KeyChanges::restart_ttl(const wire::SerialRequest& asked) {
+void KeyChanges::restart_ttl(const SerialRequest& asked) {
     write(asked, entry_.value, expiry_of(asked));
     changed_ = true;
 }
 
-wire::SerialResponse KeyChanges::shown(wire::SerialResponse::Outcome outcome, bool with_value) const {
-    wire::SerialResponse out;
+SerialResponse KeyChanges::shown(SerialResponse::Outcome outcome, bool with_value) const {
+    SerialResponse out;
     out.outcome = outcome;
     out.found = entry_.has_value;
     if (!entry_.has_value) return out;
@@ -151,7 +150,7 @@ wire::SerialResponse KeyChanges::shown(wire::SerialResponse::Outcome outcome, bo
 }
 
 /// Returns the response to a request that has or may have arrived before, or nothing if the request is new.
-std::optional<wire::SerialResponse> KeyChanges::recall(const wire::SerialRequest& asked) const {
+std::optional<SerialResponse> KeyChanges::recall(const SerialRequest& asked) const {
     if (const auto record = find_record(entry_.records, asked.request)) return as_recorded(asked, *record);
     bool may_be_forgotten = may_have_dropped(asked);
     if (may_be_forgotten && history_ != nullptr) {
@@ -164,19 +163,18 @@ std::optional<wire::SerialResponse> KeyChanges::recall(const wire::SerialRequest
 
 /// A retry is compared with all dropped records. A first attempt is compared only with those of retries, because only
 /// its own retry can have overtaken it. Clients that queue for a busy key are therefore not rejected.
-bool KeyChanges::may_have_dropped(const wire::SerialRequest& asked) const {
+bool KeyChanges::may_have_dropped(const SerialRequest& asked) const {
     return asked.repeated ? forgotten_.may_hold(asked.request) : forgotten_.may_hold_retry(asked.request);
 }
 
-wire::SerialResponse KeyChanges::as_recorded(const wire::SerialRequest& asked, const kit::SerialRecord& record) const {
+SerialResponse KeyChanges::as_recorded(const SerialRequest& asked, const kit::SerialRecord& record) const {
     const std::uint32_t fingerprint = serial_fingerprint(asked);
     if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != fingerprint_of(record))
         return serial_failure(
             Code::invalid_request,
             "this request_id was already used for a different write to this key: use a new ID for each write", false);
     const bool was_refused = record.outcome == kit::SerialRecord::Outcome::refused;
-    wire::SerialResponse out =
-        was_refused ? shown(wire::SerialResponse::Outcome::refused, false) : wire::SerialResponse{};
+    SerialResponse out = was_refused ? shown(SerialResponse::Outcome::refused, false) : SerialResponse{};
     out.result = stored_result(record);
     if (was_refused) return out;
     if (out.result.outcome != wire::IncrementResult::Outcome::none && entry_.has_value) out.expires = entry_.expires;
@@ -192,8 +190,7 @@ bool KeyChanges::may_be_timed(const RequestId& id) const {
 }
 
 /// Refuses a request without a record if its record may have been dropped or purged.
-std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequest& asked,
-                                                          bool may_be_forgotten) const {
+std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, bool may_be_forgotten) const {
     const WallTime made = kit::time_of(asked.request);
     const bool is_marked = is_marked_as_timed(asked.request);
     if (!asked.repeated) {
@@ -223,15 +220,15 @@ std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequ
         true);
 }
 
-bool KeyChanges::holds(const wire::SerialRequest& asked) const {
+bool KeyChanges::holds(const SerialRequest& asked) const {
     switch (asked.expects) {
-        case wire::SerialRequest::Expects::anything:
+        case SerialRequest::Expects::anything:
             return true;
-        case wire::SerialRequest::Expects::nothing:
+        case SerialRequest::Expects::nothing:
             return !entry_.has_value;
-        case wire::SerialRequest::Expects::version:
+        case SerialRequest::Expects::version:
             return entry_.has_value && entry_.writer == asked.writer && entry_.time == asked.time;
-        case wire::SerialRequest::Expects::gap:
+        case SerialRequest::Expects::gap:
             return !entry_.has_value && entry_.time < asked.written;
     }
     return false;
@@ -242,26 +239,26 @@ WallTime KeyChanges::next_time() const {
         {entry_.time.us + 1, times_.purged_before.us + 1, times_.writes_from.us, times_.now.us, std::int64_t{2}})};
 }
 
-WallTime KeyChanges::expiry_of(const wire::SerialRequest& asked) const {
+WallTime KeyChanges::expiry_of(const SerialRequest& asked) const {
     return asked.expires.us != 0 || asked.ttl.us == 0 ? asked.expires : times_.now + asked.ttl;
 }
 
-void KeyChanges::write(const wire::SerialRequest& asked, View value, WallTime expires) {
+void KeyChanges::write(const SerialRequest& asked, View value, WallTime expires) {
     entry_.time = std::max(next_time(), asked.written);
     entry_.writer = serial_writer(asked.request);
-    entry_.has_value = asked.kind != wire::SerialRequest::Kind::remove;
+    entry_.has_value = asked.kind != SerialRequest::Kind::remove;
     entry_.value = value;
     entry_.expires = expires;
     if (entry_.time != times_.now && written_ttl(entry_)) ++entry_.time.us;
 }
 
-void KeyChanges::note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome,
+void KeyChanges::note(const SerialRequest& asked, kit::SerialRecord::Outcome outcome,
                       const wire::IncrementResult& result) {
     if (noted_++ == 0) records_.assign(entry_.records);
-    const bool stores = asked.kind == wire::SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
+    const bool stores = asked.kind == SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
     kit::SerialRecord record{asked.request,  stores ? entry_.time : WallTime{0}, serial_fingerprint(asked), outcome,
                              asked.repeated, may_be_timed(asked.request)};
-    if (asked.kind == wire::SerialRequest::Kind::increment) store_result(result, record);
+    if (asked.kind == SerialRequest::Kind::increment) store_result(result, record);
     kit::append_serial_record(records_, record);
     entry_.records = records_;
     changed_ = true;
@@ -318,4 +315,4 @@ Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
     return kit::write_serial(stored);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

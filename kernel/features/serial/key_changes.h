@@ -6,13 +6,13 @@
 
 #include <optional>
 
+#include "features/serial/forgotten_ids.h"
+#include "features/serial/leader_times.h"
+#include "features/serial/messages.h"
+#include "features/serial/record_history.h"
 #include "kit/serial_entry.h"
-#include "request/serial/forgotten_ids.h"
-#include "request/serial/leader_times.h"
-#include "request/serial/record_history.h"
-#include "wire/serial_messages.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 /// Sets bytes 6 and 7 of a request ID to the mark that declares its first six bytes to be a timestamp, however old.
 inline void mark_as_timed(RequestId& id) {
@@ -37,27 +37,26 @@ public:
     /// Expires the value, whatever the clock shows.
     void expire_now();
     /// Returns the response without its reference and replica counts. `may_have_landed` is set if the value changed.
-    wire::SerialResponse apply(const wire::SerialRequest& asked);
+    SerialResponse apply(const SerialRequest& asked);
     /// Like apply(), for an increment. `digits` receives the new value, and must outlive this object and its responses.
-    wire::SerialResponse increment(const wire::SerialRequest& asked, Bytes& digits);
+    SerialResponse increment(const SerialRequest& asked, Bytes& digits);
     /// Whether the entry must be stored before any response is sent.
     bool changed() const { return changed_; }
     /// Returns the entry to store, even if nothing has changed.
     Bytes finish(const kit::SerialBallot& ballot);
 
 private:
-    std::optional<wire::SerialResponse> recall(const wire::SerialRequest& asked) const;
-    bool may_have_dropped(const wire::SerialRequest& asked) const;
-    wire::SerialResponse as_recorded(const wire::SerialRequest& asked, const kit::SerialRecord& record) const;
-    std::optional<wire::SerialResponse> check_age(const wire::SerialRequest& asked, bool may_be_forgotten) const;
-    bool holds(const wire::SerialRequest& asked) const;
-    wire::SerialResponse shown(wire::SerialResponse::Outcome outcome, bool with_value) const;
-    WallTime expiry_of(const wire::SerialRequest& asked) const;
-    void write(const wire::SerialRequest& asked, View value, WallTime expires);
-    void note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome,
-              const wire::IncrementResult& result = {});
-    void correct_expiry(const wire::SerialRequest& asked);
-    void restart_ttl(const wire::SerialRequest& asked);
+    std::optional<SerialResponse> recall(const SerialRequest& asked) const;
+    bool may_have_dropped(const SerialRequest& asked) const;
+    SerialResponse as_recorded(const SerialRequest& asked, const kit::SerialRecord& record) const;
+    std::optional<SerialResponse> check_age(const SerialRequest& asked, bool may_be_forgotten) const;
+    bool holds(const SerialRequest& asked) const;
+    SerialResponse shown(SerialResponse::Outcome outcome, bool with_value) const;
+    WallTime expiry_of(const SerialRequest& asked) const;
+    void write(const SerialRequest& asked, View value, WallTime expires);
+    void note(const SerialRequest& asked, kit::SerialRecord::Outcome outcome, const wire::IncrementResult& result = {});
+    void correct_expiry(const SerialRequest& asked);
+    void restart_ttl(const SerialRequest& asked);
     void expire();
     std::size_t records_needed() const;
     void forget_records();
@@ -74,4 +73,4 @@ private:
     bool changed_ = false;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

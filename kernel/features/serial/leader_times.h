@@ -3,7 +3,7 @@
 
 #include "ashlar/types.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 struct LeaderTimes {
     WallTime now{0};
@@ -20,4 +20,4 @@ struct LeaderTimes {
     }
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

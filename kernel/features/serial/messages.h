@@ -5,10 +5,13 @@
 
 #include "ashlar/types.h"
 #include "wire/increment.h"
+#include "wire/module_message.h"
 #include "wire/ref.h"
 #include "wire/wait.h"
 
-namespace ashlar::wire {
+namespace ashlar::serial {
+
+inline constexpr std::uint8_t protocol_of_serial_tables = 11;
 
 /// A client's request, for the leader of its key.
 struct SerialRequest {
@@ -20,7 +23,7 @@ struct SerialRequest {
         version,  ///< The key has the version that `writer` and `time` identify.
         gap,      ///< The key has no value, and no tombstone later than `written`.
     };
-    Ref ref;
+    wire::Ref ref;
     Epoch term;
     Kind kind = Kind::get;
     EntryKey key;
@@ -35,7 +38,12 @@ struct SerialRequest {
     WallTime expires{0};  ///< If set, the exact expiry time, which overrides `ttl`.
     WallTime written{0};  ///< If set, the value is being restored, and gets at least this timestamp.
     Duration left{0};
-    Increment increment = {};  ///< Sent only with Kind::increment.
+    wire::Increment increment = {};  ///< Sent only with Kind::increment.
+
+    bool fits(std::uint8_t protocol) const {
+        return kind != Kind::increment || protocol >= wire::protocol_of_increments;
+    }
+    static const wire::MessageType type;
 };
 struct SerialResponse {
     enum class Outcome : std::uint8_t {
@@ -46,9 +54,9 @@ struct SerialResponse {
         elsewhere,  ///< This node cannot lead now, so the sender should ask the next replica.
         working,    ///< The leader is alive, but has no outcome yet.
     };
-    Ref ref;
+    wire::Ref ref;
     Outcome outcome = Outcome::done;
-    Fault fault;
+    wire::Fault fault;
     bool may_have_landed = false;
     bool found = false;  ///< The key has a value or, for a write that was applied, had one before.
     // The key's current version, or the one that a put has stored. `time` is 0 if there is none.
@@ -57,8 +65,9 @@ struct SerialResponse {
     WallTime time{0};
     WallTime expires{0};
     std::uint32_t answered = 0, synced = 0, replicas = 0;
-    IncrementResult result = {};  ///< The result of an increment, also when `settle` finds one.
-    Waited waited = {};
+    wire::IncrementResult result = {};  ///< The result of an increment, also when `settle` finds one.
+    wire::Waited waited = {};
+    static const wire::MessageType type;
 };
 
 /// Asks a replica to promise the sender's ballot, and optionally to return its entry.
@@ -68,32 +77,35 @@ struct SerialRead {
         entry,
         synced_entry,  ///< The replica responds once its entry is on disk.
     };
-    Ref ref;
+    wire::Ref ref;
     Epoch term;
     std::uint64_t round = 0;
     EntryKey key;
     Wants wants = Wants::promise;
     std::uint64_t digest = 0;  ///< The kit::hash64 of the leader's entry, or 0 if it has none.
     Duration left{0};
+    static const wire::MessageType type;
 };
 /// Asks a replica to store an entry. The replica responds once the entry is on disk.
 struct SerialWrite {
-    Ref ref;
+    wire::Ref ref;
     Epoch term;
     std::uint64_t round = 0;
     EntryKey key;
     View entry;
+    static const wire::MessageType type;
 };
 /// A replica's response to a SerialRead or a SerialWrite.
 struct SerialVote {
-    Ref ref;
-    Fault fault;
+    wire::Ref ref;
+    wire::Fault fault;
     std::uint64_t promised = 0;  ///< If not 0, the replica refused because it has promised this round.
     bool same = false;           ///< For a read, the replica holds the same entry as the leader.
     View entry;                  ///< The replica's entry if it differs from the leader's, or empty if it has none.
     bool complete = false;       ///< The replica serves reads of the partition, and has all of its data.
     bool synced = false;
-    Waited waited = {};
+    wire::Waited waited = {};
+    static const wire::MessageType type;
 };
 
-}  // namespace ashlar::wire
+}  // namespace ashlar::serial

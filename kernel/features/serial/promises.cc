@@ -1,4 +1,4 @@
-#include "request/serial/promises.h"
+#include "features/serial/promises.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "kit/invariant.h"
 #include "kit/text.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 /// Rounds rise by one with each change of leader, so the lease is rarely written except after a start.
@@ -154,4 +154,4 @@ void SerialPromises::pump(const port::Turn& turn) {
         });
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -12,13 +12,13 @@
 #include <map>
 
 #include "ashlar/host.h"
+#include "features/serial/leader_times.h"
 #include "kit/serial_entry.h"
 #include "ledger/changes.h"
 #include "port/limits.h"
-#include "request/serial/leader_times.h"
 #include "tables/catalogue.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 class SerialPromises {
 public:
@@ -89,4 +89,4 @@ private:
     } purge_;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

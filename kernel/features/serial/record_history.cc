@@ -1,9 +1,9 @@
-#include "request/serial/record_history.h"
+#include "features/serial/record_history.h"
 
+#include "features/serial/forgotten_ids.h"
 #include "kit/hash.h"
-#include "request/serial/forgotten_ids.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 constexpr std::size_t record_bytes = kit::SerialRecord::bytes;
@@ -72,4 +72,4 @@ void RecordHistory::trim(Log& log) const {
     log.records = log.records.substr(dropped * record_bytes);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -11,7 +11,7 @@
 
 #include "kit/serial_entry.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 /// The record with this ID. `records` are in the format of an entry.
 std::optional<kit::SerialRecord> find_record(View records, const RequestId& id);
@@ -49,4 +49,4 @@ private:
     Instant next_sweep_;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

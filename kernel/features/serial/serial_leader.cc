@@ -1,11 +1,11 @@
 // The part of SerialLeader that queues the requests for each key, runs the timers and sends the responses.
-#include "request/serial/serial_leader.h"
+#include "features/serial/serial_leader.h"
 
 #include <algorithm>
 
 #include "kit/text.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 /// The leader sends Outcome::working this often, so that the node that forwarded a request does not consider it silent.
@@ -16,7 +16,7 @@ constexpr Duration working_most = seconds(1);
 constexpr Duration serial_left_most = seconds(3600);
 
 /// Returns false for times from a faulty node that are large enough to overflow.
-bool has_sound_times(const wire::SerialRequest& request) {
+bool has_sound_times(const SerialRequest& request) {
     constexpr std::int64_t most = kit::SerialEntry::number_max / 4;
     return request.ttl.us < most && request.expires.us >= 0 && request.expires.us < most && request.written.us < most;
 }
@@ -42,7 +42,7 @@ void SerialLeader::Round::clear() {
         if (list->capacity() > requests_kept) std::vector<Asked>().swap(*list);
 }
 
-Result<void> SerialLeader::admit(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) const {
+Result<void> SerialLeader::admit(const port::Turn& turn, NodeId from, const SerialRequest& request) const {
     if (closed_) return fail(Code::closed, "the leader of the key is stopping");
     const auto table = parts_.admit(turn, from, request.term, request.key.table);
     if (!table) return table.error();
@@ -67,7 +67,7 @@ SerialLeader::Round& SerialLeader::round_of(const EntryKey& key) {
     return round;
 }
 
-void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) {
+void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialRequest& request) {
     if (auto admitted = admit(turn, from, request); !admitted) {
         const Code code = admitted.error().code;
         const Outcome outcome = code == Code::conflict ? Outcome::again
@@ -84,7 +84,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialR
     const Instant until = turn.now.steady + std::min(request.left, serial_left_most);
     round.waiting.push_back(Asked{request, Bytes(request.value), from, until, {}});
     shares_.add(round.table);
-    Waits& waits = round.waiting.back().waits;
+    request::Waits& waits = round.waiting.back().waits;
     from == parts_.catalogue.self() ? waits.begin(turn.now.steady, Duration{0}) : waits.begin_heard(turn);
     waiting_shown_.set(static_cast<std::int64_t>(++waiting_));
     if (round.served.empty()) next_round(turn, round);
@@ -143,7 +143,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
         return give_up(turn, round, fail(Code::timed_out, "timed out waiting for a majority of the replicas"));
     looks_.set(round.id.index, std::min(now + working_every, round.until));
     if (now < round.step_began + working_most) {
-        wire::SerialResponse word;
+        SerialResponse word;
         word.outcome = Outcome::working;
         for (const std::vector<Asked>* list : {&round.served, &round.waiting}) {
             for (const Asked& asked : *list) {
@@ -175,14 +175,14 @@ void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
     }
 }
 
-void SerialLeader::respond(const port::Turn& turn, NodeId to, const wire::SerialResponse& response) {
+void SerialLeader::respond(const port::Turn& turn, NodeId to, const SerialResponse& response) {
     if (to == parts_.catalogue.self()) return answer_here_(turn, response);
     (void)parts_.send(turn, to, response);  // If the response is lost, the other node times out and retries.
 }
 
 void SerialLeader::reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
                           bool may_have_landed, const wire::Waited& waited) {
-    wire::SerialResponse response;
+    SerialResponse response;
     response.waited = waited;
     response.ref = ref;
     response.outcome = outcome;
@@ -208,7 +208,7 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
     for (Asked& asked : round.served) {
         asked.answer.ref = asked.request.ref;
         asked.answer.answered = answered;
-        const bool is_write = asked.request.kind != wire::SerialRequest::Kind::get;
+        const bool is_write = asked.request.kind != SerialRequest::Kind::get;
         asked.answer.synced = is_write && round.step == Step::writing ? answered : 0;
         asked.answer.replicas = replicas;
         if (asked.answer.fault.code == static_cast<std::uint8_t>(Code::no_space)) over_quota_.add();
@@ -231,4 +231,4 @@ void SerialLeader::give_up(const port::Turn& turn, Round& round, const Error& er
     next_round(turn, round);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -5,7 +5,7 @@
 // 3. It applies the requests (key_changes.h), and writes the result to a majority. If nothing has changed and the
 //    latest entry is known to be durable, a majority only has to confirm the ballot.
 //
-// The leader never retries. The node that the client asked does that (coordinator/serial_router.h). Queues, timers and
+// The leader never retries. The node that the client asked does that (serial_router.h). Queues, timers and
 // responses are in serial_leader.cc, and the steps of a round in serial_round.cc.
 //
 // The protocol follows Lamport, "Paxos Made Simple", 2001; Rystsov, "CASPaxos", 2018; and Lamport, Malkhi and Zhou,
@@ -18,27 +18,27 @@
 
 #include "base/deadlines.h"
 #include "base/fair_slots.h"
+#include "features/serial/serial_parts.h"
+#include "features/serial/steady_expiry.h"
+#include "features/serial/votes.h"
 #include "kit/invariant.h"
 #include "request/replica/local_replica.h"
 #include "request/replica/waits.h"
-#include "request/serial/serial_parts.h"
-#include "request/serial/steady_expiry.h"
-#include "request/serial/votes.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
-class SerialLeader final : private LocalReplica::Listener {
+class SerialLeader final : private request::LocalReplica::Listener {
 public:
     static constexpr std::size_t waiting_for_key_max = 1024;
     /// Receives the responses to requests that came from this node's own coordinator.
-    using AnswerHere = std::function<void(const port::Turn&, const wire::SerialResponse&)>;
+    using AnswerHere = std::function<void(const port::Turn&, const SerialResponse&)>;
 
     /// `run_id` is a random number drawn at this start.
     SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t run_id, AnswerHere answer_here);
 
     /// `from` may be this node.
-    void hear(const port::Turn& turn, NodeId from, const wire::SerialRequest& request);
-    void hear(const port::Turn& turn, NodeId from, const wire::SerialVote& vote);
+    void hear(const port::Turn& turn, NodeId from, const SerialRequest& request);
+    void hear(const port::Turn& turn, NodeId from, const SerialVote& vote);
     /// Handles the loss of the connection to a node.
     void lost(const port::Turn& turn, NodeId peer);
     void pump(const port::Turn& turn);
@@ -47,16 +47,16 @@ public:
     void close() { closed_ = true; }
 
 private:
-    using Outcome = wire::SerialResponse::Outcome;
+    using Outcome = SerialResponse::Outcome;
     using Voter = SerialVotes::Voter;
     /// A queued request. `value` owns the bytes of its value, and receives the new value of an increment.
     struct Asked {
-        wire::SerialRequest request;
+        SerialRequest request;
         Bytes value;
         NodeId from;
         Instant until;
-        wire::SerialResponse answer;
-        Waits waits = {};  ///< The waits before the request's round begins.
+        SerialResponse answer;
+        request::Waits waits = {};  ///< The waits before the request's round begins.
     };
     enum class Step : std::uint8_t { looking_up, reading, confirming, writing };
     /// A key with pending requests, and the state of its current round.
@@ -77,7 +77,7 @@ private:
         std::uint64_t own_digest = 0;
         Error trouble;              ///< The error of a replica that has failed.
         std::string quota_refusal;  ///< Holds the message of the answers that a full table causes.
-        Waits waits;
+        request::Waits waits;
 
         EntryKey entry_key() const { return EntryKey{token, table, key}; }
         SerialVotes::Of majority() const {
@@ -87,13 +87,13 @@ private:
     };
 
     // Defined in serial_leader.cc.
-    Result<void> admit(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) const;
+    Result<void> admit(const port::Turn& turn, NodeId from, const SerialRequest& request) const;
     Round& round_of(const EntryKey& key);
     /// Returns the round whose current step has this name, or nullptr.
     Round* find(base::SlotId name);
     void begin_step(const port::Turn& turn, Round& round, Step step);
     void look_at(const port::Turn& turn, Round& round);
-    void respond(const port::Turn& turn, NodeId to, const wire::SerialResponse& response);
+    void respond(const port::Turn& turn, NodeId to, const SerialResponse& response);
     void reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
                 bool may_have_landed, const wire::Waited& waited = {});
     static wire::Waited account_for(const port::Turn& turn, const Round& round, const Asked& asked);
@@ -104,19 +104,19 @@ private:
 
     // Defined in serial_round.cc. Each of these functions may end the round.
     void begin_round(const port::Turn& turn, Round& round);
-    void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
+    void read_done(const port::Turn& turn, base::SlotId name, const request::LocalReadResult& answer) override;
     void read_owners(const port::Turn& turn, Round& round, bool is_complete);
     void confirm(const port::Turn& turn, Round& round);
     void ask_for_promises(const port::Turn& turn, Round& round, bool all);
     void decide(const port::Turn& turn, Round& round, bool is_stored);
     void write(const port::Turn& turn, Round& round, const Bytes& entry);
-    void write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) override;
-    void record_read_vote(Round& round, Voter& voter, const wire::SerialVote& vote);
+    void write_done(const port::Turn& turn, base::SlotId name, const request::LocalWriteResult& answer) override;
+    void record_read_vote(Round& round, Voter& voter, const SerialVote& vote);
     void count_votes(const port::Turn& turn, Round& round);
     void conclude_read(const port::Turn& turn, Round& round);
     void ask(const port::Turn& turn, Round& round, Voter& voter, const wire::Message& message);
     static void note_failure(Round& round, Voter& voter, const Error& error);
-    wire::SerialRead read_of(const port::Turn& turn, const Round& round, wire::SerialRead::Wants wants) const;
+    SerialRead read_of(const port::Turn& turn, const Round& round, SerialRead::Wants wants) const;
     Voter& own_vote(Round& round) const {
         return kit::existing(round.votes.find(parts_.catalogue.self()), "a leader is a replica of its key");
     }
@@ -127,7 +127,7 @@ private:
 
     SerialParts parts_;
     AnswerHere answer_here_;
-    LocalReplica replica_;
+    request::LocalReplica replica_;
     Meter::Counter& waiting_shown_;
     Meter::Counter& rewrites_;
     Meter::Counter& over_quota_;
@@ -144,4 +144,4 @@ private:
     bool closed_ = false;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -1,12 +1,12 @@
-#include "request/serial/serial_owner.h"
+#include "features/serial/serial_owner.h"
 
 #include "kit/hash.h"
 #include "kit/text.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 void SerialOwner::refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& error, std::uint64_t promised) {
-    wire::SerialVote vote;
+    SerialVote vote;
     vote.ref = ref;
     vote.fault = wire::Fault::of(error);
     vote.promised = promised;
@@ -42,28 +42,29 @@ base::SlotId SerialOwner::remember(const port::Turn& turn, NodeId from, wire::Re
     return id;
 }
 
-void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialRead& read) {
+void SerialOwner::hear(const port::Turn& turn, NodeId from, const SerialRead& read) {
     const tables::ServedTable* table = admit(turn, read.ref, {read.term, read.round, from}, read.key);
     if (table == nullptr) return;
-    if (read.wants == wire::SerialRead::Wants::promise) {
-        wire::SerialVote vote;
+    if (read.wants == SerialRead::Wants::promise) {
+        SerialVote vote;
         vote.ref = read.ref;
-        Waits waits;
+        request::Waits waits;
         waits.begin_heard(turn);
         vote.waited = waits.account(turn);
         return (void)parts_.send(turn, from, vote);
     }
     parts_.catalogue.loads().read(read.key);
     const base::SlotId id = remember(turn, from, read.ref);
-    asked_.at(id).wants_sync = read.wants == wire::SerialRead::Wants::synced_entry;
+    asked_.at(id).wants_sync = read.wants == SerialRead::Wants::synced_entry;
     asked_.at(id).digest = read.digest;
     const bool complete = parts_.catalogue.answers_for(*table, TokenRange{read.key.token, read.key.token});
-    if (auto answer = replica_.read(turn, LocalRead{id, read.key, true, complete, turn.now.steady + read.left}))
+    if (auto answer =
+            replica_.read(turn, request::LocalRead{id, read.key, true, complete, turn.now.steady + read.left}))
         read_done(turn, id, *answer);
 }
 
-void SerialOwner::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) {
-    if (!answer.ok) return write_done(turn, name, LocalWriteResult{false, answer.error, false});
+void SerialOwner::read_done(const port::Turn& turn, base::SlotId name, const request::LocalReadResult& answer) {
+    if (!answer.ok) return write_done(turn, name, request::LocalWriteResult{false, answer.error, false});
     Asked& asked = asked_.at(name);
     asked.vote.complete = answer.complete;
     asked.vote.same = asked.digest == (answer.entry.empty() ? 0 : kit::hash64(answer.entry));
@@ -71,11 +72,11 @@ void SerialOwner::read_done(const port::Turn& turn, base::SlotId name, const Loc
     // An entry that differs from the leader's need not be synced, because the leader will write the key again.
     const bool waits = asked.wants_sync && asked.vote.same && !answer.entry.empty();
     const Sequence applied = parts_.engine.applied();
-    if (!waits) return write_done(turn, name, LocalWriteResult{true, {}, applied <= parts_.syncs.synced()});
+    if (!waits) return write_done(turn, name, request::LocalWriteResult{true, {}, applied <= parts_.syncs.synced()});
     if (auto synced = replica_.confirm(turn, name, applied, Sync::always)) write_done(turn, name, *synced);
 }
 
-void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWrite& write) {
+void SerialOwner::hear(const port::Turn& turn, NodeId from, const SerialWrite& write) {
     const kit::SerialBallot ballot{write.term, write.round, from};
     const auto entry = kit::open_serial(write.entry);
     if (!entry || entry->ballot != ballot)
@@ -85,12 +86,12 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWr
     parts_.catalogue.loads().write(write.key, write.entry.size());
     parts_.history.follow(write.key, *entry, turn.now.steady);
     const base::SlotId id = remember(turn, from, write.ref);
-    if (auto answer = replica_.write(turn, LocalWrite{id, write.key, write.entry, Sync::always, {}}))
+    if (auto answer = replica_.write(turn, request::LocalWrite{id, write.key, write.entry, Sync::always, {}}))
         write_done(turn, id, *answer);
 }
 
 /// Sends the vote for a write or a read, and frees the slot.
-void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
+void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const request::LocalWriteResult& answer) {
     Asked& asked = asked_.at(name);
     asked.vote.entry = asked.entry;
     asked.vote.synced = answer.synced;
@@ -103,4 +104,4 @@ void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const Lo
     asked_.give_back(name);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -1,17 +1,18 @@
 // The components that SerialLeader and SerialOwner share.
 #pragma once
 
+#include "features/serial/messages.h"
+#include "features/serial/promises.h"
+#include "features/serial/record_history.h"
+#include "features/serial/silent_nodes.h"
 #include "member/members.h"
 #include "port/works.h"
-#include "request/serial/promises.h"
-#include "request/serial/record_history.h"
-#include "request/serial/silent_nodes.h"
 #include "tables/epoch_fence.h"
 #include "tables/group_commit.h"
 #include "tables/hint_store.h"
 #include "tables/replica_selection.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 struct SerialParts {
     tables::Catalogue& catalogue;
@@ -40,4 +41,4 @@ struct SerialParts {
     }
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -1,13 +1,13 @@
 // The part of SerialLeader that runs the steps of one round.
 #include <algorithm>
 
+#include "features/serial/key_changes.h"
+#include "features/serial/serial_leader.h"
 #include "kit/hash.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
-#include "request/serial/key_changes.h"
-#include "request/serial/serial_leader.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 constexpr std::size_t found_stored_max = 65'536;
@@ -49,11 +49,12 @@ void SerialLeader::begin_round(const port::Turn& turn, Round& round) {
     round.votes.begin(*table->placement, round.token);
     parts_.catalogue.loads().read(round.entry_key());
     const bool complete = parts_.catalogue.answers_for(*table, TokenRange{round.token, round.token});
-    if (auto held = replica_.read(turn, LocalRead{name_of(round), round.entry_key(), true, complete, round.until}))
+    if (auto held =
+            replica_.read(turn, request::LocalRead{name_of(round), round.entry_key(), true, complete, round.until}))
         read_done(turn, name_of(round), *held);
 }
 
-void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) {
+void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const request::LocalReadResult& answer) {
     Round* round = find(name);
     if (round == nullptr) return;
     round->waits.note(turn, round->step_began, wire::WaitCause::disk);
@@ -69,8 +70,7 @@ void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const Lo
     read_owners(turn, *round, answer.complete);
 }
 
-wire::SerialRead SerialLeader::read_of(const port::Turn& turn, const Round& round,
-                                       wire::SerialRead::Wants wants) const {
+SerialRead SerialLeader::read_of(const port::Turn& turn, const Round& round, SerialRead::Wants wants) const {
     return {ref_of(round), round.ballot.term, round.ballot.round,           round.entry_key(),
             wants,         round.own_digest,  round.until - turn.now.steady};
 }
@@ -95,10 +95,10 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
     begin_step(turn, round, Step::reading);
     // An entry is returned without a rewrite only if it is on all disks. A writing round need not wait for that.
     const bool only_reads = std::ranges::all_of(
-        round.served, [](const Asked& asked) { return asked.request.kind == wire::SerialRequest::Kind::get; });
+        round.served, [](const Asked& asked) { return asked.request.kind == SerialRequest::Kind::get; });
     const bool wants_sync = only_reads && !round.latest.empty();
     const wire::Message read =
-        read_of(turn, round, wants_sync ? wire::SerialRead::Wants::synced_entry : wire::SerialRead::Wants::entry);
+        read_of(turn, round, wants_sync ? SerialRead::Wants::synced_entry : SerialRead::Wants::entry);
     const Sequence applied = parts_.engine.applied();
     for (Voter& voter : round.votes.voters) {
         if (voter.node != parts_.catalogue.self()) {
@@ -123,7 +123,7 @@ void SerialLeader::confirm(const port::Turn& turn, Round& round) {
 
 /// Asks only as many replicas as a majority needs, near and healthy ones first, unless `all` is set after a delay.
 void SerialLeader::ask_for_promises(const port::Turn& turn, Round& round, bool all) {
-    const wire::Message read = read_of(turn, round, wire::SerialRead::Wants::promise);
+    const wire::Message read = read_of(turn, round, SerialRead::Wants::promise);
     for (int demands = 2; demands >= 0; --demands) {
         for (Voter& voter : round.votes.voters) {
             if (!all && round.votes.is_in_reach(SerialVotes::Of::readers)) return;
@@ -137,7 +137,7 @@ void SerialLeader::ask_for_promises(const port::Turn& turn, Round& round, bool a
     }
 }
 
-void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialVote& vote) {
+void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialVote& vote) {
     parts_.silent.answered(from);
     Round* round = find({static_cast<std::uint32_t>(vote.ref.value), static_cast<std::uint32_t>(vote.ref.value >> 32)});
     Voter* voter = round == nullptr ? nullptr : round->votes.find(from);
@@ -158,7 +158,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialV
     count_votes(turn, *round);
 }
 
-void SerialLeader::record_read_vote(Round& round, Voter& voter, const wire::SerialVote& vote) {
+void SerialLeader::record_read_vote(Round& round, Voter& voter, const SerialVote& vote) {
     if (!vote.same) {
         const auto held = open_or_none(vote.entry);
         if (!held) return note_failure(round, voter, no_serial_entry());
@@ -170,7 +170,7 @@ void SerialLeader::record_read_vote(Round& round, Voter& voter, const wire::Seri
     voter.digest = vote.same ? round.own_digest : serial_digest(vote.entry);
 }
 
-void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
+void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const request::LocalWriteResult& answer) {
     Round* round = find(name);
     if (round == nullptr) return;
     round->waits.note(turn, round->step_began, wire::WaitCause::disk);
@@ -245,7 +245,7 @@ void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) 
     }
     for (Asked& asked : round.served) {
         asked.request.value = asked.value;
-        asked.answer = asked.request.kind == wire::SerialRequest::Kind::increment
+        asked.answer = asked.request.kind == SerialRequest::Kind::increment
                            ? changes.increment(asked.request, asked.value)
                            : changes.apply(asked.request);
     }
@@ -262,14 +262,15 @@ void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entr
         return give_up(turn, round, refusal->error);
     const Step before = round.step;
     begin_step(turn, round, Step::writing);
-    const auto own = replica_.write(turn, LocalWrite{name_of(round), round.entry_key(), entry, Sync::always, {}});
+    const auto own =
+        replica_.write(turn, request::LocalWrite{name_of(round), round.entry_key(), entry, Sync::always, {}});
     if (own && !own->ok) {
         round.step = before;  // Nothing was written.
         return give_up(turn, round, own->error);
     }
     parts_.catalogue.loads().write(round.entry_key(), entry.size());
     const wire::Message message =
-        wire::SerialWrite{ref_of(round), round.ballot.term, round.ballot.round, round.entry_key(), entry};
+        SerialWrite{ref_of(round), round.ballot.term, round.ballot.round, round.entry_key(), entry};
     for (Voter& voter : round.votes.voters) {
         if (voter.node != parts_.catalogue.self())
             ask(turn, round, voter, message);
@@ -279,4 +280,4 @@ void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entr
     count_votes(turn, round);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -1,24 +1,28 @@
-#include "request/coordinator/serial_router.h"
+#include "features/serial/serial_router.h"
 
 #include <algorithm>
 
+#include "features/serial/key_changes.h"
 #include "kit/text.h"
 #include "request/coordinator/request_errors.h"
-#include "request/serial/key_changes.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
+
+using request::ReplicaRequest;
+using request::Stage;
+
 namespace {
 
 /// Pauses after a conflict are random and their limit doubles, because no leader wins if all replicas try at once.
 constexpr Duration conflict_pause_least = milliseconds(4);
 constexpr Duration conflict_pause_most = milliseconds(128);
 
-wire::SerialRequest::Kind serial_kind(port::Call call) {
-    using Kind = wire::SerialRequest::Kind;
+SerialRequest::Kind serial_kind(port::Call call) {
+    using Kind = SerialRequest::Kind;
     if (call == port::Call::settle) return Kind::settle;
     if (call == port::Call::remove) return Kind::remove;
     if (call == port::Call::increment) return Kind::increment;
-    return writes(call) ? Kind::put : Kind::get;
+    return request::writes(call) ? Kind::put : Kind::get;
 }
 
 /// Encodes the context as the stored entry does, so that a scan returns the same one.
@@ -34,34 +38,6 @@ void write_causal(std::uint64_t written_by, WallTime time, Bytes& out) {
 
 }  // namespace
 
-Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request) {
-    const std::string& name = table.table->name;
-    if (!table.is_serial() && request.call == port::Call::increment)
-        return fail(Code::unsupported,
-                    kit::text("an atomic increment requires a serial table, but table '", name, "' uses the resolver ",
-                              table.table->resolver, "; create one with `ashlar table create NAME --resolver serial`"));
-    if (!table.is_serial())
-        return fail(Code::unsupported,
-                    kit::text("table '", name, "' (resolver ", table.table->resolver,
-                              ") is not a serial table, so it has no linearizable writes and does not record their "
-                              "outcomes; create one with `ashlar table create NAME --resolver serial`"));
-    if (request.call == port::Call::scan) return {};
-    if (request.increment.min > request.increment.max)
-        return fail(Code::invalid_request, kit::text("the minimum, ", request.increment.min,
-                                                     ", is greater than the maximum, ", request.increment.max));
-    if (request.consistency.level != Level::table_default && request.consistency.level != Level::quorum)
-        return fail(Code::invalid_request, kit::text("table '", name,
-                                                     "' is a serial table, so every request needs a majority of the "
-                                                     "replicas: omit the consistency level, or use quorum"));
-    if (request.sync != Sync::table_default && request.sync != Sync::always)
-        return fail(Code::invalid_request,
-                    kit::text("table '", name,
-                              "' is a serial table, so every write is synced to disk: omit sync, or use always"));
-    if ((request.call == port::Call::settle || request.repeated) && !request.request.given())
-        return fail(Code::invalid_request, "retrying or settling a write requires its 16-byte request_id");
-    return {};
-}
-
 std::uint64_t SerialRouter::draw() {
     ++draws_;
     return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), run_id_);
@@ -74,20 +50,20 @@ NodeId SerialRouter::choose(const port::Turn& turn, const Operation& op, const t
     NodeId second;
     for (std::uint32_t i = 0; i < walk.owners; ++i) {
         const NodeId node = walk.nodes[i];
-        if (context_.health.state(node) == PeerState::down || !context_.catalogue.may_own(node) ||
+        if (parts_.health.state(node) == PeerState::down || !parts_.catalogue.may_own(node) ||
             std::ranges::any_of(op.asks, [node](const ReplicaRequest& ask) { return ask.target.node == node; }))
             continue;
-        if (context_.health.takes_writes(node) && !silent_.is(node, turn.now.steady)) return node;
+        if (parts_.health.takes_writes(node) && !parts_.silent.is(node, turn.now.steady)) return node;
         if (second.value == 0) second = node;
     }
     return second;
 }
 
-Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, const Operation& op) const {
-    using Expects = wire::SerialRequest::Expects;
-    wire::SerialRequest out;
+Result<SerialRequest> SerialRouter::request_of(const port::Turn& turn, const Operation& op) const {
+    using Expects = SerialRequest::Expects;
+    SerialRequest out;
     out.ref = ops_.ref_of(op.id);
-    out.term = context_.catalogue.serial().term;
+    out.term = parts_.catalogue.serial().term;
     out.kind = serial_kind(op.call);
     out.key = EntryKey{op.token, op.table, op.key};
     out.without_value = op.without_values || op.call == port::Call::exists;
@@ -100,7 +76,7 @@ Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, con
     out.expires = op.expires;
     out.written = op.written_at;
     out.increment = op.serial.increment;
-    if (saw_nothing(op.seen)) {
+    if (request::saw_nothing(op.seen)) {
         if (op.written_at.us != 0 && !op.overwrite) out.expects = Expects::gap;
         if (op.has_context() || op.call == port::Call::put_if) out.expects = Expects::nothing;
         return out;
@@ -127,7 +103,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
     }
     if (op.awaits_replicas()) {
         op.asks.back().state = ReplicaRequest::State::no;
-        silent_.note(op.asks.back().target.node, turn.now.steady);
+        parts_.silent.note(op.asks.back().target.node, turn.now.steady);
         op.serial.repeated = op.writes();
         op.trouble = fail(Code::timed_out, "the leader of the key is not responding");
     }
@@ -143,10 +119,10 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
                 op.trouble.detail.empty() ? fail(Code::unavailable, "no replica of the key is up") : op.trouble);
         op.asks.push_back(ReplicaRequest{tables::Target{leader, {}}, turn.now.steady});
         op.writing.applied = op.writes();
-        if (leader == context_.catalogue.self()) return leader_.hear(turn, leader, *request);
+        if (leader == parts_.catalogue.self()) return leader_.hear(turn, leader, *request);
         if (ops_.send(turn, leader, *request)) break;
         op.asks.back().state = ReplicaRequest::State::no;
-        op.trouble = not_asked();
+        op.trouble = request::not_asked();
     }
     op.epoch_wait.until = turn.now.steady + SilentNodes::after;
 }
@@ -169,8 +145,8 @@ void SerialRouter::lost(const port::Turn& turn, Operation& op) {
     ops_.park(op.id);
 }
 
-void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialResponse& response) {
-    using Outcome = wire::SerialResponse::Outcome;
+void SerialRouter::hear(const port::Turn& turn, NodeId from, const SerialResponse& response) {
+    using Outcome = SerialResponse::Outcome;
     const base::SlotId id = ops_.id_of(response.ref);
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage() != Stage::with_leader || op->awaited(from) == nullptr) return;
@@ -194,10 +170,10 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialR
     ops_.park(id);
 }
 
-void SerialRouter::reply(const port::Turn& turn, Operation& op, const wire::SerialResponse& response) {
+void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResponse& response) {
     op.quorum.report(port::Achieved{response.answered, response.answered, response.synced, 0, response.replicas / 2 + 1,
-                                    response.replicas, context_.catalogue.ring()->epoch, false});
-    const bool is_done = response.outcome == wire::SerialResponse::Outcome::done;
+                                    response.replicas, parts_.catalogue.ring()->epoch, false});
+    const bool is_done = response.outcome == SerialResponse::Outcome::done;
     // As in every table, a restored value does not replace an existing one.
     const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context();
     const bool has_result = response.result.outcome != wire::IncrementResult::Outcome::none;
@@ -214,7 +190,8 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const wire::Seri
     }
     const bool shows_removal = op.serial.shows_removal && !response.found && response.writer != 0;
     write_causal(response.writer, shows_removal ? WallTime{2} : response.time, causal_);
-    wrap_context(ContextOf{op.table, kit::serial_head.tag, op.key}, Given{causal_}, context_bytes_);
+    request::wrap_context(request::ContextOf{op.table, kit::serial_head.tag, op.key}, request::Given{causal_},
+                          context_bytes_);
     const port::ReplyVersion version{
         response.value, response.time, response.expires,
         Dot{Actor{NodeId{response.writer}, 0, 0}, static_cast<std::uint64_t>(response.time.us)}};
@@ -233,4 +210,4 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const wire::Seri
     lifecycle_.deliver(turn, op.id, reply);
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

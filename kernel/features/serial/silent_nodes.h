@@ -6,7 +6,7 @@
 
 #include "member/members.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 class SilentNodes {
 public:
@@ -45,4 +45,4 @@ private:
     std::map<NodeId, Deferring> deferring_;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

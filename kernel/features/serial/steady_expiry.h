@@ -11,7 +11,7 @@
 #include "kit/hash.h"
 #include "kit/serial_entry.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 /// The TTL that a value was written with, which is a whole number of milliseconds. The leader makes sure that the
 /// expiry and the time differ by whole milliseconds only if both come from one reading of its clock.
@@ -42,4 +42,4 @@ private:
     std::map<std::uint64_t, Instant> ends_;
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

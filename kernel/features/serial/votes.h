@@ -9,7 +9,7 @@
 
 #include "ring/placement.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 
 class SerialVotes {
 public:
@@ -77,4 +77,4 @@ private:
     }
 };
 
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -23,8 +23,8 @@ struct ClientInfo {
     std::function<std::vector<std::string>()> addresses;
     std::function<UserFacts(const port::User&)> rights;
     /// Returns the grouped and serial tables that the user may see.
-    std::function<std::vector<const port::Table*>(const port::User&)> tables = [](const port::User&) {
-        return std::vector<const port::Table*>();
+    std::function<std::vector<RoutedTable>(const port::User&)> tables = [](const port::User&) {
+        return std::vector<RoutedTable>();
     };
 };
 

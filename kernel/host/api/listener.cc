@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <boost/asio/error.hpp>
 
+#include "features/feed/refused_waits.h"
 #include "host/net/bound_port.h"
 #include "host/net/port_counters.h"
 #include "kit/text.h"
-#include "port/refused_waits.h"
 
 namespace ashlar::host {
 namespace {
@@ -197,7 +197,7 @@ Result<void> Listener::keep_waiter(const Connection& connection, port::Call call
     Count& from_there = per_address_[connection.address()];
     const bool is_full = waiters_ >= for_waiters(limits_.connections, call);
     if (is_full || from_there.waiters >= for_waiters(limits_.connections_per_address, call)) {
-        port::refused_waits(shared_.meter).add();
+        feed::refused_waits(shared_.meter).add();
         return fail(Code::overloaded,
                     kit::text(is_full ? waiters_ : from_there.waiters, " watchers and followers",
                               is_full ? "" : " from this address", " are already waiting, and the rest of limits.",

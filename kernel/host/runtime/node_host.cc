@@ -1,6 +1,7 @@
 #include "host/runtime/node_host.h"
 
 #include "ashlar/version.h"
+#include "features/attach.h"
 #include "host/os/clocks.h"
 #include "host/security/key_files.h"
 #include "host/startup/advertised.h"
@@ -147,7 +148,6 @@ Result<void> NodeHost::make_node(const Start& start) {
     parts.ledger = &ledger_;
     parts.engine_is_persistent = keeps == node::EngineKeeps::all;
     parts.trees = keeps == node::EngineKeeps::all ? &trees_ : nullptr;
-    parts.feed_files = &feed_files_;
     parts.log = &log_;
     parts.meter = &meter_;
     parts.random = &random_;
@@ -161,6 +161,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (auto served = transports_.serve(parts.self, loop_); !served) return served;
     parts.past.duplicate_at = transports_.duplicate_at();
     node_ = std::make_unique<node::Node>(std::move(parts));
+    features::attach_all(*node_, &feed_files_);
     loop_.set_node(*node_);
     access_.serve(node_->guard(), [this] { transports_.security_changed(); });
     return {};
@@ -187,10 +188,11 @@ ClientInfo NodeHost::client_info() const {
     out.addresses = [this] { return reachable_addresses(*node_, ledger_.state().node); };
     out.rights = [this](const port::User& user) { return user_facts(ledger_.state().agreed, user); };
     out.tables = [this](const port::User& user) {
-        std::vector<const port::Table*> visible;
+        const tables::Catalogue& catalogue = node_->metadata().catalogue;
+        std::vector<RoutedTable> visible;
         for (const port::Table& table : ledger_.state().agreed.tables)
-            if ((!table.group_by.empty() || table.is_serial()) && node_->guard().may_see(user, table))
-                visible.push_back(&table);
+            if ((!table.group_by.empty() || catalogue.is_serial(table)) && node_->guard().may_see(user, table))
+                visible.push_back({&table, catalogue.is_serial(table)});
         return visible;
     };
     return out;

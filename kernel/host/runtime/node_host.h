@@ -1,9 +1,10 @@
 // Runs a node on this machine: its engine, its event loop, the transports to other nodes and the port for clients.
 //
 // This is a complete store without `server/`. Call bind(), start() and serve() in this order on the main thread, and
-// then run the loop. Modules may be attached to the node between start() and serve().
+// then run the loop. start() attaches the features, and other modules may be attached before serve().
 #pragma once
 
+#include "features/feed/log_files.h"
 #include "host/api/client_handler.h"
 #include "host/api/listener.h"
 #include "host/files/data_directory.h"

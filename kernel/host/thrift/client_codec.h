@@ -89,11 +89,15 @@ ReadOutcome parse_ring(WireFormat format, View payload, KnownRing& known);
 void encode_reply(const ReplyTo& to, const port::Reply& reply, Bytes& out);
 void encode_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& out);
 void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out);
+/// A table whose requests a client routes differently, because it has key groups or is serial.
+struct RoutedTable {
+    const port::Table* table = nullptr;
+    bool is_serial = false;
+};
 /// `addresses` are those of the ring's members, in their order. Members and claims are omitted if the client's cached
 /// ring is current.
 void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses,
-                 const HelloFacts& facts, std::span<const port::Table* const> tables, const KnownRing& known,
-                 Bytes& out);
+                 const HelloFacts& facts, std::span<const RoutedTable> tables, const KnownRing& known, Bytes& out);
 /// Encodes a TApplicationException of type UNKNOWN_METHOD that names the method.
 void encode_unknown_method(WireFormat format, std::int32_t number, View method, Bytes& out);
 

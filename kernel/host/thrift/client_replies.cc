@@ -254,8 +254,7 @@ void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out) {
 }
 
 void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses,
-                 const HelloFacts& facts, std::span<const port::Table* const> tables, const KnownRing& known,
-                 Bytes& out) {
+                 const HelloFacts& facts, std::span<const RoutedTable> tables, const KnownRing& known, Bytes& out) {
     thrift::Ashlar_ring_result outcome;
     outcome.__isset.success = true;
     thrift::RingResponse& answer = outcome.success;
@@ -281,12 +280,12 @@ void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::str
         claim.owner = owner == nullptr ? -1 : static_cast<std::int32_t>(owner - ring.members.data());
     }
     answer.__isset.tables = true;
-    for (const port::Table* table : tables) {
+    for (const auto& [table, is_serial] : tables) {
         const ring::Separator separator = ring::separator_of(table->group_by);
         thrift::RingTable& described = answer.tables.emplace_back();
         described.name = table->name;
         if (separator) described.__set_group_by(std::string(1, *separator));
-        if (table->is_serial()) described.__set_serial(true);
+        if (is_serial) described.__set_serial(true);
     }
     write_message(to, message_reply, outcome, out);
 }

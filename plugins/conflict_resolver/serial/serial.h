@@ -1,7 +1,7 @@
 // Keeps one version per key, in the order that the key's leader has assigned. A merge keeps the entry with the higher
 // Paxos ballot, and within one ballot the entry that the leader created later.
 //
-// The kernel does the rest (kernel/core/request/serial). It creates the entries, and expires a value by writing a
+// The kernel does the rest (kernel/features/serial). It creates the entries, and expires a value by writing a
 // tombstone. Unlike in other resolvers, settle() therefore never turns a value into a tombstone, because a replica with
 // a fast clock would then hold something that no majority has stored. The class has no state, and may be used on any
 // thread.

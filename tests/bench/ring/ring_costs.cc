@@ -12,8 +12,8 @@
 #include "kit/hash.h"
 #include "kit/text.h"
 #include "repair/scheduler/partition_groups.h"
-#include "request/admin/refused_requests.h"
 #include "ring/rack_plan.h"
+#include "server/inspect/refused_requests.h"
 #include "server/planning/plan_draft.h"
 #include "server/planning/ring_view.h"
 #include "simple.h"
@@ -136,7 +136,7 @@ private:
         const SomeDown health(*catalogue_.ring(), nth_down);
         time(what, [&] {
             if (state_.move.any()) after_step();
-            request::refused_now(catalogue_, health);
+            server::refused_now(catalogue_, health);
             server::ring_view(state_, replicators_, seat_.datacentre, health.down);
         });
     }

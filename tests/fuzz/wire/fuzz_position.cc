@@ -2,7 +2,7 @@
 // because a hostile client could compute it too.
 #include <cstdlib>
 
-#include "feed/position.h"
+#include "features/feed/position.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
 

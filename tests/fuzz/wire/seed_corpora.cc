@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "consensus/acceptor.h"
-#include "feed/position.h"
+#include "features/feed/position.h"
 #include "ledger/ledger.h"
 #include "tables/hint_record.h"
 #include "wire/frame.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "features/attach.h"
 #include "kit/text.h"
 #include "large/switch.h"
 
@@ -122,6 +123,7 @@ Result<void> Kernel::make_node(const Options& options, std::uint32_t port, Log& 
     parts.self.node = sender().node;
     parts.self.incarnation = sender().incarnation;
     node_.emplace(std::move(parts));
+    features::attach_all(*node_, nullptr);
     modules_.emplace(*node_);
     return {};
 }

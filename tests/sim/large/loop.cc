@@ -6,7 +6,7 @@
 
 #include "kit/invariant.h"
 #include "kit/text.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "walls.h"
 
 namespace ashlar::sim::large {
@@ -62,7 +62,7 @@ void Loop::kill() {
 void Loop::administer(port::AdminCall call) {
     outcome_.reset();
     ++ticket_.value;
-    const bool has_own_deadline = std::holds_alternative<port::ChangeRing>(call);
+    const bool has_own_deadline = call.as<server::ChangeRing>() != nullptr;
     post(port::AdminRequest{std::move(call), has_own_deadline ? Instant{} : agenda_.now() + admin_timeout, ticket_});
 }
 
@@ -209,7 +209,7 @@ void Loop::write(LogLevel level, View line) noexcept {
 /// Comparing the states of all peers is slow, so it is done only when the node's metrics show that some peer is in
 /// doubt.
 void Loop::count_alarms() {
-    const member::Members& members = kernel_->node().services().members;
+    const member::Members& members = kernel_->node().peers().members;
     const std::int64_t marked_down = marked_down_->value;
     if (suspects_->value == 0 && !had_suspects_ && marked_down == counted_downs_) return;
     if (std::exchange(counted_changes_, members.changes()) == members.changes()) return;

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "kit/text.h"
-#include "node/services.h"
+#include "node/interfaces.h"
+#include "server/inspect/refused_requests.h"
+#include "server/inspect/shares.h"
 
 namespace ashlar::sim::large {
 namespace {
@@ -85,28 +87,28 @@ Result<void> Scenario::join() {
     Loop& newcomer = add_node();
     if (auto started = newcomer.start(); !started) return started;
     auto discovered = until_all("knows the new node", [&](Loop& node) {
-        return node.kernel().node().services().members.state(newcomer.id()) == PeerState::alive;
+        return node.kernel().node().peers().members.state(newcomer.id()) == PeerState::alive;
     });
     if (!discovered) return discovered.error();
     report_.duration("until every node knows the new one", *discovered);
 
-    port::RingRequest request;
-    request.action = port::RingRequest::Action::plan;
+    server::RingRequest request;
+    request.action = server::RingRequest::Action::plan;
     request.join = {newcomer.name()};
     const Instant asked = agenda_.now();
     const Duration workers_before = observer_.tally.worker_cpu;
-    auto planned = ask(port::ChangeRing{request});
+    auto planned = ask(server::ChangeRing{request});
     if (!planned) return planned.error();
     report_.duration("until the plan is answered", agenda_.now() - asked);
     report_.figure("CPU time of the plan, on a worker",
                    static_cast<double>((observer_.tally.worker_cpu - workers_before).us) / 1000, "ms");
 
     request = {};
-    request.action = port::RingRequest::Action::commit;
-    request.plan = std::get<port::RingReport>(*planned).plan;
+    request.action = server::RingRequest::Action::commit;
+    request.plan = planned->as<server::RingReport>()->plan;
     const Instant began = agenda_.now();
     const Epoch first_epoch = operator_node().kernel().metadata().epoch();
-    if (auto committed = ask(port::ChangeRing{request}); !committed) return committed.error();
+    if (auto committed = ask(server::ChangeRing{request}); !committed) return committed.error();
     measure_status();
     auto joined = until_all("has finished rebalancing", [&](Loop& node) {
         const ledger::Agreed& metadata = node.kernel().metadata();
@@ -194,7 +196,7 @@ Result<Duration> Scenario::until_table_exists(const std::string& name) {
 
 Result<Duration> Scenario::until_marked_down(const std::vector<Loop*>& victims) {
     auto known = until_all("has marked the killed nodes down", [&](Loop& node) {
-        const member::Members& members = node.kernel().node().services().members;
+        const member::Members& members = node.kernel().node().peers().members;
         return std::ranges::all_of(victims, [&](Loop* one) { return members.state(one->id()) == PeerState::down; });
     });
     if (known && (observer_.tally.true_suspicions == 0 || observer_.tally.true_downs == 0))
@@ -215,8 +217,9 @@ void Scenario::measure_status() {
     Kernel& kernel = operator_node().kernel();
     const Duration began = cpu_time();
     (void)kernel.node().facts();
-    (void)kernel.node().refused();
-    (void)kernel.node().shares("default");
+    tables::Catalogue& catalogue = kernel.node().metadata().catalogue;
+    (void)server::refused_now(catalogue, kernel.node().peers().health);
+    (void)server::shares_of(catalogue, "default");
     const Duration status = cpu_time();
     (void)kernel.modules().ring_view.get();
     report_.figure("CPU time of a status", static_cast<double>((status - began).us) / 1000, "ms");

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "access/guard.h"
+#include "server/slow_log/calls.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -140,33 +141,30 @@ TEST_F(Rights, EachAdminCallNeedsItsPermission) {
                                {"named-only", "true"},
                                {"tables-named-only", "true"}})
                     .ok());
-    port::ChangeRing pause;
-    pause.ring.action = port::RingRequest::Action::pause;
+    server::ChangeRing pause;
+    pause.ring.action = server::RingRequest::Action::pause;
     const std::pair<port::AdminCall, std::set<std::string>> calls[] = {
         {new_table("more"), {}},
         {port::AlterTable{"more", {{"ttl", "1h"}}}, {}},
         {port::RenameTable{"more", "most"}, {}},
         {port::DropTable{"more"}, {}},
         {port::AlterCluster{{{"status", "+more"}}}, {}},
-        {port::ExplainKey{"carts", "key"}, {"read"}},
-        {port::Scrub{}, {"operate"}},
-        {port::Repair{"carts"}, {"operate"}},
-        {port::CancelJob{1}, {"operate"}},
+        {server::ExplainKey{"carts", "key"}, {"read"}},
+        {server::Scrub{}, {"operate"}},
+        {server::Repair{"carts"}, {"operate"}},
+        {server::CancelJob{1}, {"operate"}},
         {pause, {"operate"}},
-        {port::ChangeRing{}, {"status", "operate", "backup"}},
-        {port::CheckStop{}, {"status", "operate", "backup"}},
-        {port::AskSlow{}, {"status", "operate", "backup"}},
+        {server::ChangeRing{}, {"status", "operate", "backup"}},
+        {server::CheckStop{}, {"status", "operate", "backup"}},
+        {server::AskSlow{}, {"status", "operate", "backup"}},
         {port::AskUnnamed{}, {"status", "operate", "backup"}},
-        {port::AskCheckpoint{7}, {"backup"}},
-        {port::ReadCheckpoint{7, "file"}, {"backup"}}};
-    std::set<std::size_t> kinds;
+        {server::AskCheckpoint{7}, {"backup"}},
+        {server::ReadCheckpoint{7, "file"}, {"backup"}}};
     for (const auto& [call, allowed] : calls) {
-        kinds.insert(call.index());
         for (const std::string name : {"nobody", "read", "status", "operate", "backup", "admin"})
             EXPECT_EQ(is_refused(administer(call, user_of(name))), name != "admin" && !allowed.contains(name))
-                << name << ", call " << call.index();
+                << name << " asks to " << call.need().what;
     }
-    EXPECT_EQ(kinds.size(), std::variant_size_v<port::AdminCall>);
 }
 
 TEST_F(Rights, RestrictingATableFailsAndNamesTheUsersThatWouldLoseAccess) {

@@ -19,11 +19,11 @@ protected:
     }
 
     Answer ask(std::uint64_t number, View after = {}, bool remove = false) {
-        return node_.administer({port::AskCheckpoint{number, std::string(after), remove}});
+        return node_.administer({server::AskCheckpoint{number, std::string(after), remove}});
     }
     Answer read(std::uint64_t number, View file, std::uint64_t offset, std::uint32_t bytes) {
         return node_.administer(
-            {port::ReadCheckpoint{number, std::string(file), offset, bytes}, node_.now.steady + seconds(10)});
+            {server::ReadCheckpoint{number, std::string(file), offset, bytes}, node_.now.steady + seconds(10)});
     }
     std::uint64_t made() {
         const Answer begun = ask(0);
@@ -78,7 +78,7 @@ TEST_F(CheckpointsTest, EqualContentHasEqualMarks) {
 
 TEST_F(CheckpointsTest, RejectsReadsOutsideItsFiles) {
     const std::uint64_t number = made();
-    const port::CheckpointFile file = ask(number).files.front();
+    const server::CheckpointFile file = ask(number).files.front();
     EXPECT_EQ(read(number, file.name, 0, 12).piece->size(), 12u);
     EXPECT_EQ(read(number, file.name, file.bytes, 12).piece->size(), 0u);
     for (View other : {"../ledger", "ledger", "", ".", "/etc/hostname"})

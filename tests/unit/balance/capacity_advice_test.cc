@@ -8,7 +8,7 @@
 namespace ashlar::balance {
 namespace {
 
-using State = port::CapacityAdvice::State;
+using State = server::CapacityAdvice::State;
 constexpr std::uint64_t gigabyte = 1'000'000'000;
 
 /// A data centre named `east`, whose statistics the test sets. pass() records them in its history as time advances.
@@ -45,18 +45,18 @@ struct Group {
             history.add(sample, have, group.moves);
         }
     }
-    port::CapacityAdvice advice() const { return server::advise(group, history, rules); }
+    server::CapacityAdvice advice() const { return server::advise(group, history, rules); }
 
     server::CapacityGroup group;
     server::CapacityHistory history;
-    port::CapacityRules rules;
+    server::CapacityRules rules;
     std::uint64_t disk = 100 * gigabyte;
     std::uint64_t requests = 10'000;
     Instant now{1'000'000'000};
 };
 
 void expect(const Group& east, State state, const std::string& sentence) {
-    const port::CapacityAdvice found = east.advice();
+    const server::CapacityAdvice found = east.advice();
     EXPECT_EQ(found.state, state) << found.sentence;
     EXPECT_EQ(found.sentence, "east: " + sentence);
 }
@@ -111,7 +111,7 @@ TEST(CapacityAdvice, UnderLowLoadAQuarterOfTheNodesMayLeaveAtOnce) {
     east.pass(seconds(600));
     EXPECT_EQ(east.advice().state, State::quiet) << east.advice().sentence;
     east.pass(seconds(1800));
-    const port::CapacityAdvice found = east.advice();
+    const server::CapacityAdvice found = east.advice();
     EXPECT_EQ(found.state, State::ample) << found.sentence;
     EXPECT_EQ(found.wanted, 6u);
     EXPECT_EQ(found.leave, "n8");
@@ -233,7 +233,7 @@ TEST(CapacityAdvice, FullDisksAddANodeAndPreventScalingDown) {
     Group east(4, 75 * gigabyte);
     east.all_busy(100);
     east.pass(seconds(7200));
-    const port::CapacityAdvice found = east.advice();
+    const server::CapacityAdvice found = east.advice();
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
     EXPECT_NE(found.sentence.find("disks 75% full"), std::string::npos) << found.sentence;

@@ -10,7 +10,7 @@
 namespace ashlar::test {
 namespace {
 
-using Action = port::RingRequest::Action;
+using Action = server::RingRequest::Action;
 
 constexpr int year = 365, month = 30;  // days, with one swap each
 constexpr std::size_t context_most = 1024;
@@ -33,14 +33,14 @@ protected:
     }
     bool counts() const { return View(GetParam()) == "crdt"; }
 
-    port::RingReport change(port::RingRequest request) {
-        port::AdminRequest order{port::ChangeRing{std::move(request)}};
+    server::RingReport change(server::RingRequest request) {
+        port::AdminRequest order{server::ChangeRing{std::move(request)}};
         order.deadline = cluster_.at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster_.at(1).ask(order);
         for (int i = 0; i < 500; ++i) {
             if (auto answer = cluster_.at(1).take(ticket)) {
                 EXPECT_TRUE(answer->ring) << answer->value();
-                return answer->ring.value_or(port::RingReport{});
+                return answer->ring.value_or(server::RingReport{});
             }
             cluster_.run(milliseconds(20));
         }
@@ -51,11 +51,11 @@ protected:
     void swap(std::uint32_t leaver) {
         const std::uint32_t newcomer = cluster_.add(wire::JoinMode::manual);
         for (int i = 0; i < 50 && change({}).waiting.empty(); ++i) write();
-        port::RingRequest plan;
+        server::RingRequest plan;
         plan.action = Action::plan;
         plan.join = {"node " + std::to_string(newcomer)};
         plan.leave = {"node " + std::to_string(leaver)};
-        port::RingRequest commit;
+        server::RingRequest commit;
         commit.action = Action::commit;
         commit.plan = change(plan).plan;
         change(commit);

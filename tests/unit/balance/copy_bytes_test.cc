@@ -61,9 +61,10 @@ TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
     const Ring next = ring_of(contract::with(members, more), &ring);
     const std::vector<port::Table> tables = two_tables();
     const auto share_of_newcomer = [&](std::uint64_t first, std::uint64_t second) {
-        const port::RingReport report = server::figures({ring, tables, next_nodes}, {next, tables, next_nodes}, "", {},
-                                                        server::CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
-        return std::ranges::find(report.nodes, more.node, &port::PlannedNode::node)->receives;
+        const server::RingReport report =
+            server::figures({ring, tables, next_nodes}, {next, tables, next_nodes}, "", {},
+                            server::CopyBytes{{TableId{1}, first}, {TableId{2}, second}});
+        return std::ranges::find(report.nodes, more.node, &server::PlannedNode::node)->receives;
     };
     // Each of five nodes holds three fifths of the first table and one fifth of the second.
     EXPECT_NEAR(share_of_newcomer(mega, 0), 600'000, 10'000);

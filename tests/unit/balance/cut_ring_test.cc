@@ -62,12 +62,12 @@ TEST(CutRing, EachNodeGetsItsShareOfKeysWithACommonPrefix) {
         edit.join = {node_of(nodes + 1)};
         deal_by_data(edit, cut);
         const WantedRing wanted = plan_ring(state, edit, in_order, spreads).value();
-        const port::RingReport report =
+        const server::RingReport report =
             server::figures({state.ring, state.tables, spreads}, {wanted.ring, state.tables, spreads}, "",
                             server::DataSpread::exactly(cut.ring, cut.bytes));
         EXPECT_EQ(wanted.ring.claims.size(), cut.ring.claims.size()) << "nobody knows where to cut further";
         const auto share = static_cast<std::uint32_t>(3'000'000 / (nodes + 1));
-        for (const port::PlannedNode& node : report.nodes) {
+        for (const server::PlannedNode& node : report.nodes) {
             EXPECT_NEAR(node.held_then, share, share / 10) << "n" << node.node.value << " of " << nodes + 1;
             if (node.node == edit.join[0].node) {
                 EXPECT_EQ(node.receives, node.held_then);

@@ -63,13 +63,13 @@ TEST(ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
 
 class BalancingTest : public testing::Test {
 protected:
-    port::RingReport plan(const server::ClaimLoads& loads) {
+    server::RingReport plan(const server::ClaimLoads& loads) {
         const RingEdit edit = server::balancing_edit(state_.ring, loads, disks_);
         wanted_ = plan_ring(state_, edit, partitioner_, replicator).value().ring;
         const std::vector<port::Table> tables(1);
-        port::RingReport report = server::figures({state_.ring, tables, replicator}, {wanted_, tables, replicator}, "",
-                                                  server::DataSpread(state_.ring, loads.copies));
-        for (port::PlannedNode& node : report.nodes)
+        server::RingReport report = server::figures({state_.ring, tables, replicator}, {wanted_, tables, replicator},
+                                                    "", server::DataSpread(state_.ring, loads.copies));
+        for (server::PlannedNode& node : report.nodes)
             node.disk_bytes = std::ranges::find(disks_, node.node, &server::DiskUse::node)->size;
         server::judge_balance(report, owners_in(state_.ring), owners_in(wanted_), loads, disks_);
         return report;
@@ -91,13 +91,13 @@ protected:
 
 TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondGainsNothing) {
     const auto counts = measured(state_.ring, 10);
-    const port::RingReport first = plan(server::claim_loads(owners_in(state_.ring), counts));
+    const server::RingReport first = plan(server::claim_loads(owners_in(state_.ring), counts));
     EXPECT_EQ(first.no_gain, "");
     EXPECT_FALSE(first.by_disk);
     EXPECT_GT(first.load_busiest_now, 1150u);
     EXPECT_LT(first.load_busiest_then, 1060u);
     commit();
-    const port::RingReport second = plan(server::claim_loads(owners_in(state_.ring), measured(state_.ring, 10)));
+    const server::RingReport second = plan(server::claim_loads(owners_in(state_.ring), measured(state_.ring, 10)));
     EXPECT_NE(second.no_gain, "") << second.load_busiest_now << " " << second.load_busiest_then;
 }
 
@@ -109,7 +109,7 @@ TEST_F(BalancingTest, TooFewRequestsJustifyNoPlan) {
 TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndALaterJoinDoesNotRefillIt) {
     disks_[2].size = disks_[2].used * 5 / 4;
     const server::ClaimLoads loads = server::claim_loads(owners_in(state_.ring), measured(state_.ring, 10));
-    const port::RingReport first = plan(loads);
+    const server::RingReport first = plan(loads);
     EXPECT_TRUE(first.by_disk);
     EXPECT_EQ(first.no_gain, "");
     EXPECT_LT(first.nodes[2].data_then * 100 / disks_[2].size, 50u);
@@ -143,7 +143,7 @@ TEST_F(BalancingTest, AFullDiskGivesUpItsLargePartitions) {
     };
     const std::uint64_t before = used(state_.ring)[full];
     for (server::DiskUse& disk : disks_) disk = {disk.node, used(state_.ring)[disk.node], before * 5 / 4};
-    const port::RingReport report = plan(server::claim_loads(owners_in(state_.ring), counts));
+    const server::RingReport report = plan(server::claim_loads(owners_in(state_.ring), counts));
     EXPECT_TRUE(report.by_disk);
     EXPECT_EQ(report.no_gain, "");
     EXPECT_LT(used(wanted_)[full] * 10, before * 9) << used(wanted_)[full];

@@ -7,7 +7,7 @@
 namespace ashlar::test {
 namespace {
 
-using Action = port::RingRequest::Action;
+using Action = server::RingRequest::Action;
 
 class LostMembers : public testing::Test {
 protected:
@@ -19,8 +19,8 @@ protected:
         cluster_ = std::make_unique<TestCluster>(options);
         cluster_->run(seconds(5));
     }
-    Answer ask(port::RingRequest request) {
-        port::AdminRequest order{port::ChangeRing{std::move(request)}};
+    Answer ask(server::RingRequest request) {
+        port::AdminRequest order{server::ChangeRing{std::move(request)}};
         order.deadline = cluster_->at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster_->at(1).ask(order);
         for (int i = 0; i < 600; ++i) {
@@ -30,14 +30,14 @@ protected:
         ADD_FAILURE() << "no answer";
         return {};
     }
-    std::string refusal(const port::RingRequest& request) {
+    std::string refusal(const server::RingRequest& request) {
         const Answer answer = ask(request);
         return answer.failure ? answer.failure->error.detail : "(not refused)";
     }
-    void begin(const port::RingRequest& request) {
+    void begin(const server::RingRequest& request) {
         const Answer planned = ask(request);
         ASSERT_TRUE(planned.ring) << planned.value();
-        port::RingRequest commit;
+        server::RingRequest commit;
         commit.action = Action::commit;
         commit.plan = planned.ring->plan;
         const Answer begun = ask(commit);
@@ -47,13 +47,13 @@ protected:
         for (int i = 0; i < 600 && !cluster_->is_settled(1); ++i) cluster_->run(milliseconds(100));
         EXPECT_TRUE(cluster_->is_settled(1)) << ask({}).ring->waits_for;
     }
-    static port::RingRequest plan() {
-        port::RingRequest request;
+    static server::RingRequest plan() {
+        server::RingRequest request;
         request.action = Action::plan;
         return request;
     }
-    static port::RingRequest give_up(const std::string& name) {
-        port::RingRequest request = plan();
+    static server::RingRequest give_up(const std::string& name) {
+        server::RingRequest request = plan();
         request.dead = {name};
         return request;
     }
@@ -68,7 +68,7 @@ TEST_F(LostMembers, PlansCanBeginAfterAFullRestartWithAMemberMissing) {
     cluster_->lose({4});
     for (std::uint32_t node = 1; node <= 3; ++node) cluster_->at(node).restart();
     cluster_->run(seconds(5));
-    port::RingRequest other = plan();
+    server::RingRequest other = plan();
     other.rack = {{"node 2", "r7"}};
     begin(other);
     EXPECT_EQ(ask({}).ring->waits_for, "node 4 is down") << "by its name, though nobody has heard it";
@@ -86,7 +86,7 @@ TEST_F(LostMembers, APlanCanBeginAtANodeThatNeverReachedALostMember) {
     ASSERT_TRUE(cluster_->at(1).ledger->store_now(state));
     for (std::uint32_t node = 1; node <= 3; ++node) cluster_->at(node).restart();
     cluster_->run(seconds(5));
-    port::RingRequest other = plan();
+    server::RingRequest other = plan();
     other.rack = {{"node 2", "r7"}};
     begin(other);
     EXPECT_FALSE(cluster_->is_settled(1));
@@ -95,14 +95,14 @@ TEST_F(LostMembers, APlanCanBeginAtANodeThatNeverReachedALostMember) {
 TEST_F(LostMembers, ARecoveryEndsAnEarlierPause) {
     build(4);
     cluster_->lose({4});
-    port::RingRequest other = plan();
+    server::RingRequest other = plan();
     other.rack = {{"node 2", "r7"}};
     begin(other);
-    port::RingRequest pause;
+    server::RingRequest pause;
     pause.action = Action::pause;
     ASSERT_TRUE(ask(pause).ring->paused);
     cluster_->lose({3});
-    port::RingRequest recovery = give_up("node 4");
+    server::RingRequest recovery = give_up("node 4");
     recovery.dead.emplace_back("node 3");
     recovery.allow = {"few-nodes", "no-majority"};
     begin(recovery);
@@ -115,7 +115,7 @@ TEST_F(LostMembers, ForceRemovingTheOnlyReplicaRequiresAllowDataLoss) {
     const std::string why = refusal(give_up("node 4"));
     EXPECT_NE(why.find("25.0% of table 'default'"), std::string::npos) << why;
     EXPECT_NE(why.find("--allow data-loss"), std::string::npos) << why;
-    port::RingRequest allowed = give_up("node 4");
+    server::RingRequest allowed = give_up("node 4");
     allowed.allow = {"data-loss"};
     begin(allowed);
     finish_rebalancing();
@@ -129,11 +129,11 @@ TEST_F(LostMembers, HintsForTheOnlyOwnerReachItsSuccessorEvenIfALaterPlanChooses
     ASSERT_GT(owed(*cluster_, 1, 4) + owed(*cluster_, 2, 4) + owed(*cluster_, 3, 4), 0u);
 
     cluster_->hold_back_comparisons();
-    port::RingRequest removal = give_up("node 4");
+    server::RingRequest removal = give_up("node 4");
     removal.allow = {"data-loss"};
     begin(removal);
     cluster_->run(seconds(5));
-    port::RingRequest later = plan();
+    server::RingRequest later = plan();
     later.capacity = {{"node 1", 20}};
     later.allow = {"data-loss"};
     begin(later);
@@ -151,10 +151,10 @@ TEST_F(LostMembers, ForceRemovingOneOfTwoNodesRequiresAllowNoMajority) {
     build(2);
     ASSERT_TRUE(cluster_->put(1, "key", "value").ok());
     cluster_->lose({2});
-    port::RingRequest other = plan();
+    server::RingRequest other = plan();
     other.rack = {{"node 1", "r7"}};
     EXPECT_NE(refusal(other).find("1 is up: node 2 is down"), std::string::npos) << refusal(other);
-    port::RingRequest request = give_up("node 2");
+    server::RingRequest request = give_up("node 2");
     request.allow = {"few-nodes"};
     EXPECT_NE(refusal(request).find("--allow no-majority"), std::string::npos) << refusal(request);
     request.allow.emplace_back("no-majority");
@@ -169,7 +169,7 @@ TEST_F(LostMembers, AddingASecondNodeWarnsThatBothMustBeUp) {
     build(1);
     cluster_->add(wire::JoinMode::manual);
     cluster_->run(seconds(3));
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.join = {"node 2"};
     const Answer planned = ask(request);
     ASSERT_TRUE(planned.ring) << planned.value();
@@ -182,7 +182,7 @@ TEST_F(LostMembers, AddingASecondNodeWarnsThatBothMustBeUp) {
 
 TEST_F(LostMembers, ErrorsReferToNodesByName) {
     build(4);
-    port::RingRequest leave = plan();
+    server::RingRequest leave = plan();
     leave.leave = {"node 3"};
     begin(leave);
     EXPECT_EQ(refusal(leave), "node 3 is already being removed: `ashlar cluster status` shows the progress");

@@ -17,7 +17,7 @@ struct Machines {
             node.data_bytes = 1'000'000'000;
         }
     }
-    port::CapacityAdvice after_an_hour(std::uint32_t busy_milli, std::uint64_t requests = 0) {
+    server::CapacityAdvice after_an_hour(std::uint32_t busy_milli, std::uint64_t requests = 0) {
         server::CapacityHistory history;
         const std::uint32_t units = server::count_units(group);
         for (server::CapacityNode& node : group.nodes) node.busy_milli = busy_milli;
@@ -26,14 +26,14 @@ struct Machines {
         return server::advise(group, history, rules);
     }
     server::CapacityGroup group;
-    port::CapacityRules rules;
+    server::CapacityRules rules;
 };
 
 TEST(MachineAdvice, AsksForWholeMachines) {
     Machines three(3);
     EXPECT_EQ(three.after_an_hour(500).sentence, "3 machines are enough: 50% busy");
     three.group.waiting = {"machine:m4"};
-    const port::CapacityAdvice advice = three.after_an_hour(700);
+    const server::CapacityAdvice advice = three.after_an_hour(700);
     EXPECT_TRUE(advice.counts_machines);
     EXPECT_EQ(std::pair(advice.have, advice.wanted), std::pair(3u, 4u));
     EXPECT_TRUE(advice.sentence.starts_with("scale up from 3 to 4 machines: 70% busy")) << advice.sentence;
@@ -44,16 +44,16 @@ TEST(MachineAdvice, TheRequestTargetStillAppliesPerNode) {
     Machines three(3);
     three.rules.requests = 1000;
     EXPECT_EQ(three.after_an_hour(100, 12'000).wanted, 3u);
-    const port::CapacityAdvice advice = three.after_an_hour(100, 18'000);
+    const server::CapacityAdvice advice = three.after_an_hour(100, 18'000);
     EXPECT_EQ(advice.wanted, 5u);
     EXPECT_NE(advice.sentence.find("1500 req/s per node"), std::string::npos) << advice.sentence;
 }
 
 TEST(MachineAdvice, RemovesAWholeMachineButKeepsOnePerReplica) {
-    const port::CapacityAdvice advice = Machines(4).after_an_hour(50);
+    const server::CapacityAdvice advice = Machines(4).after_an_hour(50);
     EXPECT_EQ(advice.leave, "machine:m4");
     EXPECT_TRUE(advice.sentence.ends_with("move 4000 MB: ashlar cluster plan --leave machine:m4")) << advice.sentence;
-    EXPECT_EQ(Machines(3).after_an_hour(50).state, port::CapacityAdvice::State::steady);
+    EXPECT_EQ(Machines(3).after_an_hour(50).state, server::CapacityAdvice::State::steady);
 }
 
 TEST(MachineAdvice, NamesAMachineOnlyWhenAllItsNodesAreDown) {

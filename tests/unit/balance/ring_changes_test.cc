@@ -6,7 +6,7 @@
 namespace ashlar::test {
 namespace {
 
-using Action = port::RingRequest::Action;
+using Action = server::RingRequest::Action;
 
 class RingChangesTest : public testing::Test {
 protected:
@@ -20,8 +20,8 @@ protected:
         options.by_claims = true;
         return options;
     }
-    Answer ask(port::RingRequest request, std::uint32_t node = 1) {
-        port::AdminRequest order{port::ChangeRing{std::move(request)}};
+    Answer ask(server::RingRequest request, std::uint32_t node = 1) {
+        port::AdminRequest order{server::ChangeRing{std::move(request)}};
         return administer(order, node);
     }
     Answer administer(port::AdminRequest order, std::uint32_t node = 1) {
@@ -34,18 +34,18 @@ protected:
         ADD_FAILURE() << "no answer";
         return {};
     }
-    static port::RingRequest plan() {
-        port::RingRequest request;
+    static server::RingRequest plan() {
+        server::RingRequest request;
         request.action = Action::plan;
         return request;
     }
-    static port::RingRequest commit(std::uint64_t plan) {
-        port::RingRequest request;
+    static server::RingRequest commit(std::uint64_t plan) {
+        server::RingRequest request;
         request.action = Action::commit;
         request.plan = plan;
         return request;
     }
-    std::uint64_t begin(const port::RingRequest& request) {
+    std::uint64_t begin(const server::RingRequest& request) {
         const Answer planned = ask(request);
         EXPECT_TRUE(planned.ring) << planned.value();
         if (!planned.ring) return 0;
@@ -75,7 +75,7 @@ protected:
 };
 
 TEST_F(RingChangesTest, APlanChangesTheRackAndDataCentreOfANode) {
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.rack = {{"node 2", "r7"}};
     request.datacentre = {{"node 2", "west"}};
     begin(request);
@@ -86,7 +86,7 @@ TEST_F(RingChangesTest, APlanChangesTheRackAndDataCentreOfANode) {
 }
 
 TEST_F(RingChangesTest, AMemberLeavesWithItsDataMovedFirst) {
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.leave = {"node 2"};
     const Answer planned = ask(request);
     ASSERT_TRUE(planned.ring) << planned.value();
@@ -110,8 +110,8 @@ protected:
         return out;
     }
     Leaving() {
-        port::AdminRequest order{port::ChangeRing{}};
-        port::RingRequest& ring = std::get<port::ChangeRing>(order.call).ring;
+        port::AdminRequest order{server::ChangeRing{}};
+        server::RingRequest& ring = order.call.as<server::ChangeRing>()->ring;
         ring.action = Action::plan;
         ring.leave = {"node 4"};
         order.deadline = cluster.at(1).now.steady + seconds(10);
@@ -178,7 +178,7 @@ TEST_F(Leaving, AMemberLeavesOnlyOnceAllReplicasHaveItsWrites) {
 }
 
 TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.capacity = {{"node 1", 3}};
     begin(request);
     finish_rebalancing();
@@ -186,14 +186,14 @@ TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
         cluster_.at(node).step(port::BusyMeasured{node == 1 ? 800u : 400u, nullptr});
     cluster_.run(seconds(70));
     request.action = Action::advice;
-    const port::CapacityAdvice advice = ask(request).ring->advice.at(0);
+    const server::CapacityAdvice advice = ask(request).ring->advice.at(0);
     EXPECT_EQ(advice.have, 4u) << advice.sentence;
     EXPECT_EQ(advice.wanted, 4u) << advice.sentence;
     EXPECT_EQ(advice.busy_milli, 600u) << "node 1 does half of the work";
 }
 
 TEST_F(RingChangesTest, TheAutoscalersNoteExpiresButItsStateIsKept) {
-    port::RingRequest request, status;
+    server::RingRequest request, status;
     request.action = Action::note;
     request.note = {{{"", "autoscale gets no nodes"}}, seconds(60), "a memory", 7};
     ASSERT_TRUE(ask(request).ring);
@@ -207,7 +207,7 @@ TEST_F(RingChangesTest, TheAutoscalersNoteExpiresButItsStateIsKept) {
 }
 
 TEST_F(RingChangesTest, APlanCannotBeCommittedTwiceOrWhenOutdated) {
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.leave = {"node 2"};
     const Answer early = ask(request);
     request.leave = {"node 3"};
@@ -223,7 +223,7 @@ TEST_F(RingChangesTest, APlanCannotBeCommittedTwiceOrWhenOutdated) {
 }
 
 TEST_F(RingChangesTest, ARiskyPlanIsRefusedWithTheOptionThatAllowsIt) {
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.leave = {"node 2", "node 3"};
     const Answer refused = ask(request);
     ASSERT_TRUE(refused.failure);
@@ -239,7 +239,7 @@ TEST_F(RingChangesTest, ARiskyPlanIsRefusedWithTheOptionThatAllowsIt) {
 
 TEST_F(RingChangesTest, ANodeThatNeverComesBackIsNotWaitedFor) {
     cluster_.lose({4});
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.dead = {"node 4"};
     begin(request);
     finish_rebalancing();
@@ -251,10 +251,10 @@ TEST_F(RingChangesTest, PauseHoldsARebalancingAndCancelRevertsIt) {
     const std::uint32_t newcomer = cluster_.add(wire::JoinMode::manual);
     cluster_.run(seconds(3));
     EXPECT_EQ(ask({}).ring->waiting, std::vector<std::string>{"node 5"});
-    port::RingRequest request = plan();
+    server::RingRequest request = plan();
     request.join = {"node 5"};
     begin(request);
-    port::RingRequest pause;
+    server::RingRequest pause;
     pause.action = Action::pause;
     EXPECT_TRUE(ask(pause).ring->paused);
     cluster_.run(seconds(20));

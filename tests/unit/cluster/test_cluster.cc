@@ -141,8 +141,8 @@ Answer TestCluster::call(std::uint32_t node, port::Request request) {
     std::abort();
 }
 
-port::Explanation TestCluster::explain(std::uint32_t node, View key, Duration patience) {
-    port::AdminRequest request{port::ExplainKey{"default", Bytes(key)}};
+server::Explanation TestCluster::explain(std::uint32_t node, View key, Duration patience) {
+    port::AdminRequest request{server::ExplainKey{"default", Bytes(key)}};
     request.deadline = at(node).now.steady + patience;
     port::Ticket ticket = at(node).ask(request);
     for (int i = 0; i < 1000; ++i) {

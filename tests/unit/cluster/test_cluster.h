@@ -45,7 +45,7 @@ public:
     /// Sends a request to a node and runs until it is answered.
     Answer call(std::uint32_t node, port::Request request);
     /// `ashlar key explain` at a node.
-    port::Explanation explain(std::uint32_t node, View key, Duration patience = seconds(2));
+    server::Explanation explain(std::uint32_t node, View key, Duration patience = seconds(2));
     Answer put(std::uint32_t node, View key, View value, Consistency consistency = {});
     Answer get(std::uint32_t node, View key, Consistency consistency = {});
     /// Cuts or restores the connection between two nodes. Both notice at once.

@@ -91,12 +91,12 @@ void TestNode::restart() {
                                                    : resolver_name() == "crdt"          ? applies_operations
                                                                                         : std::uint64_t{0};
     if (resolver_name() != "crdt") parts.resolver_capabilities[resolver_name()] |= prefers_later_expiry;
+    if (resolver_name() == "serial") parts.resolver_capabilities["serial"] |= ordered_by_leader;
     parts.engine = engine.get();
     if (keeps_checkpoints) parts.engine_disk = &disk;
     parts.engine_name = "memory";
     parts.default_resolver = resolver_name();
     parts.ledger = ledger.get();
-    parts.feed_files = &feed_files;
     parts.log = &host->log();
     parts.meter = &host->meter();
     parts.random = &host->random();
@@ -115,6 +115,7 @@ void TestNode::restart() {
     }
     parts.past = past;
     node = std::make_unique<node::Node>(parts);
+    features::attach_all(*node, &feed_files);
     modules.emplace(*node);
 }
 
@@ -178,18 +179,18 @@ Answer TestNode::call(port::Request request) {
 
 void TestNode::answer(port::Ticket ticket, const port::AdminAnswer& answer) {
     Answer& out = answers_[ticket];
-    if (const auto* changed = std::get_if<port::TableChanged>(&answer)) {
+    if (const auto* changed = answer.as<port::TableChanged>()) {
         out.table = changed->table;
         out.confirmation = changed->confirmation;
     }
-    if (const auto* changed = std::get_if<port::ClusterChanged>(&answer)) out.confirmation = changed->confirmation;
-    if (const auto* uses = std::get_if<port::UnnamedUses>(&answer)) out.unnamed = *uses;
-    if (const auto* report = std::get_if<port::StopReport>(&answer)) out.stop_report = *report;
-    if (const auto* job = std::get_if<port::JobStarted>(&answer)) out.job = job->number;
-    if (const auto* explanation = std::get_if<port::Explanation>(&answer)) out.explanation = *explanation;
-    if (const auto* report = std::get_if<port::RingReport>(&answer)) out.ring = *report;
-    if (const auto* piece = std::get_if<port::CheckpointPiece>(&answer)) out.piece = Bytes(piece->bytes);
-    if (const auto* checkpoint = std::get_if<port::Checkpoint>(&answer)) {
+    if (const auto* changed = answer.as<port::ClusterChanged>()) out.confirmation = changed->confirmation;
+    if (const auto* uses = answer.as<port::UnnamedUses>()) out.unnamed = *uses;
+    if (const auto* report = answer.as<server::StopReport>()) out.stop_report = *report;
+    if (const auto* job = answer.as<server::JobStarted>()) out.job = job->number;
+    if (const auto* explanation = answer.as<server::Explanation>()) out.explanation = *explanation;
+    if (const auto* report = answer.as<server::RingReport>()) out.ring = *report;
+    if (const auto* piece = answer.as<server::CheckpointPiece>()) out.piece = Bytes(piece->bytes);
+    if (const auto* checkpoint = answer.as<server::Checkpoint>()) {
         out.checkpoint = *checkpoint;
         out.files.assign(checkpoint->files.begin(), checkpoint->files.end());
     }

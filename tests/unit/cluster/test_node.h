@@ -12,6 +12,7 @@
 #include "datacentre_aware.h"
 #include "dotted_version_vector.h"
 #include "faulty_disk.h"
+#include "features/attach.h"
 #include "last_write_wins.h"
 #include "memory.h"
 #include "node/entry_joiner.h"
@@ -21,6 +22,8 @@
 #include "port/turn.h"
 #include "scripted_engine.h"
 #include "serial.h"
+#include "server/backup/calls.h"
+#include "server/inspect/refused_requests.h"
 #include "server/modules/operator_modules.h"
 #include "test_parts.h"
 
@@ -50,12 +53,12 @@ struct Answer {
     std::optional<port::Failure> failure;
     std::optional<port::Confirmation> confirmation;
     std::optional<port::UnnamedUses> unnamed;
-    std::optional<port::StopReport> stop_report;
+    std::optional<server::StopReport> stop_report;
     std::optional<port::Table> table;
-    std::optional<port::Explanation> explanation;
-    std::optional<port::RingReport> ring;
-    std::optional<port::Checkpoint> checkpoint;  ///< its files are in `files`
-    std::vector<port::CheckpointFile> files;
+    std::optional<server::Explanation> explanation;
+    std::optional<server::RingReport> ring;
+    std::optional<server::Checkpoint> checkpoint;  ///< its files are in `files`
+    std::vector<server::CheckpointFile> files;
     std::optional<Bytes> piece;
     std::uint64_t job = 0;
 
@@ -115,6 +118,7 @@ public:
     /// Runs all work until nothing is left to do.
     void settle();
     std::optional<Answer> take(port::Ticket ticket);
+    server::RefusedRequests refused() { return server::refused_now(node->metadata().catalogue, node->peers().health); }
     /// As its roster entry says.
     std::string name() const {
         if (!casting_) return {};

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "faulty_disk.h"
-#include "feed/log_files.h"
+#include "features/feed/log_files.h"
 #include "kit/text.h"
 
 namespace ashlar::feed {
@@ -13,12 +13,12 @@ constexpr std::uint64_t some_random = 0x1234'5678'9abc'def0, other_random = 0xfe
 
 /// Returns the keys from a cursor on, each followed by a space.
 std::string keys_from(ChangeLog& log, std::uint64_t cursor, TokenRange tokens = {}) {
-    wire::LogResponse response;
+    feed::LogResponse response;
     response.next = cursor;
     while (const Segment* segment = log.segment_at(response.next))
         read_records(*segment, tokens, WallTime{100}, 1000, response);
     std::string keys;
-    for (const wire::LogRecord& record : response.records) keys += kit::text(record.key, " ");
+    for (const feed::LogRecord& record : response.records) keys += kit::text(record.key, " ");
     return keys;
 }
 
@@ -39,7 +39,7 @@ TEST(ChangeLog, ReturnsTheRecordsOfAShareFromAnyCursor) {
 
 TEST(ChangeLog, ARecordFromAClockThatWasAheadHasNoNegativeAge) {
     ChangeLog log(some_random, Epoch{1});
-    wire::LogResponse response;
+    feed::LogResponse response;
     log.append(1, WallTime{500}, "ahead");
     log.append(1, WallTime{40}, "earlier");
     read_records(log.segments().front(), {}, WallTime{100}, 10, response);

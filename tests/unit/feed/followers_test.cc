@@ -1,5 +1,5 @@
 // The call `changes` on the nodes of a cluster: what it delivers, when it begins a snapshot, and what it costs.
-#include "feed/position.h"
+#include "features/feed/position.h"
 #include "feed_cluster.h"
 #include "kit/text.h"
 
@@ -142,7 +142,7 @@ TEST_F(Following, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
     ASSERT_TRUE(cluster_.alter({{"changes", "0"}}).ok());
     EXPECT_TRUE(cluster_.at(2).take(ticket));
     EXPECT_EQ(page().failure.value().error.code, Code::unsupported);
-    EXPECT_LT(ledger::protocol_of(cluster_.at(1).ledger->state().agreed), wire::protocol_of_feeds);
+    EXPECT_LT(ledger::protocol_of(cluster_.at(1).ledger->state().agreed), feed::protocol_of_feeds);
 }
 
 TEST_F(Following, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {

@@ -1,7 +1,7 @@
 // The encoding of a position, its shares, and how it follows the members of the cluster.
 #include <gtest/gtest.h>
 
-#include "feed/gap_rules.h"
+#include "features/feed/gap_rules.h"
 #include "kit/bytes.h"
 
 namespace ashlar::feed {

@@ -4,10 +4,10 @@
 #include <gtest/gtest.h>
 
 #include "base/forwarding_engine.h"
+#include "features/serial/promises.h"
 #include "log_writer.h"
 #include "request/coordinator/operation.h"
 #include "request/replica/local_replica.h"
-#include "request/serial/promises.h"
 #include "test_node.h"
 
 namespace ashlar::test {
@@ -116,7 +116,7 @@ TEST_F(LedgerDeathTest, TheTermOfSerialTablesNeverFalls) {
     tables::MissingRanges missing(changes);
     tables::Catalogue catalogue(*node.replicator, {}, {});
     const port::Limits limits;
-    request::SerialPromises promises(changes, catalogue, missing, limits, node.host->meter(), {}, {});
+    serial::SerialPromises promises(changes, catalogue, missing, limits, node.host->meter(), {}, {});
     catalogue.replace(state.agreed);
     EXPECT_EQ(promises.ballot_to_lead(TableId{1}, 0).term, Epoch{5});
     state.agreed.ring.epoch = Epoch{4};

@@ -420,7 +420,7 @@ TEST(NodeUpkeep, TombstonesMayGoAfterTheGraceAndNotBefore) {
 
 TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
     TestNode stage;
-    port::AdminRequest request{port::Scrub{}};
+    port::AdminRequest request{server::Scrub{}};
     Answer answer = stage.administer(request);
     ASSERT_TRUE(answer.ok());
     ASSERT_NE(answer.job, 0u);
@@ -428,24 +428,24 @@ TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
     auto jobs = stage.modules->jobs->all();
     ASSERT_EQ(jobs.size(), 1u);
     EXPECT_EQ(jobs[0].number, answer.job);
-    EXPECT_EQ(jobs[0].state, node::AdminJob::State::done);
+    EXPECT_EQ(jobs[0].state, server::AdminJob::State::done);
     EXPECT_GT(stage.administer(request).job, answer.job) << "a number is given once";
 }
 
 TEST(NodeErrands, AScrubIsCancelledBetweenItsSlices) {
     TestNode stage;
-    port::AdminRequest request{port::Scrub{}};
+    port::AdminRequest request{server::Scrub{}};
     auto begun = stage.take(stage.ask(request));
     ASSERT_TRUE(begun && begun->job != 0);
-    request.call = port::CancelJob{begun->job};
+    request.call = server::CancelJob{begun->job};
     EXPECT_TRUE(stage.administer(request).ok());
     ASSERT_EQ(stage.modules->jobs->all().size(), 1u);
-    EXPECT_EQ(stage.modules->jobs->all()[0].state, node::AdminJob::State::cancelled);
+    EXPECT_EQ(stage.modules->jobs->all()[0].state, server::AdminJob::State::cancelled);
 }
 
 TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
     TestNode stage;
-    port::AdminRequest request{port::Scrub{}};
+    port::AdminRequest request{server::Scrub{}};
     auto scrub = [&] {
         stage.administer(request);
         stage.settle();
@@ -461,7 +461,7 @@ TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
         const auto bad = scrub();
         ASSERT_EQ(bad.size(), 1u);
         EXPECT_EQ(bad[0].block.file, "ledger");
-        EXPECT_EQ(bad[0].healing, node::Healing::rewritten);
+        EXPECT_EQ(bad[0].healing, server::Healing::rewritten);
         EXPECT_TRUE(scrub().empty());
         auto found = ledger::Ledger::open(stage.disk);
         ASSERT_TRUE(found) << found.error().detail;
@@ -475,32 +475,32 @@ TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
     stage.disk.judge([](const sim::Call& call) -> std::optional<Code> {
         return call.kind == sim::CallKind::create ? std::optional(Code::no_space) : std::nullopt;
     });
-    port::AdminRequest request{port::Scrub{}};
+    port::AdminRequest request{server::Scrub{}};
     stage.administer(request);
     stage.settle();
     auto healing = [&] { return stage.modules->jobs->all().front().scrub.bad.at(0).healing; };
-    EXPECT_EQ(healing(), node::Healing::kept);
+    EXPECT_EQ(healing(), server::Healing::kept);
     EXPECT_NE(stage.node->facts().problem.find("ledger (the node metadata file) is damaged"), std::string::npos);
     stage.disk.heal();
     stage.administer(request);
     stage.settle();
-    EXPECT_EQ(healing(), node::Healing::rewritten);
+    EXPECT_EQ(healing(), server::Healing::rewritten);
     EXPECT_EQ(stage.node->facts().problem.find("ledger"), std::string::npos);
 }
 
 TEST(NodeErrands, RefuseWhatCannotBegin) {
     TestNode stage;
-    port::AdminRequest request{port::Repair{"nosuch"}};
+    port::AdminRequest request{server::Repair{"nosuch"}};
     auto why = [&] { return stage.administer(request).failure; };
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::not_found);
-    request.call = port::Repair{"default", TokenRange{9, 8}};
+    request.call = server::Repair{"default", TokenRange{9, 8}};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::invalid_request);
-    request.call = port::Repair{"default", {}, "elsewhere"};
+    request.call = server::Repair{"default", {}, "elsewhere"};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::invalid_request);
-    request.call = port::CancelJob{7};
+    request.call = server::CancelJob{7};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::not_found);
     EXPECT_TRUE(stage.modules->jobs->all().empty());

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "server/inspect/shares.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -74,15 +75,16 @@ TEST(Node, PutIfComparesTheContext) {
 
 TEST(Node, TellsWhichShareOfATableEachMemberHolds) {
     TestCluster cluster(4);  // eight claims in turn; the first three members own everything
-    const auto shares = cluster.at(2).node->shares("default");
+    tables::Catalogue& catalogue = cluster.at(2).node->metadata().catalogue;
+    const auto shares = server::shares_of(catalogue, "default");
     ASSERT_TRUE(shares);
     ASSERT_EQ(shares->size(), 4u);
-    for (const ring::Share& share : *shares) {
+    for (const server::Share& share : *shares) {
         EXPECT_EQ(share.partitions, 2u);
         EXPECT_EQ(share.claimed_ppm, 250'000u);
         EXPECT_EQ(share.held_ppm, share.node.value <= 3 ? 1'000'000u : 0u);
     }
-    EXPECT_EQ(cluster.at(2).node->shares("nosuch").error().code, Code::not_found);
+    EXPECT_EQ(server::shares_of(catalogue, "nosuch").error().code, Code::not_found);
 }
 
 }  // namespace

@@ -398,7 +398,7 @@ TEST(AntiEntropy, AHintThatArrivesDuringARoundReachesAllReplicasInThatRound) {
     ASSERT_TRUE(cluster.put(1, "key", "of all", all).ok());
     cluster.run(seconds(3));
     std::vector<std::uint32_t> owners;
-    for (const port::ExplainedReplica& replica : cluster.explain(1, "key").replicas)
+    for (const server::ExplainedReplica& replica : cluster.explain(1, "key").replicas)
         owners.push_back(static_cast<std::uint32_t>(replica.node.value));
     ASSERT_EQ(owners.size(), 3u);
     std::vector<Bytes> of;

@@ -14,53 +14,53 @@ TEST(RepairJob, AJobContinuesAcrossAChangeOfTheEpoch) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, "key " + std::to_string(i), "value", all).ok());
-    port::AdminRequest repair = in_time(stage, port::Repair{"default"});
+    port::AdminRequest repair = in_time(stage, server::Repair{"default"});
     const port::Ticket begun = stage.ask(repair);
     cluster.run(milliseconds(1));
     const port::Ticket made = stage.ask(in_time(stage, new_table("extra")));
     cluster.run(seconds(30));
     ASSERT_TRUE(stage.take(made)->table);
     const std::uint64_t number = stage.take(begun)->job;
-    for (const node::AdminJob& job : stage.modules->jobs->all()) {
+    for (const server::AdminJob& job : stage.modules->jobs->all()) {
         if (job.number != number) continue;
-        EXPECT_EQ(job.state, node::AdminJob::State::done) << job.error.detail;
+        EXPECT_EQ(job.state, server::AdminJob::State::done) << job.error.detail;
         EXPECT_EQ(job.repair.partitions_failed, 0u) << job.repair.problem;
         EXPECT_GT(job.repair.partitions_done, 0u);
     }
 }
 
 /// Compares a table, and sends `end` while the first partition is in progress, so that the job ends early.
-node::AdminJob ended_by(TestCluster& cluster, port::AdminCall end) {
+server::AdminJob ended_by(TestCluster& cluster, port::AdminCall end) {
     TestNode& stage = cluster.at(1);
     const port::Ticket made = stage.ask(in_time(stage, new_table("extra")));
     cluster.run(seconds(2));
     EXPECT_TRUE(stage.take(made)->table);
     cluster.hold_back("hash_response");
-    port::AdminRequest verify = in_time(stage, port::Repair{"extra", {}, {}, false, true});
+    port::AdminRequest verify = in_time(stage, server::Repair{"extra", {}, {}, false, true});
     const port::Ticket begun = stage.ask(verify);
     cluster.run(milliseconds(100));
     const std::uint64_t number = stage.take(begun)->job;
-    if (auto* cancel = std::get_if<port::CancelJob>(&end)) cancel->job = number;
+    if (auto* cancel = end.as<server::CancelJob>()) cancel->job = number;
     stage.ask(in_time(stage, end));
     cluster.run(seconds(1));
     cluster.let_go();
     cluster.run(seconds(10));
-    for (const node::AdminJob& job : stage.modules->jobs->all())
+    for (const server::AdminJob& job : stage.modules->jobs->all())
         if (job.number == number) return job;
     return {};
 }
 
 TEST(RepairJob, ACancelledJobReportsHowFarItGot) {
     TestCluster cluster(3);
-    const node::AdminJob job = ended_by(cluster, port::CancelJob{});
-    EXPECT_EQ(job.state, node::AdminJob::State::cancelled);
+    const server::AdminJob job = ended_by(cluster, server::CancelJob{});
+    EXPECT_EQ(job.state, server::AdminJob::State::cancelled);
     EXPECT_EQ(job.repair.partitions_done, 1u);
     EXPECT_GT(job.repair.partitions, 1u);
 }
 
 TEST(RepairJob, AJobReportsThatItsTableWasDropped) {
     TestCluster cluster(3);
-    const node::AdminJob job = ended_by(cluster, port::DropTable{"extra"});
+    const server::AdminJob job = ended_by(cluster, port::DropTable{"extra"});
     EXPECT_NE(job.repair.problem.find("the table has been dropped"), std::string::npos) << job.repair.problem;
 }
 
@@ -86,13 +86,13 @@ TEST(RepairJob, ADryRunOfManyTablesSendsFewRequestsAndCountsEachPartition) {
     cluster.call(1, put);
     cluster.isolate(1, false);
     const std::uint64_t before = cluster.said("hash_request");
-    port::AdminRequest verify = in_time(stage, port::Repair{"", {}, {}, false, true});
+    port::AdminRequest verify = in_time(stage, server::Repair{"", {}, {}, false, true});
     const port::Ticket begun = stage.ask(verify);
     cluster.run(seconds(5));
     const std::uint64_t number = stage.take(begun)->job;
-    for (const node::AdminJob& job : stage.modules->jobs->all()) {
+    for (const server::AdminJob& job : stage.modules->jobs->all()) {
         if (job.number != number) continue;
-        EXPECT_EQ(job.state, node::AdminJob::State::done) << job.error.detail;
+        EXPECT_EQ(job.state, server::AdminJob::State::done) << job.error.detail;
         EXPECT_EQ(job.repair.partitions, 8u * (tables + 1));
         EXPECT_EQ(job.repair.partitions_done, job.repair.partitions);
         EXPECT_GE(job.repair.partitions_equal, job.repair.partitions - 1);

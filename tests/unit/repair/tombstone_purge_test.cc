@@ -178,7 +178,7 @@ TEST(SafeDeletes, ARepairJobPermitsNoPurgeWhileANonOwnerIsDown) {
     // A proof would cover the tombstone after one grace period, and take effect after another.
     for (int job = 0; job < 3; ++job) {
         cluster.run(seconds(3));
-        (void)cluster.at(1).ask(port::AdminRequest{port::Repair{"default"}, cluster.at(1).now.steady + seconds(10)});
+        (void)cluster.at(1).ask(port::AdminRequest{server::Repair{"default"}, cluster.at(1).now.steady + seconds(10)});
     }
     cluster.run(seconds(3));
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_FALSE(may_forget(cluster, node, "key", written)) << node;

@@ -3,7 +3,7 @@
 
 #include "base/budget.h"
 #include "base/fair_slots.h"
-#include "node/services.h"
+#include "node/interfaces.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -132,7 +132,7 @@ TEST(FairShares, AReplicaWithASlowDiskLeavesSlotsToOtherTables) {
     TestNode& replica = tables.cluster.at(1);
     replica.engine->needs_disk = true;
     const wire::Sender from{NodeId{2}, tables.cluster.at(2).ledger->state().life()};
-    const Epoch term = replica.node->services().catalogue.term({0, 0});
+    const Epoch term = replica.node->metadata().catalogue.term({0, 0});
     const auto accepted = [&](TableId table, int requests) {
         const std::size_t before = replica.works.size();
         const wire::Message read = wire::ReadRequest{{}, term, EntryKey{0, table, "k"}, false, seconds(1)};

@@ -41,7 +41,7 @@ TEST(Reading, AReplicaThatHasPurgedATombstoneIsNotSentItAgain) {
     cluster.run(milliseconds(100));
     EXPECT_EQ(held(cluster, 3, "key"), "(none)");
     EXPECT_EQ(cluster.at(1).host->meter().value("request_read_repairs"), 0);
-    for (const port::ExplainedReplica& replica : cluster.explain(1, "key").replicas) EXPECT_FALSE(replica.repaired);
+    for (const server::ExplainedReplica& replica : cluster.explain(1, "key").replicas) EXPECT_FALSE(replica.repaired);
 }
 
 TEST(Reading, AResponseAfterTheReplyChangesNothing) {
@@ -73,7 +73,7 @@ TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
         cluster.run(milliseconds(10));
         ASSERT_TRUE(cluster.at(1).take(ticket));
     }
-    const port::ExplainedReplica asked = cluster.explain(1, "key").replicas.at(1);
+    const server::ExplainedReplica asked = cluster.explain(1, "key").replicas.at(1);
     // If the third node passed on its heartbeats, the replica would count as slow and not as hung.
     const auto hung = static_cast<std::uint32_t>(asked.node.value);
     for (const std::uint32_t other : {1u, hung == 2 ? 3u : 2u}) cluster.silence(other, hung);

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "request/admin/refused_requests.h"
+#include "server/inspect/refused_requests.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -13,20 +13,20 @@ using Levels = std::vector<Level>;
 
 TEST(Reach, NothingIsRefusedWhileAllNodesAreUp) {
     TestCluster cluster(3);
-    EXPECT_EQ(cluster.at(1).node->refused(), request::RefusedRequests{});
+    EXPECT_EQ(cluster.at(1).refused(), server::RefusedRequests{});
 }
 
 TEST(Reach, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
     TestCluster cluster(3);
     cluster.lose({3});
-    request::RefusedRequests refused = cluster.at(1).node->refused();
+    server::RefusedRequests refused = cluster.at(1).refused();
     EXPECT_EQ(refused.reads, Levels{Level::all});
     EXPECT_EQ(refused.writes, Levels{Level::all});
     EXPECT_TRUE(refused.tables.empty());
     EXPECT_FALSE(cluster.put(1, "key", "value", all).ok());
     EXPECT_TRUE(cluster.put(1, "key", "value").ok());
     cluster.lose({2});
-    refused = cluster.at(1).node->refused();
+    refused = cluster.at(1).refused();
     EXPECT_EQ(refused.reads, (Levels{Level::quorum, Level::all}));
     EXPECT_EQ(refused.tables, std::vector<std::string>{"default"});
     EXPECT_FALSE(cluster.put(1, "key", "value").ok());
@@ -36,7 +36,7 @@ TEST(Reach, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
 TEST(Reach, FallbackNodesCountForWritesButNotForReads) {
     TestCluster cluster(5);
     cluster.lose({2, 3});
-    const request::RefusedRequests refused = cluster.at(1).node->refused();
+    const server::RefusedRequests refused = cluster.at(1).refused();
     EXPECT_TRUE(refused.writes.empty());
     EXPECT_EQ(refused.reads, (Levels{Level::quorum, Level::all}));
 }
@@ -48,7 +48,7 @@ TEST(Reach, ANodeThatIsRebuildingDoesNotCountForReads) {
     const std::uint32_t back = cluster.come_home_empty(3);
     cluster.run(seconds(4));
     for (std::uint32_t node : {1u, back}) {
-        const request::RefusedRequests refused = cluster.at(node).node->refused();
+        const server::RefusedRequests refused = cluster.at(node).refused();
         EXPECT_EQ(refused.reads, Levels{Level::all}) << node;
         EXPECT_TRUE(refused.writes.empty()) << node;
     }
@@ -59,7 +59,7 @@ TEST(Reach, ANodeWithAFullDiskDoesNotCountForWrites) {
     TestCluster cluster(3);
     for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes = fail(Code::no_space, "full");
     cluster.run(seconds(4));
-    const request::RefusedRequests refused = cluster.at(1).node->refused();
+    const server::RefusedRequests refused = cluster.at(1).refused();
     EXPECT_TRUE(refused.reads.empty());
     EXPECT_EQ(refused.writes, (Levels{Level::quorum, Level::all}));
     EXPECT_EQ(refused.tables, std::vector<std::string>{"default"});
@@ -101,7 +101,7 @@ TEST(Reach, NothingIsRefusedWhileAllPartitionsChangeToOtherNodes) {
     const FirstMembers replicator;
     for (const port::MoveStage stage : {port::MoveStage::settled, port::MoveStage::joint, port::MoveStage::switched}) {
         tables::Catalogue catalogue = moving(replicator, stage);
-        EXPECT_EQ(request::refused_now(catalogue, SomeDown{}), request::RefusedRequests{}) << static_cast<int>(stage);
+        EXPECT_EQ(server::refused_now(catalogue, SomeDown{}), server::RefusedRequests{}) << static_cast<int>(stage);
     }
 }
 
@@ -112,14 +112,14 @@ TEST(Reach, WhileAPartitionMovesReadsNeedOneRingAndWritesNeedBoth) {
     next.down = {5, 6};
     const Levels two{Level::quorum, Level::all};
     tables::Catalogue joint = moving(replicator, port::MoveStage::joint);
-    EXPECT_EQ(request::refused_now(joint, former).reads, two);
-    EXPECT_EQ(request::refused_now(joint, next).reads, Levels{});
+    EXPECT_EQ(server::refused_now(joint, former).reads, two);
+    EXPECT_EQ(server::refused_now(joint, next).reads, Levels{});
     tables::Catalogue switched = moving(replicator, port::MoveStage::switched);
-    EXPECT_EQ(request::refused_now(switched, former).reads, Levels{});
-    EXPECT_EQ(request::refused_now(switched, next).reads, two);
+    EXPECT_EQ(server::refused_now(switched, former).reads, Levels{});
+    EXPECT_EQ(server::refused_now(switched, next).reads, two);
     // Writes need a quorum in both rings.
     for (tables::Catalogue* catalogue : {&joint, &switched})
-        for (const SomeDown& health : {former, next}) EXPECT_EQ(request::refused_now(*catalogue, health).writes, two);
+        for (const SomeDown& health : {former, next}) EXPECT_EQ(server::refused_now(*catalogue, health).writes, two);
 }
 
 }  // namespace

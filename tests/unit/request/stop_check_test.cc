@@ -8,8 +8,8 @@
 namespace ashlar::test {
 namespace {
 
-port::StopReport stop_report(TestCluster& cluster, std::uint32_t asked, std::initializer_list<std::uint32_t> nodes) {
-    port::CheckStop call;
+server::StopReport stop_report(TestCluster& cluster, std::uint32_t asked, std::initializer_list<std::uint32_t> nodes) {
+    server::CheckStop call;
     for (const std::uint32_t node : nodes) call.nodes.push_back(cluster.at(node).name());
     const port::Ticket ticket = cluster.at(asked).ask({call});
     cluster.run(milliseconds(2100));
@@ -33,7 +33,7 @@ TEST(StopCheck, AMinorityOfTheReplicasCanBeStopped) {
     cluster.lose({5});
     cluster.run(seconds(4));
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
-    const port::StopReport report = stop_report(cluster, 1, {2, 3});
+    const server::StopReport report = stop_report(cluster, 1, {2, 3});
     EXPECT_FALSE(report.lasting);
     EXPECT_EQ(
         kit::joined(report.reasons),
@@ -71,7 +71,7 @@ TEST(StopCheck, ADataCentreThatIsDownDoesNotMatterToTablesWithLocalLevelsInAnoth
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
     ASSERT_TRUE(cluster.put(2, "key", "value").ok());
     cluster.run(seconds(4));
-    const port::StopReport report = stop_report(cluster, 1, {2});
+    const server::StopReport report = stop_report(cluster, 1, {2});
     EXPECT_EQ(kit::joined(report.reasons), "");
     EXPECT_NE(kit::joined(report.notes).find("node 2 stores hints"), std::string::npos) << kit::joined(report.notes);
     EXPECT_NE(stop_reasons(cluster, 1, {2, 3}).find("2 of 3 replicas in dc1"), std::string::npos);
@@ -96,7 +96,7 @@ TEST(StopCheck, ALastingReasonDoesNotHideOneThatCanPass) {
     EXPECT_EQ(kit::joined(stop_report(cluster, 1, {2}).passing_reasons), "");
     cluster.lose({3});
     cluster.run(seconds(4));
-    const port::StopReport report = stop_report(cluster, 1, {2});
+    const server::StopReport report = stop_report(cluster, 1, {2});
     EXPECT_TRUE(report.lasting);
     EXPECT_EQ(
         kit::joined(report.passing_reasons),
@@ -122,7 +122,7 @@ TEST(StopCheck, HintsKeepTheirHolderAndTheOtherReplicasRunning) {
 
 TEST(StopCheck, AMemberOfAnEarlierReleaseIsJudgedByRecentGossip) {
     TestCluster cluster(ClusterOptions{.older = {3}});
-    const port::StopReport report = stop_report(cluster, 1, {2});
+    const server::StopReport report = stop_report(cluster, 1, {2});
     EXPECT_EQ(kit::joined(report.reasons), "");
     EXPECT_NE(kit::joined(report.notes).find("earlier release"), std::string::npos);
     EXPECT_EQ(cluster.said("condition_request"), 1u);

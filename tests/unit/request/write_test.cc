@@ -12,7 +12,7 @@ TEST(Writing, AtLevelAnyAHintIsEnoughWhenEveryReplicaIsDown) {
     cast.datacentres = 2;  // This selects datacentre_aware, which supports the level `any`.
     TestCluster cluster(cast);
     std::vector<std::uint32_t> owners, others;
-    for (const port::ExplainedReplica& replica : cluster.explain(1, "key").replicas)
+    for (const server::ExplainedReplica& replica : cluster.explain(1, "key").replicas)
         (replica.owner ? owners : others).push_back(static_cast<std::uint32_t>(replica.node.value));
     ASSERT_EQ(owners.size(), 6u);
     ASSERT_EQ(others.size(), 2u);

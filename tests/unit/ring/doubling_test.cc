@@ -42,16 +42,16 @@ public:
     Result<WantedRing> doubling(std::uint32_t partitions) const {
         return server::plan_doubling(state, partitions, partitioner_, replicator_);
     }
-    port::RingReport apply(const WantedRing& wanted) {
-        port::RingReport out =
+    server::RingReport apply(const WantedRing& wanted) {
+        server::RingReport out =
             server::figures({state.ring, state.tables, replicator_}, {wanted.ring, state.tables, replicator_}, "0", {});
         state.ring = wanted.ring;
         return out;
     }
-    port::RingReport apply(const RingEdit& edit) {
+    server::RingReport apply(const RingEdit& edit) {
         return apply(plan_ring(state, edit, partitioner_, replicator_).value());
     }
-    port::RingReport join(std::uint32_t count) {
+    server::RingReport join(std::uint32_t count) {
         RingEdit edit;
         for (; count > 0; --count) edit.join.push_back(member(shape_.nodes++));
         return apply(edit);
@@ -69,9 +69,9 @@ private:
 };
 
 /// Returns the data that all nodes receive, in millionths of one copy.
-std::uint64_t received(const port::RingReport& report) {
+std::uint64_t received(const server::RingReport& report) {
     std::uint64_t sum = 0;
-    for (const port::PlannedNode& node : report.nodes) sum += node.receives;
+    for (const server::PlannedNode& node : report.nodes) sum += node.receives;
     return sum;
 }
 
@@ -82,7 +82,7 @@ TEST(Doubling, MovesNothingAndAJoinThenMovesLittleMoreThanItsFairShare) {
         SCOPED_TRACE(kit::text(shape.nodes, " nodes, ", shape.partitions, " partitions"));
         Doubled cluster(shape);
         EXPECT_EQ(received(cluster.apply(cluster.doubling(shape.doubled).value())), 0u);
-        const port::RingReport joined = cluster.join(shape.nodes_per_machine);
+        const server::RingReport joined = cluster.join(shape.nodes_per_machine);
         EXPECT_EQ(cluster.state.ring.claims.size(), shape.doubled);
         EXPECT_LE(joined.moved_milli, 1200u);
         const std::uint64_t fair =
@@ -107,14 +107,14 @@ TEST(Doubling, NodesStillLeaveAndChangeTheirCapacity) {
     EXPECT_EQ(received(cluster.apply(RingEdit{})), 0u);
     RingEdit leave;
     leave.leave = {cluster.member(0).node};
-    const port::RingReport left = cluster.apply(leave);
+    const server::RingReport left = cluster.apply(leave);
     EXPECT_LE(left.moved_milli, 1200u);
     EXPECT_LE(left.busiest_then, 1100u);
     for (const std::uint32_t capacity : {2u, 1u}) {
         RingEdit edit;
         edit.change = {cluster.member(1)};
         edit.change[0].capacity = capacity;
-        const port::RingReport changed = cluster.apply(edit);
+        const server::RingReport changed = cluster.apply(edit);
         EXPECT_LE(changed.moved_milli, 1200u) << capacity;
         EXPECT_LE(changed.busiest_then, 1150u) << capacity;
     }

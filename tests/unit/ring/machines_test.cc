@@ -9,6 +9,7 @@
 #include "equal_partitions.h"
 #include "ledger/agreed_machines.h"
 #include "partitioner/rings.h"
+#include "place_replicas.h"
 #include "port/machine.h"
 #include "ring/rack_plan.h"
 #include "server/planning/machine_risk.h"
@@ -93,7 +94,7 @@ TEST(Machines, ReplicasStayApartWhileMachinesJoinOneByOne) {
         const Placed before{ring};
         ring = planned(on_machines(nodes), next_nodes, &before.ring);
         EXPECT_EQ(fewest(ring, next_nodes, &Member::machine), 3u);
-        const port::RingReport plan =
+        const server::RingReport plan =
             server::figures(before.with(next_nodes), Placed{ring}.with(next_nodes), "dc1", {}, {});
         EXPECT_LE(plan.busiest_then, 1020u) << nodes.size();
         EXPECT_LE(plan.moved_milli, 1010u) << nodes.size();

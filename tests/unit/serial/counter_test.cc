@@ -1,14 +1,14 @@
 // Atomic increments: their arithmetic, expiry and retries, and the history that answers retries on a busy key.
-#include "request/serial/counter.h"
+#include "features/serial/counter.h"
 
 #include <gtest/gtest.h>
 
 #include <deque>
 
-#include "request/serial/key_changes.h"
+#include "features/serial/key_changes.h"
 #include "test_cluster.h"
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
 using Added = wire::IncrementResult;
@@ -41,9 +41,9 @@ TEST(CounterArithmetic, BoundsAreInclusiveAndNothingWraps) {
 /// One counter with a leader, and a second replica that may take over.
 class OneCounter : public testing::Test {
 protected:
-    wire::SerialRequest add(std::int64_t amount = 1, std::int64_t max = INT64_MAX, Duration ttl = {}) {
-        wire::SerialRequest out;
-        out.kind = wire::SerialRequest::Kind::increment;
+    SerialRequest add(std::int64_t amount = 1, std::int64_t max = INT64_MAX, Duration ttl = {}) {
+        SerialRequest out;
+        out.kind = SerialRequest::Kind::increment;
         out.increment = {amount, INT64_MIN, max};
         out.ttl = ttl;
         for (std::size_t i = 0; i < 6; ++i)
@@ -53,23 +53,23 @@ protected:
         std::memcpy(out.request.bytes.data() + 8, &ids_, sizeof ids_);
         return out;
     }
-    static wire::SerialRequest retry(wire::SerialRequest request) {
+    static SerialRequest retry(SerialRequest request) {
         request.repeated = true;
         return request;
     }
-    static wire::SerialRequest settle(wire::SerialRequest request) {
-        request.kind = wire::SerialRequest::Kind::settle;
+    static SerialRequest settle(SerialRequest request) {
+        request.kind = SerialRequest::Kind::settle;
         return retry(request);
     }
     kit::SerialEntry stored() const { return kit::open_serial(entry_).value_or(kit::SerialEntry{}); }
 
-    std::vector<wire::SerialResponse> round(const std::vector<wire::SerialRequest>& requests) {
+    std::vector<SerialResponse> round(const std::vector<SerialRequest>& requests) {
         Bytes scratch;
         std::deque<Bytes> digits;
         KeyChanges changes(stored(), {now_}, scratch, leader_.follow(key_, stored(), steady_));
-        std::vector<wire::SerialResponse> out;
-        for (const wire::SerialRequest& request : requests)
-            out.push_back(request.kind == wire::SerialRequest::Kind::increment
+        std::vector<SerialResponse> out;
+        for (const SerialRequest& request : requests)
+            out.push_back(request.kind == SerialRequest::Kind::increment
                               ? changes.increment(request, digits.emplace_back())
                               : changes.apply(request));
         if (changes.changed()) entry_ = changes.finish({Epoch{1}, 1, NodeId{1}});
@@ -77,17 +77,16 @@ protected:
         now_ = now_ + milliseconds(1);
         return out;
     }
-    Added result_of(const wire::SerialRequest& request) { return round({request}).front().result; }
-    bool is_unknown(const wire::SerialRequest& request) {
-        const wire::SerialResponse answer = round({request}).front();
-        return answer.outcome == wire::SerialResponse::Outcome::failed && answer.may_have_landed;
+    Added result_of(const SerialRequest& request) { return round({request}).front().result; }
+    bool is_unknown(const SerialRequest& request) {
+        const SerialResponse answer = round({request}).front();
+        return answer.outcome == SerialResponse::Outcome::failed && answer.may_have_landed;
     }
     void others_add(std::size_t rounds, std::size_t each, bool as_retries = false) {
         for (std::size_t i = 0; i < rounds; ++i) {
-            std::vector<wire::SerialRequest> requests;
+            std::vector<SerialRequest> requests;
             while (requests.size() < each) requests.push_back(as_retries ? retry(add()) : add());
-            for (const wire::SerialResponse& answer : round(requests))
-                ASSERT_EQ(answer.result.outcome, Ending::applied);
+            for (const SerialResponse& answer : round(requests)) ASSERT_EQ(answer.result.outcome, Ending::applied);
         }
     }
     void replica_takes_over() { leader_ = replica_; }
@@ -140,11 +139,11 @@ TEST_F(OneCounter, ARetryReturnsTheFirstResult) {
     const auto mine = add(-7), refused = retry(add(20, 5)), settled = add();
     EXPECT_EQ(result_of(mine), applied(-7));
     EXPECT_EQ(result_of(refused), (Added{Ending::out_of_bounds, -7}));
-    EXPECT_EQ(round({settle(settled)}).front().outcome, wire::SerialResponse::Outcome::refused);
+    EXPECT_EQ(round({settle(settled)}).front().outcome, SerialResponse::Outcome::refused);
     result_of(add(-100));
     for (const auto& again : {mine, retry(mine), settle(mine)}) EXPECT_EQ(result_of(again), applied(-7));
     EXPECT_EQ(result_of(refused), (Added{Ending::out_of_bounds, -7}));
-    EXPECT_EQ(round({settled}).front().outcome, wire::SerialResponse::Outcome::refused);
+    EXPECT_EQ(round({settled}).front().outcome, SerialResponse::Outcome::refused);
     auto another = mine;
     another.increment.amount = 7;
     EXPECT_EQ(round({another}).front().fault.code, static_cast<std::uint8_t>(Code::invalid_request));
@@ -244,4 +243,4 @@ TEST(SerialCounter, OtherTablesAndImpossibleBoundsAreRefused) {
 }
 
 }  // namespace
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

@@ -1,14 +1,14 @@
 // How requests change a key of a serial table: conditions, fencing tokens, expiry, and remembered request IDs.
-#include "request/serial/key_changes.h"
+#include "features/serial/key_changes.h"
 
 #include <gtest/gtest.h>
 
-namespace ashlar::request {
+namespace ashlar::serial {
 namespace {
 
-using Kind = wire::SerialRequest::Kind;
-using Expects = wire::SerialRequest::Expects;
-using Outcome = wire::SerialResponse::Outcome;
+using Kind = SerialRequest::Kind;
+using Expects = SerialRequest::Expects;
+using Outcome = SerialResponse::Outcome;
 
 /// One key under a series of leaders, with each request in a round of its own.
 class OneKey : public testing::Test {
@@ -21,37 +21,37 @@ protected:
         out.bytes[15] = static_cast<std::uint8_t>(ids_);
         return out;
     }
-    wire::SerialRequest put(View value, Expects expects = Expects::anything) {
-        wire::SerialRequest out;
+    SerialRequest put(View value, Expects expects = Expects::anything) {
+        SerialRequest out;
         out.kind = Kind::put;
         out.value = value;
         out.expects = expects;
         out.request = id_made(now_);
         return out;
     }
-    wire::SerialRequest remove() {
-        wire::SerialRequest out = put({});
+    SerialRequest remove() {
+        SerialRequest out = put({});
         out.kind = Kind::remove;
         return out;
     }
-    static wire::SerialRequest repeated(wire::SerialRequest request) {
+    static SerialRequest repeated(SerialRequest request) {
         request.repeated = true;
         return request;
     }
-    static wire::SerialRequest settling(wire::SerialRequest request) {
+    static SerialRequest settling(SerialRequest request) {
         request.kind = Kind::settle;
         return repeated(request);
     }
-    wire::SerialResponse apply(const wire::SerialRequest& request) {
+    SerialResponse apply(const SerialRequest& request) {
         before_ = entry_;
         KeyChanges changes(before_.empty() ? kit::SerialEntry{} : *kit::open_serial(before_), {now_, purged_},
                            scratch_);
-        const wire::SerialResponse out = changes.apply(request);
+        const SerialResponse out = changes.apply(request);
         if (changes.changed()) entry_ = changes.finish({Epoch{1}, ++rounds_, NodeId{1}});
         return out;
     }
     std::string value() {
-        const wire::SerialResponse read = apply({});
+        const SerialResponse read = apply({});
         return read.found ? std::string(read.value) : "(none)";
     }
     void others_write(std::size_t times, Duration each) {
@@ -61,14 +61,14 @@ protected:
         }
     }
     /// A put by a client whose clock shows `when`.
-    wire::SerialRequest put_at(WallTime when, View value = "other") {
-        wire::SerialRequest out = put(value);
+    SerialRequest put_at(WallTime when, View value = "other") {
+        SerialRequest out = put(value);
         out.request = id_made(when);
         mark_as_timed(out.request);
         return out;
     }
-    bool is_unknown(const wire::SerialRequest& request) {
-        const wire::SerialResponse answer = apply(request);
+    bool is_unknown(const SerialRequest& request) {
+        const SerialResponse answer = apply(request);
         return answer.outcome == Outcome::failed && answer.may_have_landed;
     }
 
@@ -293,4 +293,4 @@ TEST_F(OneKey, OnceAnOlderLeaderHasDroppedASpanOnlyTheHighWaterMarkCounts) {
 }
 
 }  // namespace
-}  // namespace ashlar::request
+}  // namespace ashlar::serial

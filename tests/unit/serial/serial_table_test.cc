@@ -92,7 +92,7 @@ TEST(SerialTable, APromiseOutlivesARestart) {
     cluster.run(seconds(3));
     std::optional<std::uint64_t> refused_for;
     cluster.change([&refused_for](std::uint32_t from, wire::Message& message) {
-        if (const auto* vote = std::get_if<wire::SerialVote>(&message); vote != nullptr && from == 3 && !refused_for)
+        if (const auto* vote = wire::get_if<serial::SerialVote>(message); vote != nullptr && from == 3 && !refused_for)
             refused_for = vote->promised;
     });
     EXPECT_TRUE(cluster.put(1, "seat", "cat").ok());
@@ -147,7 +147,7 @@ TEST(SerialTable, WithoutAMajorityAWriteFailsAndStoresNothing) {
     EXPECT_EQ(put.failure->error.detail, "a serial table needs a majority of the key's 3 replicas: 2 unavailable");
     EXPECT_FALSE(put.failure->may_have_landed);
     EXPECT_EQ(seat_at(cluster, 1), "");
-    EXPECT_EQ(cluster.at(4).node->refused().tables, std::vector<std::string>{"default"});
+    EXPECT_EQ(cluster.at(4).refused().tables, std::vector<std::string>{"default"});
 }
 
 TEST(SerialTable, RequestsBeyondTheQueueLimitOfAKeyAreRejected) {
@@ -197,7 +197,7 @@ TEST(SerialTable, AFirstReadWaitsForAReplicaThatIsNotReadyYet) {
         copy_seat(cluster, unfinished("sold", 0, 1), 3);
         int left = refusals;
         cluster.change([&left](std::uint32_t from, wire::Message& message) {
-            auto* vote = std::get_if<wire::SerialVote>(&message);
+            auto* vote = wire::get_if<serial::SerialVote>(message);
             if (vote != nullptr && from == 3 && vote->fault.none() && left-- > 0)
                 vote->fault = wire::Fault{static_cast<std::uint8_t>(Code::conflict), "not yet"};
         });

@@ -2,13 +2,21 @@
 #include <gtest/gtest.h>
 
 #include "base/seeded_random.h"
+#include "features/feed/messages.h"
+#include "features/serial/messages.h"
 #include "kit/hash.h"
+#include "server/inspect/messages.h"
+#include "server/quota/messages.h"
+#include "server/slow_log/messages.h"
 #include "tables/hint_record.h"
 #include "wire/frame.h"
 
 namespace ashlar::wire {
 namespace {
 
+constexpr std::size_t message_count = 61;
+
+/// Returns the messages of the core and of all modules, in the order of their numbers.
 std::vector<Message> one_of_each() {
     RosterEntry entry;
     entry.node.value = 7;
@@ -92,8 +100,8 @@ std::vector<Message> one_of_each() {
         PushState{Epoch{5}, "state"},
         PushHint{Ref{6}, key, "an entry"},
         HintAck{Ref{6}, fault, 250},
-        ExplainRequest{Ref{7}, key, {NodeId{1}, NodeId{2}}, milliseconds(9)},
-        ExplainResponse{Ref{7}, fault, Epoch{4}, "an entry", {NodeId{2}}},
+        server::ExplainRequest{Ref{7}, key, {NodeId{1}, NodeId{2}}, milliseconds(9)},
+        server::ExplainResponse{Ref{7}, fault, Epoch{4}, "an entry", {NodeId{2}}},
         RelayRequest{WriteRequest{Ref{2}, Epoch{2}, key, "an entry", Sync::always, NodeId{8}, seconds(1)},
                      NodeId{9},
                      {Onward{NodeId{5}, {}}, Onward{NodeId{6}, NodeId{7}}}},
@@ -121,42 +129,42 @@ std::vector<Message> one_of_each() {
         RightsRequest{Ref{14}, Epoch{2}, true},
         RightsResponse{
             Ref{14}, Epoch{2}, true, "n1", "0A", "authority", {{"web", TableId{3}, 1, 4, seconds(5), "::1"}}, {"web"}},
-        SerialRequest{Ref{15}, Epoch{2}, SerialRequest::Kind::put, EntryKey{4, TableId{3}, "key"}, "value",
-                      SerialRequest::Expects::version, 5, WallTime{6}, RequestId{{7}}, true, true, seconds(8),
-                      WallTime{9}, WallTime{10}, seconds(11)},
-        SerialResponse{Ref{15}, SerialResponse::Outcome::working, Fault{2, "why"}, true, true, "value", 5, WallTime{6},
-                       WallTime{7}, 2, 1, 3},
-        SerialRead{Ref{16}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, SerialRead::Wants::synced_entry, 5,
-                   seconds(6)},
-        SerialWrite{Ref{17}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, "entry"},
-        SerialVote{Ref{17}, Fault{2, "why"}, 3, true, "entry", true, true},
+        serial::SerialRequest{Ref{15}, Epoch{2}, serial::SerialRequest::Kind::put, EntryKey{4, TableId{3}, "key"},
+                              "value", serial::SerialRequest::Expects::version, 5, WallTime{6}, RequestId{{7}}, true,
+                              true, seconds(8), WallTime{9}, WallTime{10}, seconds(11)},
+        serial::SerialResponse{Ref{15}, serial::SerialResponse::Outcome::working, Fault{2, "why"}, true, true, "value",
+                               5, WallTime{6}, WallTime{7}, 2, 1, 3},
+        serial::SerialRead{Ref{16}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"},
+                           serial::SerialRead::Wants::synced_entry, 5, seconds(6)},
+        serial::SerialWrite{Ref{17}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, "entry"},
+        serial::SerialVote{Ref{17}, Fault{2, "why"}, 3, true, "entry", true, true},
         Decided{Epoch{5}, ballot},
-        UsageReport{{MeasuredTable{TableId{3}, 4, 5}}, true},
-        UsageTotals{{TableBytes{TableId{3}, 4}}},
-        ConditionRequest{Ref{18}},
-        ConditionResponse{
+        server::UsageReport{{server::MeasuredTable{TableId{3}, 4, 5}}, true},
+        server::UsageTotals{{TableBytes{TableId{3}, 4}}},
+        server::ConditionRequest{Ref{18}},
+        server::ConditionResponse{
             Ref{18}, Epoch{2}, 3, true, false, true, false, true, false, {NodeId{4}}, {NodeId{5}, NodeId{6}}},
         ClearRequest{Ref{5}, Epoch{2}, WallTime{9}, true},
         ClearResponse{Ref{5}, fault, WallTime{8}, {NodeId{3}, NodeId{4}}},
-        SlowLogRequest{Ref{18}, seconds(600), TableId{3}, TraceId{4, 5}},
-        SlowLogResponse{Ref{18}, seconds(1), 2, 3, {slow, SlowEntry{}}, {SlowEntry{}}},
-        LogRequest{Ref{19}, TableId{3}, {4, 5}, LogRequest::From::beginning, 6, Epoch{7}, 8, 9, true},
-        LogResponse{Ref{19}, fault, Epoch{7}, true, false, true, 8, seconds(1), 9, {{7, seconds(2), "key"}}},
-        WatchRequest{Ref{20}, TableId{3}, 4},
-        WatchResponse{Ref{20}, TableId{3}, 4, true},
-        WriteNotice{TableId{3}, {4, 5}, true},
+        server::SlowLogRequest{Ref{18}, seconds(600), TableId{3}, TraceId{4, 5}},
+        server::SlowLogResponse{Ref{18}, seconds(1), 2, 3, {slow, SlowEntry{}}, {SlowEntry{}}},
+        feed::LogRequest{Ref{19}, TableId{3}, {4, 5}, feed::LogRequest::From::beginning, 6, Epoch{7}, 8, 9, true},
+        feed::LogResponse{Ref{19}, fault, Epoch{7}, true, false, true, 8, seconds(1), 9, {{7, seconds(2), "key"}}},
+        feed::WatchRequest{Ref{20}, TableId{3}, 4},
+        feed::WatchResponse{Ref{20}, TableId{3}, 4, true},
+        feed::WriteNotice{TableId{3}, {4, 5}, true},
     };
 }
 
 TEST(WireCodec, EveryMessageSurvivesARoundTrip) {
-    ASSERT_EQ(one_of_each().size(), std::variant_size_v<Message>);
+    ASSERT_EQ(one_of_each().size(), message_count);
     for (const Message& message : one_of_each()) {
         Bytes bytes;
         encode(message, bytes);
         EXPECT_EQ(encoded_bytes(message), bytes.size()) << name_of(message);
         Message back;
         ASSERT_TRUE(decode(bytes, back)) << name_of(message);
-        ASSERT_EQ(back.index(), message.index());
+        ASSERT_EQ(number_of(back), number_of(message));
         Bytes again;
         encode(back, again);
         EXPECT_EQ(again, bytes) << name_of(message);
@@ -192,7 +200,7 @@ TEST(WireCodec, AGreetingMayEndWithUnknownFields) {
 
 TEST(WireCodec, AnUnknownKindIsRefused) {
     Message back;
-    EXPECT_FALSE(decode(Bytes(1, static_cast<char>(std::variant_size_v<Message>)), back));
+    EXPECT_FALSE(decode(Bytes(1, static_cast<char>(message_count)), back));
     EXPECT_FALSE(decode(Bytes(1, '\xff'), back));
 }
 
@@ -235,31 +243,31 @@ TEST(WireCodec, ListsAndSlicesAreSentOnlyFromProtocol11On) {
 }
 
 TEST(Wire, IncrementsAreSentOnlyFromProtocol12On) {
-    SerialRequest request;
-    request.kind = SerialRequest::Kind::increment;
+    serial::SerialRequest request;
+    request.kind = serial::SerialRequest::Kind::increment;
     request.key = EntryKey{4, TableId{3}, "key"};
     request.increment = {-5, -9, 7, true};
-    SerialResponse response;
+    serial::SerialResponse response;
     response.result = {IncrementResult::Outcome::out_of_bounds, -6};
     Bytes asked, answered, older;
     Message heard;
     encode(request, asked, 12);
     ASSERT_TRUE(decode(asked, heard, 12));
-    const Increment got = std::get<SerialRequest>(heard).increment;
+    const Increment got = wire::get_if<serial::SerialRequest>(heard)->increment;
     EXPECT_EQ(std::tuple(got.amount, got.min, got.max, got.only_existing), std::tuple(-5, -9, 7, true));
     EXPECT_FALSE(is_known(request, 11));
     EXPECT_FALSE(decode(asked, heard, 11));
     encode(response, answered, 12);
     ASSERT_TRUE(decode(answered, heard, 12));
-    EXPECT_EQ(std::get<SerialResponse>(heard).result, response.result);
+    EXPECT_EQ(wire::get_if<serial::SerialResponse>(heard)->result, response.result);
     encode(response, older, 11);
     ASSERT_TRUE(decode(older, heard, 11));
-    EXPECT_EQ(std::get<SerialResponse>(heard).result, IncrementResult{});
+    EXPECT_EQ(wire::get_if<serial::SerialResponse>(heard)->result, IncrementResult{});
 }
 
 TEST(WireCodec, AnIncrementAddsATtlOnlyFromProtocol16On) {
-    SerialRequest request;
-    request.kind = SerialRequest::Kind::increment;
+    serial::SerialRequest request;
+    request.kind = serial::SerialRequest::Kind::increment;
     request.key = EntryKey{4, TableId{3}, "key"};
     request.increment.adds_ttl = true;
     for (const std::uint8_t protocol : {15, 16}) {
@@ -267,7 +275,7 @@ TEST(WireCodec, AnIncrementAddsATtlOnlyFromProtocol16On) {
         Message heard;
         encode(request, bytes, protocol);
         ASSERT_TRUE(decode(bytes, heard, protocol));
-        EXPECT_EQ(std::get<SerialRequest>(heard).increment.adds_ttl, protocol == 16);
+        EXPECT_EQ(wire::get_if<serial::SerialRequest>(heard)->increment.adds_ttl, protocol == 16);
     }
 }
 
@@ -281,13 +289,13 @@ TEST(WireCodec, WaitsAreSentOnlyFromProtocol13On) {
         const Waited& waited = std::get<WriteResponse>(heard).waited;
         EXPECT_EQ(waited.longest.cause, protocol == 13 ? WaitCause::disk : WaitCause::none);
         EXPECT_EQ(waited.total.us, protocol == 13 ? 41'000 : 0);
-        EXPECT_EQ(is_known(SlowLogRequest{}, protocol), protocol == 13);
+        EXPECT_EQ(is_known(server::SlowLogRequest{}, protocol), protocol == 13);
     }
 }
 
 TEST(WireCodec, FeedMessagesAreSentOnlyFromProtocol14On) {
-    EXPECT_FALSE(is_known(LogRequest{}, 13));
-    EXPECT_TRUE(is_known(WriteNotice{}, 14));
+    EXPECT_FALSE(is_known(feed::LogRequest{}, 13));
+    EXPECT_TRUE(is_known(feed::WriteNotice{}, 14));
 }
 
 TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
@@ -309,7 +317,7 @@ TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
             ASSERT_EQ(reader.has_value(), is_gossip) << name_of(message);
             Message heard;
             if (is_gossip)
-                EXPECT_TRUE(reader->next(heard) && heard.index() == message.index());
+                EXPECT_TRUE(reader->next(heard) && number_of(heard) == number_of(message));
             else
                 EXPECT_TRUE(reader.error().detail.ends_with("to 0.6.0 first, and then to this release"));
         }
@@ -381,8 +389,8 @@ TEST(WireFrame, CarriesManyMessagesAndTheirSender) {
     ASSERT_TRUE(reader) << reader.error().detail;
     EXPECT_EQ(reader->sender(), (Sender{NodeId{7}, 3}));
     Message message;
-    std::size_t n = 0;
-    while (reader->next(message)) EXPECT_EQ(message.index(), n++);
+    std::uint8_t n = 0;
+    while (reader->next(message)) EXPECT_EQ(number_of(message), n++);
     EXPECT_FALSE(reader->bad());
     EXPECT_EQ(n, one_of_each().size());
 }

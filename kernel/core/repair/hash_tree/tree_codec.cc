@@ -4,6 +4,7 @@
 #include <bit>
 #include <optional>
 
+#include "ashlar/conflict_resolver.h"
 #include "kit/bytes.h"
 #include "kit/entry.h"
 #include "kit/hash.h"
@@ -72,7 +73,8 @@ std::uint64_t hashing_method(const std::map<std::string, std::uint64_t>& resolve
     out.u64(hash_version);
     for (const auto& [name, capabilities] : resolver_capabilities) {
         out.u32(kit::resolver_tag(name));
-        out.u64(capabilities);
+        // This bit does not affect hashing, and was added after trees had been saved without it.
+        out.u64(capabilities & ~ordered_by_leader);
     }
     return kit::hash64(method);
 }

@@ -8,7 +8,7 @@ Result<Sequence> WriteTrackingEngine::apply(std::span<const Write> batch) noexce
     if (auto marked = forest_.saved().prepare(batch, engine_); !marked) return marked.error();
     forest_.track(batch, engine_);
     Result<Sequence> applied = engine_.apply(batch);
-    if (is_observed() && applied) observer_->written(batch);
+    if (applied) notify(batch);
     return applied;
 }
 
@@ -17,7 +17,7 @@ Result<Sequence> WriteTrackingEngine::apply_update(const Write& write, Sequence 
     if (auto marked = forest_.saved().prepare(batch, engine_); !marked) return marked.error();
     forest_.track(batch, engine_);
     Result<Sequence> applied = engine_.apply_update(write, seen);
-    if (is_observed() && applied) observer_->written(batch);
+    if (applied) notify(batch);
     return applied;
 }
 

@@ -1,5 +1,5 @@
 // The storage engine as the modules of a node see it. It reports every write and every dropped range to the Merkle
-// trees, and every write to the change feeds and watches.
+// trees, and every write to the observers that modules have added.
 //
 // All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
 // a copy of its key, and the first write to a saved bucket also a dirty mark. Event loop only.
@@ -11,7 +11,7 @@
 
 #include "base/forwarding_engine.h"
 #include "repair/hash_tree/forest.h"
-#include "tables/feed_reads.h"
+#include "tables/write_observer.h"
 
 namespace ashlar::repair {
 
@@ -19,7 +19,7 @@ class WriteTrackingEngine final : public base::ForwardingEngine {
 public:
     WriteTrackingEngine(StorageEngine& engine, HashTrees& forest, bool are_trees_saved = false)
         : ForwardingEngine(engine), forest_(forest), are_trees_saved_(are_trees_saved) {}
-    void connect(tables::WriteObserver& observer) { observer_ = &observer; }
+    tables::WriteObservers& observers() { return observers_; }
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override;
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override;
@@ -27,12 +27,15 @@ public:
     Result<void> give_up(const BadBlock& bad) noexcept override;
 
 private:
-    bool is_observed() const { return observer_ != nullptr && observer_->is_active; }
+    void notify(std::span<const Write> batch) const {
+        for (tables::WriteObserver* observer : observers_)
+            if (observer->is_active) observer->written(batch);
+    }
     bool may_lose_marks_in(const BadBlock& bad);
 
     HashTrees& forest_;
     bool are_trees_saved_;
-    tables::WriteObserver* observer_ = nullptr;
+    tables::WriteObservers observers_;
     /// The marks that have invalidated the whole file for the sake of a damaged block, by the block's file and offset.
     std::map<std::pair<std::string, std::uint64_t>, Sequence> replacing_marks_;
 };

@@ -15,6 +15,7 @@
 
 #include "access/guard.h"
 #include "member/members.h"
+#include "port/admin_calls.h"
 #include "port/turn.h"
 #include "tables/epoch_fence.h"
 

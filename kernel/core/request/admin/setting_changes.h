@@ -6,6 +6,7 @@
 
 #include <functional>
 
+#include "port/admin_calls.h"
 #include "request/admin/rights_survey.h"
 
 namespace ashlar::request {

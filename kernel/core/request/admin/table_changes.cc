@@ -16,7 +16,7 @@ auto position_of(std::vector<port::Table>& tables, const std::string& name) {
                             [](const port::Table& table, const std::string& wanted) { return table.name < wanted; });
 }
 
-Result<void> add_table(ledger::Agreed& state, port::Table& table) {
+Result<void> add_table(const tables::Catalogue& catalogue, ledger::Agreed& state, port::Table& table) {
     auto at = position_of(state.tables, table.name);
     if (at != state.tables.end() && at->name == table.name) {
         return fail(Code::conflict, kit::text("table '", table.name, "' already exists"));
@@ -28,7 +28,8 @@ Result<void> add_table(ledger::Agreed& state, port::Table& table) {
     if (auto settled = settle_mirror_role({}, state.epoch(), table); !settled) return settled;
     table.id = TableId{++state.last_table};
     // This is set within the edit, so that the format check sees it and names the members that could not read it.
-    if (table.is_serial() && !state.has_serial_table()) state.owned_since = Epoch{state.epoch().value + 1};
+    if (catalogue.is_serial(table) && !catalogue.has_serial_table(state))
+        state.owned_since = Epoch{state.epoch().value + 1};
     state.tables.insert(at, table);
     return {};
 }
@@ -97,7 +98,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
     table.engine = defaults_.engine;  // Only earlier releases read this field.
-    if (table.is_serial()) {
+    if (catalogue_.is_serial(table)) {
         for (Consistency* level : {&table.read, &table.write})
             if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
         if (!engine_is_persistent_)
@@ -107,7 +108,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     }
     fill_in_defaults(table, model != nullptr ? *model->table : defaults_);
     std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
-    if (auto good = ring::check_table(table); !good) return good.error();
+    if (auto good = ring::check_table(table, catalogue_.is_serial(table)); !good) return good.error();
     if (const ring::Separator separator = ring::separator_of(table.group_by)) {
         if (catalogue_.keeps_order())
             return fail(Code::invalid_request,
@@ -157,7 +158,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
     const auto table = std::make_shared<port::Table>(std::move(*completed));
     const auto edit = [this, table](ledger::Agreed& state) -> Result<void> {
         if (auto placed = catalogue_.check_placed(state, table->replication); !placed) return placed;
-        return add_table(state, *table);
+        return add_table(catalogue_, state, *table);
     };
     const auto done = [this, table, ticket = request.ticket, engine = call.table.engine](const port::Turn& later,
                                                                                          port::Confirmation known) {
@@ -169,7 +170,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
             known.notes.push_back(kit::text("no user has access to '", table->name,
                                             "' yet. To grant it: ashlar table grant ", table->name,
                                             " USER read,write"));
-        if (table->is_serial()) warn_of_fragile_majority(*table, *catalogue_.ring(), known.notes);
+        if (catalogue_.is_serial(*table)) warn_of_fragile_majority(*table, *catalogue_.ring(), known.notes);
         if (!engine.empty() && engine != defaults_.engine)
             known.notes.push_back(
                 kit::text("the table's engine setting was ignored: each node stores all tables in its own storage "
@@ -193,7 +194,7 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
     if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
     if (auto settled = settle_mirror_role(*table, state.epoch(), altered); !settled) return settled;
     fill_in_defaults(altered, *table);
-    if (auto good = ring::check_table(altered); !good) return good;
+    if (auto good = ring::check_table(altered, catalogue_.is_serial(altered)); !good) return good;
     // A CRDT table that an earlier release created with a TTL can still be altered in other ways.
     if (altered.ttl != table->ttl)
         if (auto good = check_ttl(catalogue_, altered); !good) return good;

@@ -4,7 +4,6 @@
 #include "kit/context.h"
 #include "kit/text.h"
 #include "request/coordinator/mirror_rules.h"
-#include "request/coordinator/serial_router.h"
 
 namespace ashlar::request {
 namespace {
@@ -54,6 +53,35 @@ Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
         Code::unsupported,
         which +
             "does not support touch: to extend a TTL, put the value again with the context of the read and a new TTL");
+}
+
+/// Validates a request to a serial table, or one that only a serial table supports.
+Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request) {
+    const std::string& name = table.table->name;
+    if (!table.is_serial() && request.call == port::Call::increment)
+        return fail(Code::unsupported,
+                    kit::text("an atomic increment requires a serial table, but table '", name, "' uses the resolver ",
+                              table.table->resolver, "; create one with `ashlar table create NAME --resolver serial`"));
+    if (!table.is_serial())
+        return fail(Code::unsupported,
+                    kit::text("table '", name, "' (resolver ", table.table->resolver,
+                              ") is not a serial table, so it has no linearizable writes and does not record their "
+                              "outcomes; create one with `ashlar table create NAME --resolver serial`"));
+    if (request.call == port::Call::scan) return {};
+    if (request.increment.min > request.increment.max)
+        return fail(Code::invalid_request, kit::text("the minimum, ", request.increment.min,
+                                                     ", is greater than the maximum, ", request.increment.max));
+    if (request.consistency.level != Level::table_default && request.consistency.level != Level::quorum)
+        return fail(Code::invalid_request, kit::text("table '", name,
+                                                     "' is a serial table, so every request needs a majority of the "
+                                                     "replicas: omit the consistency level, or use quorum"));
+    if (request.sync != Sync::table_default && request.sync != Sync::always)
+        return fail(Code::invalid_request,
+                    kit::text("table '", name,
+                              "' is a serial table, so every write is synced to disk: omit sync, or use always"));
+    if ((request.call == port::Call::settle || request.repeated) && !request.request.given())
+        return fail(Code::invalid_request, "retrying or settling a write requires its 16-byte request_id");
+    return {};
 }
 
 /// Returns the single-key call that corresponds to an item of a batch.
@@ -174,8 +202,7 @@ Result<bool> doubts_counters(const AdmissionContext& gate, View causal) {
 
 Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
                         const port::Request& request, const port::Item& item, Operation& op) {
-    // A feed must be able to read a key that another node, with a higher limit, has accepted.
-    if (auto fits = admit_sizes(gate.limits, item); !fits && op.feed == nullptr)
+    if (auto fits = admit_sizes(gate.limits, item); !fits && !op.read_options.any_key_size)
         if (!is_whole_crdt(*table.table, request, item)) return fits;
     if (item.operation && !is_applied(table, item.value) && table.resolver.has_operations())
         return fail(Code::invalid_request,

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "port/user.h"
-#include "wire/slow_log_messages.h"
+#include "wire/slow_entry.h"
 
 namespace ashlar::request {
 

@@ -28,12 +28,15 @@ Error increments_not_spoken(std::uint8_t common_protocol) {
     return fail(Code::unsupported, "increments require Ashlar 0.9.0 or later on every node; finish the upgrade first");
 }
 
+Error no_module_for(const char* feature) {
+    return fail(Code::unsupported, std::string("this node has no module for ") + feature);
+}
+
 }  // namespace
 
 Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works,
                          tables::GroupCommit& syncs, DotCounters& dots, const ledger::Changes& changes,
-                         member::Members& members, tables::HintStore& hints, SerialLeader& leader, SilentNodes& silent,
-                         Meter& meter, std::uint64_t run_id)
+                         member::Members& members, tables::HintStore& hints, Meter& meter, std::uint64_t run_id)
     : context_(context),
       members_(members),
       requests_(meter.status_only("request_orders")),
@@ -50,8 +53,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
                 retries_, writes_, meter),
       reads_(context_, ops_, *this, replica_, replies_, touch_, retries_, versions_, writes_, meter),
       scans_(context_, engine, works, ops_, *this),
-      serial_(context_, ops_, *this, leader, silent, run_id),
-      supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_, serial_}, meter) {}
+      supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_}, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
     recent_.begin(turn.now.steady);
@@ -89,8 +91,10 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (!context_.guard.lets(request, (*table)->position))
         if (const auto refusal = context_.guard.judge(turn.now, request, (*table)->position))
             return turn.effects.refuse(request.ticket, *refusal);
-    if (port::may_wait(request.call))
-        return kit::existing(waiting_calls_, "a node has a feed").serve(turn, **table, request);
+    if (port::may_wait(request.call)) {
+        if (waiting_calls_ != nullptr) return waiting_calls_->serve(turn, **table, request);
+        return replies_.refuse(turn, request.ticket, no_module_for("watches and change feeds"));
+    }
     if ((*table)->is_serial() && request.table == kit::mirror_records_table && record_writes_ != nullptr)
         if (record_writes_->defers(turn, request)) return;
     if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
@@ -100,7 +104,7 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (const std::size_t slots = batch ? request.items.size() : 1; !ops_.has_room(settings.id, slots))
         return replies_.refuse(turn, request.ticket, ops_.no_room(settings, slots));
     if (batch) return begin_batch(turn, **table, request);
-    Operation& op = ops_.allocate(settings.id);
+    Operation& op = ops_.allocate(settings.id, &replies_.client());
     const base::SlotId id = op.id;
     const auto admitted = request.call == port::Call::scan
                               ? scans_.admit(turn, **table, request, op)
@@ -118,7 +122,7 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
     const base::SlotId batch = replies_.begin_batch(turn, *table.table, request);
     std::set<View> named;  // The batch's request ID can identify only one write per key.
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
-        Operation& op = ops_.allocate(table.table->id);
+        Operation& op = ops_.allocate(table.table->id, &replies_.batch());
         const base::SlotId id = op.id;
         auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
         if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
@@ -139,35 +143,33 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
     replies_.all_begun(turn, batch, request);
 }
 
-void Coordinator::read_key(const port::Turn& turn, const Read& read, View key) {
+void Coordinator::read_key(const port::Turn& turn, const InternalRead& read, View key) {
     port::Request request;
     request.item.key = key;
-    begin_feed_read(turn, read, request);
+    begin_internal_read(turn, read, request);
 }
 
-void Coordinator::list_keys(const port::Turn& turn, const Read& read, const tables::ScanPlace& from,
-                            std::uint32_t limit) {
+void Coordinator::list_keys(const port::Turn& turn, InternalRead read, const ScanPlace& from, std::uint32_t limit) {
     const Bytes page = encode_page(Page{read.table.table->id, false, from.token, from.key});
     port::Request request;
     request.call = port::Call::scan;
     request.page = page;
     request.has_page = request.keys_only = true;
     request.limit = limit;
-    begin_feed_read(turn, read, request);
+    read.options.lists_keys = true;
+    begin_internal_read(turn, read, request);
 }
 
-/// Such a read is no client's request, so it appears neither in the slow log nor in the latencies that pace background
-/// work.
-void Coordinator::begin_feed_read(const port::Turn& turn, const Read& read, port::Request& request) {
+void Coordinator::begin_internal_read(const port::Turn& turn, const InternalRead& read, port::Request& request) {
     const port::Table& settings = *read.table.table;
     if (!ops_.has_room(settings.id, 1)) return read.listener.failed(read.ticket, ops_.no_room(settings, 1));
     request.ticket = read.ticket;
     request.consistency.level = read.level;
     request.strict = true;
     request.deadline = read.deadline;
-    Operation& op = ops_.allocate(settings.id);
+    Operation& op = ops_.allocate(settings.id, &read.listener);
     const base::SlotId id = op.id;
-    op.feed = &read.listener;
+    op.read_options = read.options;
     op.waits.begin(turn.now.steady, Duration{0});
     const auto admitted = request.call == port::Call::scan
                               ? scans_.admit(turn, read.table, request, op)
@@ -189,7 +191,9 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
     if (op.call == port::Call::scan) return scans_.advance_page(turn, op);
     // If the table has been dropped, the first phase refuses the operation.
     if (const tables::ServedTable* table = context_.catalogue.find(op.table)) {
-        if (table->is_serial()) return serial_.route(turn, op, *table);
+        if (table->is_serial())
+            return protocol_ != nullptr ? protocol_->route(turn, op, *table)
+                                        : refuse(turn, id, no_module_for("serial tables"));
         if (forwarder_.forward(turn, op, *table)) return;
     }
     if (ops_.wait_for_key(op)) return;
@@ -228,14 +232,16 @@ void Coordinator::write_done(const port::Turn& turn, base::SlotId id, const Loca
 }
 
 void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) {
-    replies_.send(turn, ops_.at(id), reply);
+    const Operation& op = ops_.at(id);
+    op.target->reply(turn, op, reply);
     answered(turn, id);
 }
 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
     Operation& op = ops_.at(id);
     if (op.scanning.segment.given()) return scans_.end_segment(turn, op, error);
-    op.is_touching() && op.feed == nullptr ? touch_.reply(turn, op, false) : replies_.refuse(turn, op, error);
+    op.is_touching() && !op.read_options.writes_back ? touch_.reply(turn, op, false)
+                                                     : op.target->refuse(turn, op, error);
     answered(turn, id);
 }
 
@@ -270,7 +276,7 @@ bool Coordinator::has_writes() {
         // A queued write will be forwarded if this node is no longer a replica of its key.
         const bool is_made_here =
             op->stage() != Stage::queued && op->stage() != Stage::forwarded && op->stage() != Stage::with_leader;
-        if (op->touch.us != 0 || op->feed != nullptr || (op->writes() && is_made_here)) return true;
+        if (op->touch.us != 0 || op->read_options.writes_back || (op->writes() && is_made_here)) return true;
     }
     return false;
 }

@@ -6,7 +6,7 @@
 //   ReadPhase      reads a quorum, and acts on the result     Touch            extends a TTL during a get
 //   VersionMaker   builds the entry of a write                Forwarder        passes a write to a replica of its key
 //   Retries        recognises a retried write                 ScanCoordinator  serves scans
-//   WritePhase     writes to a quorum                         SerialRouter     passes a request to a serial leader
+//   WritePhase     writes to a quorum                         TableProtocol    serves serial tables, in a module
 //   Supervisor     handles deadlines, slow replicas, lost connections and new rings
 //
 // The parts call back only through RequestLifecycle. All of them run on the event loop. The protocol follows DeCandia
@@ -17,29 +17,38 @@
 #include <type_traits>
 #include <vector>
 
+#include "request/coordinator/client_calls.h"
+#include "request/coordinator/internal_reads.h"
 #include "request/coordinator/mirror_rules.h"
 #include "request/coordinator/supervisor.h"
 
 namespace ashlar::request {
 
-class Coordinator final : public tables::FeedReads, private LocalReplica::Listener, private RequestLifecycle {
+class Coordinator final : public InternalReads,
+                          public ClientCalls,
+                          private LocalReplica::Listener,
+                          private RequestLifecycle {
 public:
     Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, tables::GroupCommit& syncs,
                 DotCounters& dots, const ledger::Changes& changes, member::Members& members, tables::HintStore& hints,
-                SerialLeader& leader, SilentNodes& silent, Meter& meter, std::uint64_t run_id);
+                Meter& meter, std::uint64_t run_id);
 
-    void connect(tables::WaitingCalls& calls) { waiting_calls_ = &calls; }
-    void connect(MirrorRecordWrites& writes) { record_writes_ = &writes; }
+    void connect(WaitingCalls& calls) override { waiting_calls_ = &calls; }
+    void connect(TableProtocol& protocol) override { protocol_ = &protocol; }
+    void connect(MirrorRecordWrites& writes) override { record_writes_ = &writes; }
     /// Must be called once, before the first request.
     void begin(const port::Turn& turn);
     /// Rejects requests until the given time, because this node was paused and their clients may have given up.
     void was_away(Instant until) { ops_.was_away(until); }
     /// Rejects all further requests. Those in flight may finish.
     void close();
-    void request(const port::Turn& turn, const port::Request& request);
-    void read_key(const port::Turn& turn, const Read& read, View key) override;
-    void list_keys(const port::Turn& turn, const Read& read, const tables::ScanPlace& from,
-                   std::uint32_t limit) override;
+    /// Must be asked before request(). Returns true if the module for waiting calls has answered the request.
+    bool defers(const port::Turn& turn, const port::Request& request) {
+        return port::may_wait(request.call) && waiting_calls_ != nullptr && waiting_calls_->defers(turn, request);
+    }
+    void request(const port::Turn& turn, const port::Request& request) override;
+    void read_key(const port::Turn& turn, const InternalRead& read, View key) override;
+    void list_keys(const port::Turn& turn, InternalRead read, const ScanPlace& from, std::uint32_t limit) override;
     /// Passes a message from another node to the part that handles it.
     template <class Message>
     void hear(const port::Turn& turn, NodeId from, const Message& message) {
@@ -52,13 +61,13 @@ public:
             writes_.hear(turn, from, message);
         else if constexpr (std::is_same_v<Message, wire::ScanResponse>)
             scans_.hear(turn, from, message);
-        else if constexpr (std::is_same_v<Message, wire::SerialResponse>)
-            serial_.hear(turn, from, message);
+        else if constexpr (std::is_same_v<Message, wire::ForwardRequest>)
+            forwarder_.hear(turn, from, message, replies_.origin());
         else
             forwarder_.hear(turn, from, message);
     }
     void ring_changed(const port::Turn& turn) { supervisor_.ring_changed(turn); }
-    void lost(const port::Turn& turn, NodeId peer) { supervisor_.lost(turn, peer); }
+    void lost(const port::Turn& turn, NodeId peer) { supervisor_.lost(turn, peer, protocol_); }
     /// Handles the timers that are due, and resumes the queued requests that can continue.
     void pump(const port::Turn& turn);
     /// Returns when pump() next has work, or port::never.
@@ -69,14 +78,16 @@ public:
     bool idle() const { return ops_.idle(); }
     /// Whether this node coordinates a write that may still leave a hint. This visits every operation.
     bool has_writes();
+    Operations& operations() { return ops_; }
+    RequestLifecycle& lifecycle() { return *this; }
     const LatencyTracker& timings() const { return ops_.timings(); }
     base::BackgroundPace& background_pace() { return ops_.timings().pace(); }
-    SlowRequests& slow_requests() { return ops_.slow(); }
+    SlowRequests& slow_requests() override { return ops_.slow(); }
 
 private:
     bool too_early(const port::Turn& turn) const;
     void begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request);
-    void begin_feed_read(const port::Turn& turn, const Read& read, port::Request& request);
+    void begin_internal_read(const port::Turn& turn, const InternalRead& read, port::Request& request);
     void proceed(const port::Turn& turn, base::SlotId id) override;
     void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) override;
     void refuse(const port::Turn& turn, base::SlotId id, const Error& error) override;
@@ -88,7 +99,8 @@ private:
     AdmissionContext context_;
     member::Members& members_;
     Meter::Counter& requests_;
-    tables::WaitingCalls* waiting_calls_ = nullptr;
+    WaitingCalls* waiting_calls_ = nullptr;
+    TableProtocol* protocol_ = nullptr;
     MirrorRecordWrites* record_writes_ = nullptr;
     LocalReplica replica_;
     Operations ops_;
@@ -103,7 +115,6 @@ private:
     VersionMaker versions_;
     ReadPhase reads_;
     ScanCoordinator scans_;
-    SerialRouter serial_;
     Supervisor supervisor_;
     std::deque<base::SlotId> completing_;  ///< Writes in Stage::completing, oldest first. Some may have ended.
     std::vector<base::SlotId> early_;      ///< Requests that wait for the first gossip after a start.

@@ -34,10 +34,10 @@ wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
 
 }  // namespace
 
-void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
+void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask, ReplyTarget& origin) {
     auto admitted = admit(turn, from, ask);
     if (!admitted) return (void)ops_.send(turn, from, declined(ask.ref, admitted.error()));
-    Operation& op = ops_.allocate(ask.key.table);
+    Operation& op = ops_.allocate(ask.key.table, &origin);
     const base::SlotId id = op.id;
     from_message(ask, op);
     op.doubted = admitted->doubted;

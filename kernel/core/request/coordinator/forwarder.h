@@ -25,8 +25,6 @@ public:
                                  "Writes that this node forwarded to a replica of their key.", "request_forwards")),
           run_id_(run_id) {}
 
-    /// Whether another node forwarded this write, and must therefore get the reply.
-    bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
     void answer(const port::Turn& turn, const Operation& op, const port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure);
     void release(const Operation& op) { states_.give_back(op.forwarding.state); }
@@ -47,7 +45,8 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& ready);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& answer);
 
-    void hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
+    /// `origin` is the target that passes the result to answer() or refuse().
+    void hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask, ReplyTarget& origin);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardStart& start);
 
 private:
@@ -73,6 +72,7 @@ private:
 
     // Defined in forwarded_writes.cc.
     NodeId origin_of(const Operation& op);
+    bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
     Result<Admitted> admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
 
     const AdmissionContext& context_;

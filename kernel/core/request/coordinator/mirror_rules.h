@@ -5,7 +5,6 @@
 #pragma once
 
 #include "ledger/agreed.h"
-#include "port/turn.h"
 #include "tables/catalogue.h"
 
 namespace ashlar::request {
@@ -26,15 +25,5 @@ bool is_whole_crdt(const port::Table& table, const port::Request& request, const
 const port::Table* target_of_record(tables::Catalogue& catalogue, View key);
 
 port::MirrorState mirror_state(const ledger::Agreed& state, const port::Table& table, WallTime now);
-
-/// Sees each request for the table of the mirrors' records once its permissions have been checked.
-class MirrorRecordWrites {
-public:
-    /// Returns true if it has taken the request over, because a target's settings must change first.
-    virtual bool defers(const port::Turn& turn, const port::Request& request) = 0;
-
-protected:
-    ~MirrorRecordWrites() = default;
-};
 
 }  // namespace ashlar::request

@@ -13,10 +13,10 @@
 #include "port/request.h"
 #include "port/turn.h"
 #include "request/coordinator/quorum.h"
+#include "request/coordinator/reply_target.h"
 #include "request/coordinator/stage.h"
 #include "request/replica/waits.h"
 #include "ring/placement.h"
-#include "tables/feed_reads.h"
 #include "tables/replica_selection.h"
 #include "wire/message.h"
 
@@ -50,7 +50,7 @@ struct ReplicaRequest {
     bool returned = false;    ///< The replica was down until recently, so it counts only if too few others respond.
     bool finishes = false;    ///< The node may only complete its copy of a forwarded write, and not make the write.
     Instant heard{0};         ///< When the replica last responded, since a hash may be followed by the entry.
-    ring::Sides sides = ring::both_sides;  ///< For a feed's read of a moving partition, the rings in which it counts.
+    ring::Sides sides = ring::both_sides;  ///< With ReadOptions::both_rings, the rings in which the replica counts.
 };
 
 /// The parts of an operation whose memory the next request in the slot reuses.
@@ -82,9 +82,9 @@ struct Buffers {
 struct OperationHead {
     base::SlotId id;
     port::Ticket ticket;
-    tables::FeedListener* feed = nullptr;  ///< Set if the read serves a change feed, which then receives the result.
-    base::SlotId batch;                    ///< Set if the request is an item of a multi_get or multi_put.
-    std::uint32_t place = 0;               ///< The position of the item in its batch.
+    ReplyTarget* target = nullptr;  ///< Null only for a segment of a scan, whose page collects its result.
+    base::SlotId batch;             ///< Set if the request is an item of a multi_get or multi_put.
+    std::uint32_t place = 0;        ///< The position of the item in its batch.
     TableId table;
     Token token = 0;
     Consistency read_level;
@@ -97,6 +97,7 @@ struct OperationHead {
     bool strict = false;          ///< Fallback nodes do not count towards the quorum.
     bool without_values = false;  ///< The reply carries only the causal context.
     bool holds_lock = false;      ///< The operation holds its key's lock (key_locks.h).
+    ReadOptions read_options;
 
     Stage stage() const { return stage_; }
     [[gnu::always_inline]] void enter(Stage next, kit::SourceLine where = kit::SourceLine::here()) {

@@ -30,11 +30,12 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
 
 }  // namespace
 
-Operation& Operations::allocate(TableId table) {
+Operation& Operations::allocate(TableId table, ReplyTarget* target) {
     const base::SlotId id = slots_.take();
     Operation& op = at(id);
     op.id = id;
     op.table = table;
+    op.target = target;
     shares_.add(table);
     return op;
 }
@@ -49,7 +50,7 @@ void Operations::end(base::SlotId id) {
 }
 
 base::SlotId Operations::rename(base::SlotId id) {
-    Operation& op = allocate(at(id).table);
+    Operation& op = allocate(at(id).table, nullptr);
     const base::SlotId fresh = op.id;
     std::swap(op, at(id));
     op.id = fresh;
@@ -152,8 +153,8 @@ void Operations::choose_readers(Operation& op, const tables::ServedTable& table,
     op.candidates = table.orders->readers(walk, context_.catalogue.self(), context_.health, !op.strict);
 }
 
-bool Operations::reads_both_rings(const Operation& op) const {
-    return op.feed != nullptr && context_.catalogue.topology().span_of(op.token).stage == port::MoveStage::joint;
+bool Operations::is_joint(Token token) const {
+    return context_.catalogue.topology().span_of(token).stage == port::MoveStage::joint;
 }
 
 Result<void> Operations::choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const {

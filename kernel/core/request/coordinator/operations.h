@@ -30,7 +30,7 @@ public:
           run_id_(run_id) {}
 
     /// Begins an operation, which counts towards the share of this table until its client has a reply.
-    Operation& allocate(TableId table);
+    Operation& allocate(TableId table, ReplyTarget* target);
     /// Returns nullptr if the operation has ended. Use this for IDs from responses, callbacks and queues.
     Operation* find(base::SlotId id) { return slots_.find(id); }
     /// Returns an operation that cannot have ended.
@@ -86,9 +86,9 @@ public:
                       const Walk& walk, const TokenRange& tokens) const;
     /// Begins a read quorum for `tokens`, with the replicas of the token `first` as its candidates.
     void choose_readers(Operation& op, const tables::ServedTable& table, const TokenRange& tokens, Token first) const;
-    /// Whether this is a feed's read of a partition whose next replicas take writes, but do not serve other reads yet.
-    /// A write that only they hold would otherwise appear later, without a new record in any change log.
-    bool reads_both_rings(const Operation& op) const;
+    /// Whether the read asks for both rings, and its partition's next replicas take writes but serve no other reads
+    /// yet.
+    bool reads_both_rings(const Operation& op) const { return op.read_options.both_rings && is_joint(op.token); }
     Result<void> choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const;
     /// Returns all targets of a write. The list is valid until the next call.
     const std::vector<tables::Target>& writers(const tables::ServedTable& table, const Walk& walk) const;
@@ -130,6 +130,8 @@ public:
     SlowRequests& slow() { return slow_; }
 
 private:
+    bool is_joint(Token token) const;
+
     const AdmissionContext& context_;
     member::Members& members_;
     LatencyTracker timings_;

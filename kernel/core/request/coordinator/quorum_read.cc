@@ -61,8 +61,7 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
 std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {
     tables::ServedTable& table = context_.catalogue.at(op.table);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
-    if (op.feed != nullptr && ops_.reads_both_rings(op))
-        op.asks.back().sides = table.placement->sides(op.token, target.node);
+    if (ops_.reads_both_rings(op)) op.asks.back().sides = table.placement->sides(op.token, target.node);
     op.quorum.ask(table.placement->datacentre_of(target.node), false, op.asks.back().sides);
     EntryKey key{op.token, op.table, op.key};
     if (target.node == context_.catalogue.self()) {
@@ -81,7 +80,7 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
 void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     // Only a replica with complete data can say that a key is missing: one that has lost data may hold an older version
     // than it acknowledged, and a fallback node holds only the hints that it was given. A next replica of a moving
-    // partition never calls itself complete, but a feed asks it only for the writes that it has recorded.
+    // partition never calls itself complete, but a read of both rings asks it only for its recent writes.
     bool holds = !answer.entry.empty() || answer.hash != 0;
     bool counts = answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds);
     ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;

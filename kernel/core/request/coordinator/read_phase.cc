@@ -23,7 +23,7 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     op.enter(Stage::reading);
-    if (op.feed != nullptr && ops_.reads_both_rings(op)) {
+    if (ops_.reads_both_rings(op)) {
         if (auto chosen = ops_.choose_readers_of_both_rings(op, *table); !chosen)
             return lifecycle_.refuse(turn, op.id, chosen.error());
     } else {
@@ -31,8 +31,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
         ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
     }
     // A replica that takes no writes stays behind, so each read of it would cause another write-back. The other
-    // replicas record that as a change, which the follower would read again without end.
-    if (op.feed != nullptr)
+    // replicas record that as a change, which a follower of the feed would read again without end.
+    if (op.read_options.writes_back)
         std::stable_partition(op.candidates.begin(), op.candidates.end(),
                               [this](const tables::Target& one) { return context_.health.takes_writes(one.node); });
     op.trouble = {};
@@ -83,13 +83,13 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     op.epoch_wait.until = port::never;
     const Reading* reading = entry.empty() ? nullptr : &reading_;
     if (reading != nullptr) {
-        const WallTime now = op.feed != nullptr ? op.feed->expiry_time(turn.now) : turn.now.wall;
+        const WallTime now = op.target->expiry_time(turn.now);
         auto opened = table.resolver.resolver->read(entry, now, reading_);
         if (!opened) return lifecycle_.refuse(turn, op.id, opened.error());
         if (reading_.values > 1) op.quorum.mark_merged();
         versions_.observe_stamps(turn, op, table, reading_);
         if (op.touch.us != 0 && touch_.prepare(turn, op, entry, reading_)) return writes_.begin(turn, op, op.value);
-        if (op.feed != nullptr && !is_own && replicas_.is_any_behind(op, reading_.values > 0)) {
+        if (op.read_options.writes_back && !is_own && replicas_.is_any_behind(op, reading_.values > 0)) {
             if (auto ready = touch_.prepare_write_back(turn, op, entry); !ready)
                 return lifecycle_.refuse(turn, op.id, ready.error());
             return writes_.begin(turn, op, op.value);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "request/coordinator/internal_reads.h"
 #include "request/coordinator/mirror_rules.h"
 #include "request/versions/client_context.h"
 
@@ -91,7 +92,7 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
     reply.item.values = values_;
     reply.item.context = reply_context_;
     reply.found = !values_.empty();
-    send(turn, op, reply);
+    op.target->reply(turn, op, reply);
 }
 
 void Replies::send_written(const port::Turn& turn, const Operation& op) {
@@ -103,7 +104,7 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
     reply.found = op.writing.found;
     if (!op.without_values) reply.sum = op.writing.sum;
     reply.stored = true;
-    send(turn, op, reply);
+    op.target->reply(turn, op, reply);
 }
 
 void Replies::send_not_stored(const port::Turn& turn, const Operation& op, const Reading* reading) {
@@ -111,42 +112,63 @@ void Replies::send_not_stored(const port::Turn& turn, const Operation& op, const
     write_context(op, reading);
     reply.item.context = reply_context_;
     reply.found = reading != nullptr && reading->values > 0;
-    send(turn, op, reply);
+    op.target->reply(turn, op, reply);
 }
 
-void Replies::send(const port::Turn& turn, const Operation& op, port::Reply& reply) {
-    if (op.feed != nullptr) return op.feed->found(op.ticket, reply.item);
+inline void Replies::complete(const port::Turn& turn, const Operation& op, port::Reply& reply) {
     reply.call = op.call;
     reply.item.key = op.key;
     reply.item.achieved = achieved(op);
     using Kind = base::BackgroundPace::Request;
     ops_.timings().client(turn.now.steady - op.began, op.writes() ? Kind::write : Kind::read);
-    if (op.batch.given()) {
-        add_to_batch(op, reply.item);
-        count_answer(turn, op);
-    } else if (forwarder_.came_from_peer(op)) {
-        forwarder_.answer(turn, op, reply);
-    } else {
-        reply.item.achieved.timing = ops_.slow().answered(turn, op, false);
-        turn.effects.reply(op.ticket, reply);
-    }
 }
 
-void Replies::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
-    if (op.feed != nullptr) return op.feed->failed(op.ticket, error);
-    port::Failure failure = failure_of(op, error);
+port::Failure Replies::refusal_of(const Operation& op, const Error& error) {
     refusals_.add();
-    if (op.batch.given()) {
-        OwnedAnswer& kept = batches_.at(op.batch).answers[op.place];
-        kept.achieved = failure.achieved;
-        kept.failure = std::move(failure);
-        count_answer(turn, op);
-    } else if (forwarder_.came_from_peer(op)) {
-        forwarder_.refuse(turn, op, failure);
-    } else {
-        failure.achieved.timing = ops_.slow().answered(turn, op, true);
-        turn.effects.refuse(op.ticket, failure);
-    }
+    return failure_of(op, error);
+}
+
+void Replies::ToClient::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
+    // A page arrives complete, and its latency depends on its size, so it must not pace background work.
+    if (op.call != port::Call::scan) replies.complete(turn, op, reply);
+    reply.item.achieved.timing = replies.ops_.slow().answered(turn, op, false);
+    turn.effects.reply(op.ticket, reply);
+}
+
+void Replies::ToClient::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
+    port::Failure failure = replies.refusal_of(op, error);
+    failure.achieved.timing = replies.ops_.slow().answered(turn, op, true);
+    turn.effects.refuse(op.ticket, failure);
+}
+
+void Replies::ToBatch::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
+    replies.complete(turn, op, reply);
+    replies.add_to_batch(op, reply.item);
+    replies.count_answer(turn, op);
+}
+
+void Replies::ToBatch::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
+    OwnedAnswer& kept = replies.batches_.at(op.batch).answers[op.place];
+    kept.failure = replies.refusal_of(op, error);
+    kept.achieved = kept.failure->achieved;
+    replies.count_answer(turn, op);
+}
+
+void Replies::ToOrigin::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
+    replies.complete(turn, op, reply);
+    replies.forwarder_.answer(turn, op, reply);
+}
+
+void Replies::ToOrigin::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
+    replies.forwarder_.refuse(turn, op, replies.refusal_of(op, error));
+}
+
+void ReadListener::reply(const port::Turn&, const Operation& op, port::Reply& reply) {
+    found(op.ticket, reply.item);
+}
+
+void ReadListener::refuse(const port::Turn&, const Operation& op, const Error& error) {
+    failed(op.ticket, error);
 }
 
 void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing) {

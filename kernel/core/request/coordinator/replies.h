@@ -1,6 +1,6 @@
 // Builds replies and errors, each with a report of what the replicas achieved, and collects the results of batches.
 //
-// The reply to a forwarded write goes to the node that forwarded it. None of these functions ends the operation.
+// It also provides the reply targets of clients' requests. None of these functions ends the operation.
 #pragma once
 
 #include <vector>
@@ -25,13 +25,16 @@ public:
           forwarder_(forwarder),
           refusals_(meter.status_only("request_refusals")) {}
 
+    ReplyTarget& client() { return client_; }
+    /// The target of an operation whose `batch` and `place` are set.
+    ReplyTarget& batch() { return batch_; }
+    /// The target of a write that another node has forwarded.
+    ReplyTarget& origin() { return origin_; }
+
     /// `reading` is the stored entry, or nullptr if there is none.
     void send_found(const port::Turn& turn, const Operation& op, const Reading* reading);
     void send_written(const port::Turn& turn, const Operation& op);
     void send_not_stored(const port::Turn& turn, const Operation& op, const Reading* reading);
-    /// Fills in the fields that all calls share, and sends the reply.
-    void send(const port::Turn& turn, const Operation& op, port::Reply& reply);
-    void refuse(const port::Turn& turn, const Operation& op, const Error& error);
     /// Rejects a request that was not admitted.
     void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing = nullptr);
 
@@ -42,7 +45,30 @@ public:
     void all_begun(const port::Turn& turn, base::SlotId batch, const port::Request& request);
 
 private:
+    struct ToClient final : ReplyTarget {
+        explicit ToClient(Replies& owner) : replies(owner) {}
+        void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
+        void refuse(const port::Turn& turn, const Operation& op, const Error& error) override;
+        Replies& replies;
+    };
+    struct ToBatch final : ReplyTarget {
+        explicit ToBatch(Replies& owner) : replies(owner) {}
+        void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
+        void refuse(const port::Turn& turn, const Operation& op, const Error& error) override;
+        Replies& replies;
+    };
+    struct ToOrigin final : ReplyTarget {
+        explicit ToOrigin(Replies& owner) : replies(owner) {}
+        void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
+        void refuse(const port::Turn& turn, const Operation& op, const Error& error) override;
+        Replies& replies;
+    };
+
+    /// Fills in the fields that all single-key calls share, and records the latency.
+    void complete(const port::Turn& turn, const Operation& op, port::Reply& reply);
     bool retry_safe(const Operation& op) const;
+    /// Counts the refusal, and returns its description.
+    port::Failure refusal_of(const Operation& op, const Error& error);
     port::Failure failure_of(const Operation& op, const Error& error) const;
     port::Achieved achieved(const Operation& op) const;
     void write_context(const Operation& op, const Reading* reading);
@@ -55,6 +81,9 @@ private:
     const QuorumWrite& writes_;
     Forwarder& forwarder_;
     Meter::Counter& refusals_;
+    ToClient client_{*this};
+    ToBatch batch_{*this};
+    ToOrigin origin_{*this};
     base::Slab<Batch> batches_;
     // These buffers are reused by every reply.
     std::vector<port::ReplyVersion> values_;

@@ -51,7 +51,8 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
     op.scanning.page = pages_.take();
     pages_.at(op.scanning.page)
         .plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
-                      ScanFilter{std::move(keys), request.keys_only, op.feed != nullptr}, turn.now.steady + half);
+                      ScanFilter{std::move(keys), request.keys_only, op.read_options.lists_keys},
+                      turn.now.steady + half);
     return {};
 }
 
@@ -67,7 +68,7 @@ void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
         return;
     }
     if (!plan.moved()) return lifecycle_.refuse(turn, op.id, *plan.failure());
-    op.feed != nullptr ? send_keys_to_feed(turn, op) : send_page(turn, op);
+    op.read_options.lists_keys ? send_keys(turn, op) : send_page(turn, op);
 }
 
 bool ScanCoordinator::try_to_reserve(const Operation& op) {
@@ -121,7 +122,7 @@ void ScanCoordinator::admit_queued_pages() {
 }
 
 void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment) {
-    Operation& op = ops_.allocate(whole.table);
+    Operation& op = ops_.allocate(whole.table, nullptr);
     const base::SlotId id = op.id;
     const ScanPlan& plan = plan_of(whole);
     op.call = port::Call::scan;
@@ -174,18 +175,18 @@ void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
     pages_.give_back(op.scanning.page);
 }
 
-void ScanCoordinator::send_keys_to_feed(const port::Turn& turn, Operation& op) {
+void ScanCoordinator::send_keys(const port::Turn& turn, Operation& op) {
     ScanPlan& plan = plan_of(op);
     const ring::Separator separator = context_.catalogue.at(op.table).separator;
-    std::vector<tables::ScanPlace> keys;
+    std::vector<ScanPlace> keys;
     keys.reserve(plan.entries().size());
     for (std::size_t i = 0; i < plan.entries().size(); ++i) {
         const View key = plan.entries().item(i).key;
         keys.push_back({ring::token_of(context_.partitioner, key, separator), Bytes(key)});
     }
-    std::optional<tables::ScanPlace> next;
-    if (plan.next()) next = tables::ScanPlace{plan.next()->token, plan.next()->key};
-    op.feed->listed(op.ticket, keys, std::move(next));
+    std::optional<ScanPlace> next;
+    if (plan.next()) next = ScanPlace{plan.next()->token, plan.next()->key};
+    op.target->listed(op.ticket, keys, std::move(next));
     lifecycle_.answered(turn, op.id);
 }
 
@@ -211,14 +212,13 @@ void ScanCoordinator::send_page(const port::Turn& turn, Operation& op) {
     reply.call = port::Call::scan;
     reply.items = items;
     reply.item.achieved = plan.achieved();
-    reply.item.achieved.timing = ops_.slow().answered(turn, op, false);
     Bytes next;
     if (plan.next()) {
         next = encode_page(*plan.next());
         reply.page = next;
         reply.has_page = true;
     }
-    turn.effects.reply(op.ticket, reply);
+    op.target->reply(turn, op, reply);
     lifecycle_.answered(turn, op.id);
 }
 

@@ -91,7 +91,7 @@ private:
     Operation* next_waiting();
     void admit_queued_pages();
     void begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment);
-    void send_keys_to_feed(const port::Turn& turn, Operation& op);
+    void send_keys(const port::Turn& turn, Operation& op);
     void send_page(const port::Turn& turn, Operation& op);
 
     // Defined in scan_segment.cc.

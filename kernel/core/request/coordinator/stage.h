@@ -23,7 +23,7 @@ enum class Stage : std::uint8_t {
     reading_segment,  ///< ScanCoordinator waits for a quorum of replicas for this segment.
     forwarded,        ///< Forwarder waits for the node that coordinates the write.
     awaiting_start,   ///< Another node has forwarded the write, and may still choose a different coordinator.
-    with_leader,      ///< SerialRouter waits for the key's leader, or pauses before it asks again.
+    with_leader,      ///< The TableProtocol waits for the key's leader, or pauses before it asks again.
 };
 
 /// Whether an operation may go from one stage to another. A stage follows itself when a new ring makes it start over.

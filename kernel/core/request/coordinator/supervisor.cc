@@ -86,7 +86,7 @@ void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op) {
     parts_.forwarder.ask_next_owner(turn, op);
 }
 
-void Supervisor::lost(const port::Turn& turn, NodeId peer) {
+void Supervisor::lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol) {
     parts_.forwarder.drop_unstarted(peer);
     const Error error = fail(Code::unavailable, "the connection to a replica of the key was lost");
     const LocalReadResult unread{false, error, {}, true, 0};
@@ -106,7 +106,7 @@ void Supervisor::lost(const port::Turn& turn, NodeId peer) {
         } else if (op->stage() == Stage::forwarded) {
             parts_.forwarder.lost(turn, *op, peer);
         } else if (op->stage() == Stage::with_leader) {
-            parts_.serial.lost(turn, *op);
+            kit::existing(protocol, "only a table protocol waits for a leader").lost(turn, *op);
         }
     }
 }

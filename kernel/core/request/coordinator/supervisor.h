@@ -2,9 +2,9 @@
 // and when the ring changes under a request.
 #pragma once
 
+#include "request/coordinator/client_calls.h"
 #include "request/coordinator/read_phase.h"
 #include "request/coordinator/scan_coordinator.h"
-#include "request/coordinator/serial_router.h"
 
 namespace ashlar::request {
 
@@ -17,7 +17,6 @@ public:
         WritePhase& writes;
         ScanCoordinator& scans;
         Forwarder& forwarder;
-        SerialRouter& serial;
     };
 
     Supervisor(const AdmissionContext& context, member::Members& members, Operations& ops, RequestLifecycle& lifecycle,
@@ -25,8 +24,8 @@ public:
 
     /// Handles an operation whose timer, which Operations::park() has set, is due.
     void look_at(const port::Turn& turn, base::SlotId id);
-    /// Fails the unanswered requests to a node whose connection has broken.
-    void lost(const port::Turn& turn, NodeId peer);
+    /// Fails the unanswered requests to a node whose connection has broken. `protocol` is null if the node has none.
+    void lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol);
     /// Repeats every read and write whose partition has a new term. A response, even this node's own, counts only under
     /// the term in which it was requested.
     void ring_changed(const port::Turn& turn);

@@ -71,12 +71,12 @@ Result<void> Touch::prepare_write_back(const port::Turn& turn, Operation& op, Vi
     op.write_needs = std::move(*needs);
     op.sync = Sync::always;
     op.reading.count_returned_at = port::never;
-    op.touched_at = op.feed->expiry_time(turn.now);
+    op.touched_at = op.target->expiry_time(turn.now);
     return {};
 }
 
 void Touch::reply(const port::Turn& turn, Operation& op, bool is_stored) {
-    if (op.feed == nullptr) (is_stored ? touches_ : missed_).add();
+    if (!op.read_options.writes_back) (is_stored ? touches_ : missed_).add();
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     const Result<void> opened =
         table == nullptr ? Result<void>(table_dropped())
@@ -86,7 +86,7 @@ void Touch::reply(const port::Turn& turn, Operation& op, bool is_stored) {
     achieved.merged = opened && reading_.values > 1;
     if (!is_stored) achieved.synced = 0;
     op.quorum.report(achieved);
-    opened ? replies_.send_found(turn, op, &reading_) : replies_.refuse(turn, op, opened.error());
+    opened ? replies_.send_found(turn, op, &reading_) : op.target->refuse(turn, op, opened.error());
 }
 
 }  // namespace ashlar::request

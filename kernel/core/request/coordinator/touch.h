@@ -4,8 +4,7 @@
 // and no lock, any node may coordinate it, and a write that has replaced a version still replaces it. The get succeeds
 // in any case: with the new expiry times if the table's write quorum has stored them, and otherwise with the old ones.
 //
-// A change feed's read writes its entry back in the same way, unchanged, if only part of the quorum holds it. That read
-// fails if the write does, because the follower would otherwise keep a state that one failure could undo.
+// A read with ReadOptions::writes_back writes its entry in the same way, but unchanged, and fails if the write does.
 #pragma once
 
 #include "request/coordinator/replies.h"
@@ -19,7 +18,7 @@ public:
 
     /// Turns a get that has read `entry` into a write of `op.value`. Returns false if nothing is to be written.
     bool prepare(const port::Turn& turn, Operation& op, View entry, const Reading& reading);
-    /// Turns a feed's read of `entry` into a write of it.
+    /// Turns a read of `entry` into a write of it.
     Result<void> prepare_write_back(const port::Turn& turn, Operation& op, View entry);
     /// Answers the get once its write has succeeded or failed.
     void reply(const port::Turn& turn, Operation& op, bool is_stored);

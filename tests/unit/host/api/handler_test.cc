@@ -17,6 +17,7 @@
 #include "host/config/flags.h"
 #include "host/metrics/metrics.h"
 #include "server/admin_api/admin_handler.h"
+#include "server/inspect/calls.h"
 
 namespace ashlar::host {
 namespace {
@@ -41,12 +42,12 @@ private:
         left = node_request.deadline - now().steady;
         const port::Ticket ticket = node_request.ticket;
         const port::AdminCall& call = node_request.call;
-        if (const auto* create = std::get_if<port::CreateTable>(&call))
+        if (const auto* create = call.as<port::CreateTable>())
             return answers_.answer(ticket, port::TableChanged{create->table});
-        if (std::holds_alternative<port::DropTable>(call) || std::holds_alternative<port::AlterTable>(call))
+        if (call.as<port::DropTable>() != nullptr || call.as<port::AlterTable>() != nullptr)
             return answers_.answer(ticket, port::TableChanged{});
-        const auto* cancel = std::get_if<port::CancelJob>(&call);
-        answers_.answer(ticket, port::JobStarted{41 + (cancel != nullptr ? cancel->job : 0)});
+        const auto* cancel = call.as<server::CancelJob>();
+        answers_.answer(ticket, server::JobStarted{41 + (cancel != nullptr ? cancel->job : 0)});
     }
     void serve(const port::Request& node_request) {
         if (node_request.call == port::Call::put) {
@@ -87,33 +88,33 @@ protected:
                           {}),
           admin_handler_(
               calls_, node_,
-              server::AdminInfo{
-                  [](const port::User&, const port::Need&) { return Result<void>{}; },
-                  [this]() -> const ledger::State& { return state_; },
-                  [this](bool) {
-                      server::StatusFacts f;
-                      f.ring = &ring_;
-                      f.state = "serving";
-                      f.counters = {{.name = "hints_stored", .value = 5, .formerly = "hints_kept"},
-                                    {"never_renamed", 6}};
-                      return f;
-                  },
-                  [this]() -> const std::vector<Config::Entry>& { return entries_; },
-                  [] { return std::vector<server::PluginStatus>{}; },
-                  [this] { return errands_; },
-                  [this](const std::string& table) -> Result<server::OwnershipFacts> {
-                      if (table != "a") return fail(Code::not_found, "no such table");
-                      return server::OwnershipFacts{&ring_, "p", &tables_[0], {{NodeId{1}, 2, 900, 1000}}, {"n"}, addresses_};
-                  },
-                  [] {
-                      return std::optional(TableSizes{{TableId{0}, {5, 60}}});
-                  },
-                  {},
-                  {},
-                  []() -> const tables::TableUsage& {
-                      static const tables::TableUsage none;
-                      return none;
-                  }}),
+              server::AdminInfo{[](const port::User&, const port::Need&) { return Result<void>{}; },
+                                [this]() -> const ledger::State& { return state_; },
+                                [this](bool) {
+                                    server::StatusFacts f;
+                                    f.ring = &ring_;
+                                    f.state = "serving";
+                                    f.counters = {{.name = "hints_stored", .value = 5, .formerly = "hints_kept"},
+                                                  {"never_renamed", 6}};
+                                    return f;
+                                },
+                                [this]() -> const std::vector<Config::Entry>& { return entries_; },
+                                [] { return std::vector<server::PluginStatus>{}; },
+                                [this] { return errands_; },
+                                [this](const std::string& table) -> Result<server::OwnershipFacts> {
+                                    if (table != "a") return fail(Code::not_found, "no such table");
+                                    return server::OwnershipFacts{
+                                        &ring_, "p", &tables_[0], {{NodeId{1}, 2, 900, 1000}}, {"n"}, addresses_};
+                                },
+                                [] {
+                                    return std::optional(TableSizes{{TableId{0}, {5, 60}}});
+                                },
+                                {},
+                                {},
+                                []() -> const tables::TableUsage& {
+                                    static const tables::TableUsage none;
+                                    return none;
+                                }}),
           clients_(ListenerContext{reactor_, client_handler_, budget_, meter_, log_}, "clients", {}),
           admin_(ListenerContext{reactor_, admin_handler_, budget_, meter_, log_}, "admin", {}) {
         ring_.epoch = state_.agreed.ring.epoch = Epoch{7};
@@ -333,7 +334,7 @@ TEST_F(HandlerTest, TheFieldsOfAlterTableBecomeTheTextsOfSetTable) {
     alter.__set_ttl_s(0);
     alter.__set_blind_puts(true);
     admin->alter_table(altered, alter);
-    EXPECT_EQ(std::get<port::AlterTable>(node_.heard.call).settings,
+    EXPECT_EQ(node_.heard.call.as<port::AlterTable>()->settings,
               (kit::SettingTexts{{"replicas", "2"}, {"ttl", "0s"}, {"blind-puts", "true"}}));
     thrift::SetTableRequest set;
     set.create = true;
@@ -357,7 +358,7 @@ TEST_F(HandlerTest, TakesOrdersForLongWorkAndTellsHowFarItIs) {
     repair.__set_dry_run(true);
     admin->repair(begun, repair);
     EXPECT_EQ(begun.errand, 41);
-    const auto heard = std::get<port::Repair>(node_.heard.call);
+    const auto heard = *node_.heard.call.as<server::Repair>();
     EXPECT_EQ(heard.table, "t");
     EXPECT_EQ(heard.tokens, (TokenRange{0, 255}));
     EXPECT_EQ(heard.datacentre, "east");
@@ -365,7 +366,7 @@ TEST_F(HandlerTest, TakesOrdersForLongWorkAndTellsHowFarItIs) {
     repair.__set_first("0x00000000000001");
     EXPECT_THROW(admin->repair(begun, repair), thrift::StoreError);
     admin->scrub(begun, {});
-    EXPECT_TRUE(std::holds_alternative<port::Scrub>(node_.heard.call));
+    EXPECT_TRUE(node_.heard.call.as<server::Scrub>() != nullptr);
     thrift::CancelErrandRequest cancel;
     cancel.errand = 1;
     admin->cancel_errand(begun, cancel);

@@ -111,7 +111,7 @@ struct Cluster {
     std::vector<port::Table> tables;
     std::optional<TableSizes> sizes = TableSizes{};
     RingView view;
-    port::RingReport change;
+    server::RingReport change;
     std::vector<TrafficPoint> traffic;
 };
 
@@ -221,22 +221,22 @@ TEST(ConsoleRoutes, ChangeRequestsAreParsedAndValidated) {
 }
 
 TEST(ConsoleKey, EachVersionShowsItsValueAndItsReplicas) {
-    port::Explanation found;
+    server::Explanation found;
     found.table_name = "carts";
     found.owners = 2;
-    port::ExplainedVersion version;
+    server::ExplainedVersion version;
     version.dot = {Actor{NodeId{1}, 1}, 5};
     version.wall = WallTime{1'700'000'000'123'456};
     version.bytes = 3;
     version.hash = 99;
     found.joined.versions = {version};
     for (const char* name : {"n1", "n2", "n3"}) {
-        port::ExplainedReplica& replica = found.replicas.emplace_back();
+        server::ExplainedReplica& replica = found.replicas.emplace_back();
         replica.name = name;
         replica.owner = replica.name != "n3";
-        replica.said = port::ExplainedReplica::Said::nothing;
+        replica.said = server::ExplainedReplica::Said::nothing;
     }
-    found.replicas[0].said = port::ExplainedReplica::Said::entry;
+    found.replicas[0].said = server::ExplainedReplica::Said::entry;
     found.replicas[0].entry.versions = {version};
     const json::object told = key_json(found, "<b>", {{98, "other"}, {99, "tea"}});
     EXPECT_EQ(told.at("key").as_string(), "<b>");

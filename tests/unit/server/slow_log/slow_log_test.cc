@@ -25,11 +25,11 @@ wire::SlowEntry entry_of(std::uint64_t client, std::uint64_t node, std::int64_t 
     return entry;
 }
 
-wire::SlowLogResponse of_last(const History& history, Instant now, Duration since, wire::TraceId trace = {}) {
+server::SlowLogResponse of_last(const History& history, Instant now, Duration since, wire::TraceId trace = {}) {
     return history.collect(now, {{}, since, {}, trace});
 }
 
-std::uint64_t counted(const wire::SlowLogResponse& response) {
+std::uint64_t counted(const server::SlowLogResponse& response) {
     std::uint64_t sum = response.ungrouped;
     for (const wire::SlowEntry& group : response.groups) sum += group.count;
     return sum;
@@ -40,7 +40,7 @@ TEST(SlowHistory, AStormIsBoundedAndKeepsItsCauseAndItsBeginning) {
     history.add(at_ms(0), entry_of(0, 7, 11));
     for (std::uint64_t i = 0; i < 10'000; ++i) history.add(at_ms(60'000), entry_of(i, 3, 500));
     for (std::uint64_t i = 0; i < 1000; ++i) history.add(at_ms(60'001), entry_of(i, 100 + i, 20));
-    const wire::SlowLogResponse all = of_last(history, at_ms(61'000), seconds(600));
+    const server::SlowLogResponse all = of_last(history, at_ms(61'000), seconds(600));
     EXPECT_EQ(counted(all), 11'001u);
     EXPECT_EQ(all.groups.size(), History::groups_a_minute + 1);
     EXPECT_EQ(main_cause(all.groups)->count, 10'000u);

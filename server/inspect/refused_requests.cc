@@ -1,14 +1,14 @@
-#include "request/admin/refused_requests.h"
+#include "server/inspect/refused_requests.h"
 
 #include <map>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include "features/serial/votes.h"
 #include "request/coordinator/quorum.h"
-#include "request/serial/votes.h"
 
-namespace ashlar::request {
+namespace ashlar::server {
 namespace {
 
 /// Treats a node whose disk is full as down, because a fallback node takes its writes.
@@ -84,21 +84,21 @@ private:
     bool writes_;
     bool moves_;
     std::vector<tables::Target> targets_;
-    Quorum quorum_;
+    request::Quorum quorum_;
 };
 
 /// Whether every key of a serial table can be read and written. Fallback nodes do not count in such a table.
 bool has_majorities(ring::Placement& placement, const std::vector<Token>& tokens, const tables::Health& health,
                     bool moves) {
-    SerialVotes votes;
+    serial::SerialVotes votes;
     for (const Token token : tokens) {
         votes.begin(placement, token);
-        for (SerialVotes::Voter& voter : votes.voters) {
-            voter.state = SerialVotes::Voter::State::yes;
+        for (serial::SerialVotes::Voter& voter : votes.voters) {
+            voter.state = serial::SerialVotes::Voter::State::yes;
             voter.counts = health.state(voter.node) != PeerState::down && health.takes_writes(voter.node) &&
                            (moves || health.is_whole(voter.node));
         }
-        if (!votes.is_won(SerialVotes::Of::both_sides)) return false;
+        if (!votes.is_won(serial::SerialVotes::Of::both_sides)) return false;
     }
     return true;
 }
@@ -146,4 +146,4 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
     return out;
 }
 
-}  // namespace ashlar::request
+}  // namespace ashlar::server

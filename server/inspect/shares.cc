@@ -1,23 +1,29 @@
-#include "ring/shares.h"
+#include "server/inspect/shares.h"
 
 #include <algorithm>
 
 #include "kit/clockwise.h"
+#include "kit/text.h"
 
-namespace ashlar::ring {
+namespace ashlar::server {
 namespace {
 
 /// Tokens are counted in bunches of 2^20, so that a million times the whole circle fits 64 bits.
 constexpr unsigned bunch = 20;
-constexpr std::uint64_t million = 1'000'000;
+constexpr std::uint64_t parts_per_million = 1'000'000;
 
 std::uint32_t ppm(std::uint64_t bunches) {
-    return static_cast<std::uint32_t>(std::min(bunches * million >> (64 - bunch), million));
+    return static_cast<std::uint32_t>(std::min(bunches * parts_per_million >> (64 - bunch), parts_per_million));
 }
 
 }  // namespace
 
-std::vector<Share> shares_of(Placement& placement) {
+Result<std::vector<Share>> shares_of(tables::Catalogue& catalogue, View table) {
+    if (catalogue.ring()->claims.empty())
+        return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
+    const tables::ServedTable* served = catalogue.find(table);
+    if (served == nullptr) return fail(Code::not_found, kit::text("there is no table '", table, "'"));
+    ring::Placement& placement = *served->placement;
     struct Sum {
         std::uint32_t partitions = 0;
         std::uint64_t claimed = 0, held = 0;
@@ -41,4 +47,4 @@ std::vector<Share> shares_of(Placement& placement) {
     return out;
 }
 
-}  // namespace ashlar::ring
+}  // namespace ashlar::server

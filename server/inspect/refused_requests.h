@@ -9,7 +9,7 @@
 #include "tables/catalogue.h"
 #include "tables/replica_selection.h"
 
-namespace ashlar::request {
+namespace ashlar::server {
 
 /// The consistency levels and tables that are unavailable for at least some keys.
 struct RefusedRequests {
@@ -21,4 +21,4 @@ struct RefusedRequests {
 
 RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& health);
 
-}  // namespace ashlar::request
+}  // namespace ashlar::server

@@ -1,0 +1,40 @@
+// Maps nodes to the machines that they run on. Event loop only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "balance/ring_plan.h"
+#include "ledger/changes.h"
+#include "member/members.h"
+
+namespace ashlar::balance {
+
+class NodeMachines {
+public:
+    using Entries = std::vector<const wire::RosterEntry*>;
+
+    NodeMachines(const ledger::Changes& changes, const member::Members& members)
+        : changes_(changes), members_(members) {}
+
+    /// Returns the machine that the node reports, or else the one in the ring. It is empty for a node on its own
+    /// machine.
+    std::string machine_of(NodeId node) const;
+    /// Returns the members on a machine, except those that were force-removed.
+    std::vector<NodeId> members_on(View machine) const;
+    /// Whether every node that is configured on this entry's machine is either a member or in `waiting`.
+    bool is_complete(const wire::RosterEntry& entry, const Entries& waiting) const;
+    /// Adds the machines of the nodes that the edit places. Existing members that report one of these machines are
+    /// assigned to it in the ring, because they joined before the machine had several nodes.
+    void add_machines(RingEdit& edit) const;
+
+protected:
+    const ledger::Agreed& agreed() const { return changes_.state().agreed; }
+    /// Returns the members of the target ring that report this machine, although the ring records another.
+    std::vector<NodeId> misplaced_on(View machine) const;
+
+    const ledger::Changes& changes_;
+    const member::Members& members_;
+};
+
+}  // namespace ashlar::balance

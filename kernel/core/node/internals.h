@@ -1,0 +1,44 @@
+// The two interfaces that expose components of the core to modules. An ordinary feature needs only interfaces.h.
+#pragma once
+
+#include "balance/ring_mover.h"
+#include "handoff/hints.h"
+#include "node/interfaces.h"
+#include "repair/bad_block_repair.h"
+#include "repair/engine_maintenance.h"
+#include "repair/scheduler/anti_entropy.h"
+#include "request/admin/setting_changes.h"
+#include "request/coordinator/operations.h"
+#include "request/coordinator/request_lifecycle.h"
+
+namespace ashlar::node {
+
+/// The background work of the core, which the operators' modules inspect and start.
+struct Controls {
+    ledger::Changes& changes;
+    request::SettingChanges& setting_changes;
+    repair::EngineMaintenance& maintenance;
+    repair::AntiEntropy& anti_entropy;
+    const repair::BadBlockRepair& block_repair;
+    repair::HashTrees& forest;
+    repair::RangeHashes& range_hashes;
+    const handoff::Hints& hints;
+    const balance::RingMover& ring_mover;
+    balance::LoadSurvey& load_survey;
+};
+
+/// What a request::TableProtocol needs to coordinate requests and to act as a replica.
+struct ProtocolParts {
+    request::Operations& operations;
+    request::RequestLifecycle& lifecycle;
+    const tables::EpochFence& fence;
+    tables::GroupCommit& syncs;
+    tables::HintStore& hints;
+    tables::MissingRanges& missing;
+    ledger::Changes& changes;
+    request::SettingChanges::Propose propose;
+    /// Takes the current time and the time since which a change is wanted. See Consensus::has_turn.
+    std::function<bool(Instant, Instant)> has_turn;
+};
+
+}  // namespace ashlar::node

@@ -1,0 +1,50 @@
+// The messages of `ashlar key explain` and `ashlar node safe-to-stop`. They use the peer link.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "wire/module_message.h"
+#include "wire/ref.h"
+
+namespace ashlar::server {
+
+/// Asks for a node's entry for a key, whatever its epoch, and for which of `owners` the node has a hint of that key.
+struct ExplainRequest {
+    wire::Ref ref;
+    EntryKey key;
+    std::vector<NodeId> owners;
+    Duration left{0};
+    static const wire::MessageType type;
+};
+struct ExplainResponse {
+    wire::Ref ref;
+    wire::Fault fault;
+    Epoch epoch;               ///< The epoch of the sender's ring.
+    View entry;                ///< Empty if the key has no entry.
+    std::vector<NodeId> owes;  ///< The requested replicas for which the sender has a hint.
+    static const wire::MessageType type;
+};
+
+/// Asks a member whether it can be relied on while another node is stopped. Since protocol 13.
+struct ConditionRequest {
+    wire::Ref ref;
+    static const wire::MessageType type;
+};
+struct ConditionResponse {
+    wire::Ref ref;
+    Epoch epoch;
+    std::uint32_t incarnation = 0;
+    bool rebuilding = false;
+    bool rejects_writes = false;
+    bool awaits_hints = false;
+    bool stores_hints = false;
+    bool damaged = false;               ///< The node has a corrupt block that it cannot repair.
+    bool is_volatile = false;           ///< The node's storage engine loses all data when it stops.
+    std::vector<NodeId> behind = {};    ///< The nodes that it knows to have missed writes.
+    std::vector<NodeId> suspects = {};  ///< The members that it considers suspect or down.
+    bool disk_hangs = false;            ///< The sync for this check has not completed. Since protocol 15.
+    static const wire::MessageType type;
+};
+
+}  // namespace ashlar::server
