@@ -323,6 +323,7 @@ TEST_P(PlantedAgainstAnInvariant, StopsAtThatInvariant) {
     plan.cluster = View(mode) != "single";
     plan.serial = View(mode) == "serial";
     if (plan.serial) plan.without.emplace_back("wrong_clock");
+    if (View(mode) == "saved") plan.without.clear();
     for (; plan.seed < planted.first_seed + 100; ++plan.seed) {
         const std::string complaint = run(plan).complaint.value_or("");
         if (complaint.starts_with("invariant violated: ") && complaint.find(invariant) != std::string::npos) return;
@@ -338,7 +339,14 @@ INSTANTIATE_TEST_SUITE_P(
                     Stopped{{Sabotage::forget_promises, "forget_promises", 7}, "serial", "lease on serial ballots"},
                     Stopped{{Sabotage::skip_expiry, "skip_expiry", 57}, "serial", "higher sequence number"},
                     Stopped{{Sabotage::trust_earlier_owners, "trust_earlier_owners", 1}, "serial", "higher epoch"},
-                    Stopped{{Sabotage::forget_purge, "forget_purge", 6}, "serial", "higher epoch"}),
+                    Stopped{{Sabotage::forget_purge, "forget_purge", 6}, "serial", "higher epoch"},
+                    Stopped{{Sabotage::skip_bucket, "skip_bucket", 1}, "cluster", "every stored value counts"},
+                    Stopped{{Sabotage::hash_without_context, "hash_without_context", 7}, "cluster",
+                            "whole entry of its resolver"},
+                    Stopped{{Sabotage::drop_dirty_marks, "drop_dirty_marks", 1}, "saved",
+                            "a dirty mark is stored after"},
+                    Stopped{{Sabotage::keep_old_lists, "keep_old_lists", 3}, "cluster", "a member of its ring"},
+                    Stopped{{Sabotage::forget_protocols, "forget_protocols", 55}, "cluster", "recorded protocol"}),
     [](const auto& param) { return std::string(param.param.planted.name); });
 
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {

@@ -75,6 +75,12 @@ void check_progress(const State& before, const State& next) {
     kit::invariant(before.round_lease <= next.round_lease, "the lease on serial ballots never falls");
     kit::invariant(before.incarnation <= next.incarnation && before.counter_used <= next.counter_used,
                    "a node's incarnation and version counter never fall");
+    for (const Address& now : next.addresses) {
+        if (now.protocol != 0) continue;
+        const auto was = std::ranges::lower_bound(before.addresses, now.node, {}, &Address::node);
+        kit::invariant(was == before.addresses.end() || was->node != now.node || was->protocol == 0,
+                       "a member's recorded protocol is never forgotten");
+    }
 }
 
 }  // namespace

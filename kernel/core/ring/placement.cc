@@ -31,6 +31,7 @@ Placement::Placement(std::shared_ptr<const Topology> topology, const Replicators
         auto lists = replicators.lists(topology_->replicator(i), ring, replications[i]);
         // A node that was listed twice would count twice towards a quorum.
         kit::invariant(lists->has_distinct_owners(), "the replicas of a key are distinct nodes");
+        kit::invariant(lists->are_owners_members(), "every replica of a key is a member of its ring");
         layouts_.push_back(Layout{ring, &replicators.of(topology_->replicator(i)), std::move(lists), {}, {}});
     }
 }

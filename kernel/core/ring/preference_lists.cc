@@ -86,7 +86,10 @@ void PreferenceLists::compute(const Replicator& replicator) {
     begins_.shrink_to_fit();
     owners_.shrink_to_fit();
     fallbacks_.shrink_to_fit();
-    for (auto& [node, partitions] : owned_) partitions.shrink_to_fit();
+    for (auto& [node, partitions] : owned_) {
+        partitions.shrink_to_fit();
+        are_owners_members_ = are_owners_members_ && index.of(node) < ring_->members.size();
+    }
 }
 
 std::span<const std::uint16_t> PreferenceLists::fallbacks_of(std::uint32_t list) const {

@@ -41,6 +41,8 @@ public:
     std::span<const std::uint32_t> owned_by(NodeId node) const;
     /// Returns false if the replicator listed an owner twice, or counted more owners than it listed.
     bool has_distinct_owners() const { return has_distinct_owners_; }
+    /// Returns false if the replicator listed an owner that is not a member of the ring.
+    bool are_owners_members() const { return are_owners_members_; }
     /// Returns the memory that the lists take, without the ring.
     std::size_t bytes() const;
 
@@ -59,6 +61,7 @@ private:
     std::vector<NodeId> nodes_;             ///< The members, followed by any other nodes that the replicator listed.
     std::map<NodeId, std::vector<std::uint32_t>> owned_;
     bool has_distinct_owners_ = true;
+    bool are_owners_members_ = true;
 };
 
 }  // namespace ashlar::ring
