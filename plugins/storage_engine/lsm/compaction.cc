@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "level_sizes.h"
-
 namespace ashlar::lsm {
 namespace {
 
@@ -33,6 +31,14 @@ std::uint32_t first_overlap_below(const Version& version, std::uint32_t level, c
     return level;
 }
 
+/// Whether the tombstones and expiring values of a table are numerous enough to rewrite these tables below it. A table
+/// that is worth a rewrite of its own passes easily, unless its keys are spread far more thinly than is normal.
+bool pays_for(const TableFacts& upper, const std::vector<TablePtr>& lower, const Tuning& tuning) {
+    std::uint64_t entries = 0;
+    for (const TablePtr& table : lower) entries += table->facts().entries;
+    return upper.mortal * worth_part * tuning.level_ratio * 4 >= entries;
+}
+
 /// By what a file written now would be free of: over data at rest a range tombstone is younger than any file can be.
 bool partly_hidden(const Table& table, const RangeTombstones& range_tombstones, Sequence applied) {
     return std::ranges::any_of(range_tombstones.all, [&](const RangeTombstone& h) {
@@ -43,11 +49,15 @@ bool partly_hidden(const Table& table, const RangeTombstones& range_tombstones, 
 }  // namespace
 
 std::optional<Compaction> CompactionPicker::pick(const Version& version, const PurgePermits& permits, Sequence applied,
-                                                 WallTime now) {
+                                                 WallTime now, std::uint64_t room_bytes) {
     if (auto found = drop_hidden(version)) return found;
     if (auto found = set_aside(version)) return found;
     if (auto found = by_wear(version)) return found;
-    if (auto found = by_size(version)) return found;
+    auto sized = by_size(version, LevelSizes::Limit::target);
+    // Work that only saves space is not begun without room for its output, because it would fill the disk and fail.
+    if (sized && sized->kind == Compaction::Kind::merge && bytes_of(sized->upper) + bytes_of(sized->lower) > room_bytes)
+        sized = by_size(version, LevelSizes::Limit::capacity);
+    if (sized) return sized;
     return by_retirement(version, permits, applied, now);
 }
 
@@ -81,7 +91,7 @@ std::optional<Compaction> CompactionPicker::by_wear(const Version& version) cons
     return {};
 }
 
-std::optional<Compaction> CompactionPicker::by_size(const Version& version) {
+std::optional<Compaction> CompactionPicker::by_size(const Version& version, LevelSizes::Limit limit) {
     const LevelSizes sizes(version, tuning_);
     // The tree grows by moving all of its last level one level down, which rewrites nothing.
     if (const std::uint32_t last = sizes.last(); sizes.load(last) >= 1)
@@ -92,8 +102,8 @@ std::optional<Compaction> CompactionPicker::by_size(const Version& version) {
     double best = static_cast<double>(flushed.size()) / static_cast<double>(tuning_.l0_compact_tables);
     std::uint32_t level = 0;
     for (std::uint32_t i = 1; i < sizes.last(); ++i) {
-        if (sizes.score(i) > best) {
-            best = sizes.score(i);
+        if (sizes.score(i, limit) > best) {
+            best = sizes.score(i, limit);
             level = i;
         }
     }
@@ -166,9 +176,12 @@ std::optional<Compaction> CompactionPicker::by_retirement(const Version& version
             bool expired =
                 (f.mortal - std::min(f.dead, f.mortal)) * worth_part >= f.entries && f.made + look_for_expired < now;
             if (!dead && !expired) continue;
-            // Merged with what lies below, so that what a tombstone covers meets it there.
-            if (auto found = into_level(version, level, first_overlap_below(version, level, table), {table}))
-                return found;
+            // A tombstone has to meet the value that it covers. A table that is not directly above those values may
+            // overlap all of the data, so it is first rewritten to there in pieces, each of which overlaps little.
+            const std::uint32_t below = first_overlap_below(version, level, table);
+            if (below > level + 1) return Compaction{Compaction::Kind::merge, level, below - 1, {table}, {}};
+            auto found = into_level(version, level, below, {table});
+            if (found && (level == 0 || f.made + settle_again < now || pays_for(f, found->lower, tuning_))) return found;
         }
     return {};
 }

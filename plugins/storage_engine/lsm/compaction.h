@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "level_sizes.h"
 #include "purge_permits.h"
 #include "tuning.h"
 #include "version.h"
@@ -30,8 +31,9 @@ struct Compaction {
 class CompactionPicker {
 public:
     explicit CompactionPicker(const Tuning& tuning) : tuning_(tuning) {}
-    /// `applied`: the sequence a file planned now is made through.
-    std::optional<Compaction> pick(const Version& version, const PurgePermits& permits, Sequence applied, WallTime now);
+    /// `applied`: the sequence a file planned now is made through. `room_bytes`: the free space above the reserve.
+    std::optional<Compaction> pick(const Version& version, const PurgePermits& permits, Sequence applied, WallTime now,
+                                   std::uint64_t room_bytes);
     /// How far compaction is behind. At 100, level 0 has so many tables that writes are rejected.
     std::uint64_t backlog_percent(const Version& version) const;
     /// The part of that backlog which would end in rejected writes, without the work that only saves space.
@@ -42,7 +44,7 @@ public:
 private:
     std::optional<Compaction> set_aside(const Version& version) const;
     std::optional<Compaction> by_wear(const Version& version) const;
-    std::optional<Compaction> by_size(const Version& version);
+    std::optional<Compaction> by_size(const Version& version, LevelSizes::Limit limit);
     std::optional<Compaction> by_retirement(const Version& version, const PurgePermits& permits, Sequence applied,
                                             WallTime now) const;
     std::optional<Compaction> into_level(const Version& version, std::uint32_t level, std::uint32_t below,

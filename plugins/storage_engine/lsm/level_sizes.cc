@@ -3,15 +3,12 @@
 #include <algorithm>
 
 namespace ashlar::lsm {
-namespace {
-
-/// A level that merely wastes space must not hold up the compaction of level 0 until writes are rejected. Far too large
-/// levels are normal after a large deletion, and in data that was written with other settings.
-constexpr double wasteful_score_max = 2;
-
-}  // namespace
 
 LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
+    // A level that merely wastes space yields to level 0 well before writes slow down. Far too large levels are normal
+    // after a large deletion, and in data that was written with other settings.
+    const double stop = static_cast<double>(tuning.l0_stop_tables) / static_cast<double>(tuning.l0_compact_tables);
+    wasteful_score_max_ = std::clamp(1 + (stop - 1) / 4, 1.0, 2.0);
     const auto ratio = static_cast<double>(tuning.level_ratio);
     for (std::uint32_t level = 1; level < level_count; ++level) {
         bytes_[level] = static_cast<double>(bytes_of(version.levels[level]));
@@ -27,10 +24,10 @@ LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
     }
 }
 
-double LevelSizes::score(std::uint32_t level) const {
-    if (bytes_[level] == 0) return 0;
-    const double waste = target_[level] == 0 ? wasteful_score_max : bytes_[level] / target_[level];
-    return std::max(std::min(waste, wasteful_score_max), load(level));
+double LevelSizes::score(std::uint32_t level, Limit limit) const {
+    if (bytes_[level] == 0 || limit == Limit::capacity) return load(level);
+    const double waste = target_[level] == 0 ? wasteful_score_max_ : bytes_[level] / target_[level];
+    return std::max(std::min(waste, wasteful_score_max_), load(level));
 }
 
 double LevelSizes::surplus_bytes() const {

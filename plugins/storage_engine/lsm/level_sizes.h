@@ -21,8 +21,9 @@ public:
     std::uint32_t last() const { return last_; }
     /// The size of a level as a multiple of its capacity. The deepest possible level has no limit.
     double load(std::uint32_t level) const { return level + 1 < level_count ? bytes_[level] / capacity_[level] : 0; }
-    /// How urgently a level above the last one needs a compaction. From 1 on it needs one.
-    double score(std::uint32_t level) const;
+    enum class Limit : std::uint8_t { target, capacity };
+    /// How urgently a level above the last one needs a compaction to stay within a limit. From 1 on it needs one.
+    double score(std::uint32_t level, Limit limit) const;
     /// The bytes by which the levels above the last one exceed their targets.
     double surplus_bytes() const;
     double largest_bytes() const { return largest_; }
@@ -32,6 +33,7 @@ private:
 
     PerLevel bytes_{}, capacity_{}, target_{};
     double largest_ = 0;
+    double wasteful_score_max_ = 0;
     std::uint32_t last_ = 1;
 };
 

@@ -125,8 +125,11 @@ bool Rewrite::is_boundary(const EntryKey& key) {
         overlap_bytes_ += below_.front()->facts().file_bytes;
     if (builder_ == nullptr) return false;
     const std::uint64_t table_bytes = context_.tuning.table_bytes;
+    // Tiny files are avoided, unless the very purpose of the rewrite is to divide one table.
+    const bool divides = plan_.tables.size() == 1 && plan_.level.empty();
+    const std::uint64_t least_bytes = divides ? 0 : table_bytes / 64;
     return builder_->bytes() >= table_bytes ||
-           (overlap_bytes_ != earlier && overlap_bytes_ >= overlap_bytes_max_ && builder_->bytes() >= table_bytes / 64);
+           (overlap_bytes_ != earlier && overlap_bytes_ >= overlap_bytes_max_ && builder_->bytes() >= least_bytes);
 }
 
 Result<void> Rewrite::write(const EntryKey& key, View entry, Lasting lasting) {
