@@ -9,7 +9,7 @@ namespace ashlar::balance {
 
 bool keeps_order(const Partitioner& partitioner) {
     Token before = 0;
-    // Hashed tokens would have to be in ascending order 25 times by chance.
+    // Checks the tokens of the keys "a" to "z". Hashed tokens are very unlikely to be in ascending order.
     for (char letter = 'a'; letter <= 'z'; ++letter) {
         const Token token = partitioner.token(std::string(1, letter));
         if (token <= before) return false;

@@ -1,7 +1,7 @@
-// Splits the claims of a ring according to their data, for order-preserving partitioners. These functions are pure.
+// Splits the partitions of a ring by the data in them, for order-preserving partitioners. These functions are pure.
 //
-// Keys often share a prefix, so one claim can hold all of them. A plan can give each node a fair share of that data
-// only if the claim is split by its contents rather than into equal token ranges.
+// Keys often share a prefix, so one partition can hold all of them. A plan can spread that data evenly over the nodes
+// only if the partition is split by its contents rather than into equal token ranges.
 #pragma once
 
 #include <vector>
@@ -17,15 +17,15 @@ bool keeps_order(const Partitioner& partitioner);
 
 struct CutRing {
     Ring ring;
-    std::vector<std::uint64_t> bytes;  ///< The size of one copy of each claim, or empty if no member reported any data.
+    std::vector<std::uint64_t> bytes;  ///< The size of one copy of each partition, or empty if none was reported.
 };
-/// Splits each claim as reported by the member that holds the most of it, because other members may lack some data.
+/// Splits each partition where the member with the most of its data suggests, because other members may lack data.
 CutRing cut_by_data(const Ring& ring, const std::vector<MeasuredNode>& measured);
 
-/// Splits the claims of a ring at these ascending tokens. The pieces lose their owner, so that the partitioner assigns
-/// them again instead of leaving them all on the same few nodes.
+/// Splits the partitions of a ring at these ascending tokens. The pieces are left unassigned, so that the partitioner
+/// distributes them instead of leaving them all on the same few nodes.
 void add_cuts(Ring& ring, const std::vector<Token>& cuts);
-/// Makes the edit split the ring as `cut` does, and assign the pieces by their size.
+/// Adds the split points and partition sizes of `cut` to the edit, so that the plan balances the nodes by data size.
 void deal_by_data(RingEdit& edit, const CutRing& cut);
 
 }  // namespace ashlar::balance

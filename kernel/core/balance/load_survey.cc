@@ -10,14 +10,14 @@ namespace ashlar::balance {
 namespace {
 
 constexpr Duration patience = seconds(2);
-/// A reported piece of a partition holds about one part in this many of the node's data.
+/// Large partitions are reported in pieces, each of which holds about 1/pieces_most of the node's data.
 constexpr std::uint64_t pieces_most = 256;
-/// A partition is reported in pieces if it is at least this many pieces large.
+/// A partition counts as large if it holds at least this many such pieces.
 constexpr std::uint64_t large_partition = 4;
 
 }  // namespace
 
-/// Large partitions are reported in pieces, and all requests of such a partition count towards its first piece.
+/// Returns this node's load per partition. Large partitions are split, and the first piece gets all their requests.
 std::vector<wire::PartitionLoad> LoadSurvey::loads() const {
     const std::vector<wire::PartitionLoad> loads = catalogue_.loads().loads();
     std::vector<Token> firsts;
@@ -68,7 +68,7 @@ MeasuredNode LoadSurvey::own(Instant now) const {
 void LoadSurvey::ask(const port::Turn& turn, Then then) {
     asking_.push_back(std::move(then));
     if (asking_.size() > 1) return;
-    // The reference is based on the time, so that it matches no response to a request from before a restart.
+    // The request ID is based on the time, so that it matches no response to a request from before a restart.
     ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     deadline_ = turn.now.steady + patience;
     awaited_.clear();

@@ -12,8 +12,8 @@
 namespace ashlar::balance {
 namespace {
 
-/// At most joint_most partitions are joint at a time, or one in joint_part if that is more. Smaller batches would need
-/// more epochs, on each of which all members must agree.
+/// At most joint_most partitions are in the joint stage (writing to old and new replicas) at a time, or 1/joint_part of
+/// all if that is more. Smaller batches would need more epochs, each of which costs a round of consensus.
 constexpr std::size_t joint_most = 256, joint_part = 8;
 
 constexpr const char* refused_words = " is running with incompatible plugins or an incompatible protocol version";
@@ -34,7 +34,7 @@ public:
     StepResult run() {
         port::RingMove& move = state_.move;
         const Ring& ring = *catalogue_.ring();
-        // Every span begins at the first token of a partition.
+        // Returns the partition at which a moving range begins. Such ranges always begin at a partition boundary.
         const auto partition_at = [&](std::size_t span) {
             return span == move.spans.size() ? ring.claims.size() : ring.partition_of(move.spans[span].first);
         };
@@ -98,8 +98,8 @@ private:
                     span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::settled;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
                 }
-                // A partition that a later plan has overtaken may already have been read at its next owners. It can go
-                // back only after a comparison, which shows that all owners know that those reads have ended.
+                // If a later plan has superseded this move, the new replicas may already have served reads. The move
+                // can then be undone only after a comparison, which shows that all replicas know those reads are over.
                 else if (span.towards == port::RingSpan::wanted && (give_up_joint_ || !all_up(holders)))
                     span.stage = port::MoveStage::settled;
                 return;
@@ -112,8 +112,8 @@ private:
         }
     }
 
-    /// Whether every table has a living owner after the step. If not, the only copies of that table are where they
-    /// were. A table that has lost all its owners and gets none in the wanted ring has nothing to keep.
+    /// Whether every table keeps a replica that is not force-removed after this step. If not, the step would abandon
+    /// the table's only copies. A table that has already lost all its replicas does not block the last step.
     bool keeps_all_copies(const port::RingSpan& span) {
         const bool is_last_step = span.towards == port::RingSpan::wanted;
         const auto stranded = std::ranges::find_if(placements_, [&](ring::Placement* placement) {
@@ -165,27 +165,27 @@ private:
                    [term](const MemberReport& report) { return report.joint_proven >= term; });
     }
 
-    /// Whether the move can end, which releases the leaving members. They must first have delivered all of their hints.
+    /// Whether the rebalancing can end, which removes the leaving members. They must first deliver all their hints.
     bool can_end() {
         std::set<NodeId> leaving;
         Epoch last;
         for (const port::RingSpan& span : state_.move.spans) last = std::max(last, span.term);
         for (const Member& member : state_.members())
             if (state_.ring.member(member.node) == nullptr && !is_dead(member.node)) leaving.insert(member.node);
-        // A leaving member can receive new hints until it has seen the last step.
+        // A leaving member can receive new hints until it knows the epoch in which the last partition moved.
         return (leaving.empty() || last < next_) && all_know(leaving, last) &&
                all(leaving, " still has hints to deliver",
                    [](const MemberReport& report) { return report.hints == 0; });
     }
 
-    /// The owners of a token in one of the rings.
+    /// The replicas of a token in one of the rings.
     std::span<const NodeId> owners_in(const ring::Placement& placement, std::size_t layout, Token token) const {
         return placement.lists(layout)->owners(ring::partition_in(*catalogue_.topology().layouts()[layout], token));
     }
 
     bool is_dead(NodeId node) const { return std::ranges::binary_search(state_.move.dead, node); }
 
-    /// Whether every surviving former and next owner of the token has reported at least the term of its span.
+    /// Whether all old and new replicas of the token, except force-removed ones, report `progress` up to its last step.
     bool owners_have_reached(const port::RingSpan& span, Token token, Epoch MemberReport::*progress) const {
         for (const ring::Placement* placement : placements_)
             for (const std::size_t layout : {std::size_t{span.layout}, state_.move.next_of(span)})
@@ -197,7 +197,7 @@ private:
         return true;
     }
 
-    /// Checks a partition's step against the preference lists of the rings, without relying on how step() chose it.
+    /// Checks the invariants of a partition's step, from the preference lists alone and independently of step().
     void check_step(const port::RingSpan& before, const port::RingSpan& after) const {
         using Stage = port::MoveStage;
         constexpr const char* in_order = "a partition passes through the stages of a move in order";
@@ -207,7 +207,7 @@ private:
             kit::invariant(owners_have_reached(before, token, &MemberReport::epoch),
                            "former owners are released only after all owners know of the switch");
         } else if (after.layout != before.layout) {
-            // Only a partition that keeps its owners in every table may skip the stages.
+            // Only a partition that keeps its replicas in every table may skip the stages.
             kit::invariant(before.stage == Stage::settled && after.stage == Stage::settled, in_order);
             for (const ring::Placement* placement : placements_)
                 kit::invariant(std::ranges::is_permutation(owners_in(*placement, before.layout, token),
@@ -220,7 +220,7 @@ private:
         }
     }
 
-    /// The end of a move removes every member that is not in the wanted ring, together with its hints.
+    /// Checks that the leaving members have no hints left, because the end of a rebalancing removes those members.
     void check_end() const {
         for (const Member& member : state_.members()) {
             if (state_.ring.member(member.node) != nullptr || is_dead(member.node)) continue;

@@ -1,15 +1,15 @@
-// The steps by which partitions move from a former ring to the wanted one.
+// The stages through which a partition moves from its old replicas to its new ones during a rebalancing.
 //
-//   settled on a former ring   the next owners are sent the data; requests do not concern them
-//   joint                      writes need a quorum of both; one comparison proves all owners of both equal
-//   switched                   the same writes, but the next owners are read
-//   settled on the wanted ring the former owners are no longer needed
+//   settled on an old ring      The new replicas are sent the data, but serve no requests yet.
+//   joint                       Writes need a quorum of both sets of replicas, which anti-entropy compares.
+//   switched                    Writes still need both quorums, but reads go to the new replicas.
+//   settled on the target ring  The old replicas are no longer needed.
 //
 // Each step takes one epoch, and can advance any number of partitions. A partition's *term* is the epoch of its last
-// step. The partition is switched only after its former and next owners were verified in sync in the joint term. Every
-// owner that took part had that term and so rejects older writes, and the comparison covered all earlier ones. The
-// former owners are released only when all of them have the switched term, and so serve no older read. Each member
-// gossips its own progress (wire::RosterEntry). These functions are pure.
+// step. Reads switch only after the old and new replicas were verified in sync in the joint stage. Every replica that
+// took part knew of that stage and so rejects writes from earlier stages, and the comparison covered those it had
+// accepted. The old replicas are released only when all of them know of the switch, and so serve no more reads. Each
+// member gossips its own progress (wire::RosterEntry). These functions are pure.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@
 
 namespace ashlar::balance {
 
-/// The progress that a member reports by gossip.
+/// A member's progress in a rebalancing, as it reports by gossip.
 struct MemberReport {
     std::string name;
     bool is_up = false;
@@ -36,13 +36,13 @@ using MemberReports = std::map<NodeId, MemberReport>;
 struct StepResult {
     bool changed = false;
     std::string waits_for;     ///< Why a partition cannot advance, preferably naming a node that is down, or empty.
-    std::uint32_t moving = 0;  ///< The partitions that had yet to reach their new owners before this step.
-    std::uint32_t joint = 0;   ///< The moving partitions whose writes needed both quorums.
+    std::uint32_t moving = 0;  ///< The partitions that had yet to reach their new replicas before this step.
+    std::uint32_t joint = 0;   ///< The moving partitions whose writes needed a quorum of both old and new replicas.
 };
 
-/// Advances every partition that can take a step now. The caller stores the result as the next epoch if anything has
-/// changed. With `give_up_joint`, joint partitions that are still unverified go back to the settled stage, because
-/// their writes need two quorums in the meantime.
+/// Advances every moving partition that can take a step now. The caller stores the result as the next epoch if anything
+/// has changed. With `give_up_joint`, partitions in the joint stage whose replicas are not yet verified in sync return
+/// to their old replicas, so that their writes stop needing two quorums.
 StepResult take_steps(ledger::Agreed& state, const ring::Replicators& replicators, const MemberReports& reports,
                       bool give_up_joint);
 

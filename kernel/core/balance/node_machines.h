@@ -17,15 +17,15 @@ public:
     NodeMachines(const ledger::Changes& changes, const member::Members& members)
         : changes_(changes), members_(members) {}
 
-    /// Returns the machine that the node reports, or else the one in the ring. It is empty for a node on its own
-    /// machine.
+    /// Returns the machine that the node reports by gossip, or else the one in the cluster metadata. The result is
+    /// empty for a node that has a machine to itself.
     std::string machine_of(NodeId node) const;
     /// Returns the members on a machine, except those that were force-removed.
     std::vector<NodeId> members_on(View machine) const;
     /// Whether every node that is configured on this entry's machine is either a member or in `waiting`.
     bool is_complete(const wire::RosterEntry& entry, const Entries& waiting) const;
-    /// Adds the machines of the nodes that the edit places. Existing members that report one of these machines are
-    /// assigned to it in the ring, because they joined before the machine had several nodes.
+    /// Adds to the edit the machines of its new and changed members. Existing members that report one of these machines
+    /// are also assigned to it, because they joined while they were still its only node.
     void add_machines(RingEdit& edit) const;
 
 protected:

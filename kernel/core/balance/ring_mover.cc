@@ -14,17 +14,17 @@
 namespace ashlar::balance {
 namespace {
 
-/// How often to check whether a step is possible, which is about as often as gossip brings news.
+/// How often to check whether the rebalancing can advance, which is about as often as gossip brings progress.
 constexpr Duration look_pause = milliseconds(250);
 /// The minimum interval between progress reports, because hints come and go constantly under load.
 constexpr Duration report_pause = milliseconds(50);
-/// Joint partitions that are not verified in sync within this time go back, so that writes stop needing two quorums.
+/// A partition whose old and new replicas are not verified in sync within this time stops writing to the new ones.
 constexpr Duration joint_longest = seconds(60);
 /// The list of waiting nodes must be stable for this long, so that nodes that start together are added together.
 constexpr Duration gather = seconds(5);
 
-/// Members that leave stay this long after their last partition has moved, so that followers can finish their change
-/// logs.
+/// Leaving members stay this long after their last partition has moved, so that the consumers of change feeds can
+/// finish reading their change logs.
 constexpr Duration leaving_members_linger = seconds(5);
 
 bool lingers(const ledger::Agreed& state) {
@@ -40,7 +40,7 @@ NodeId RingMover::driver() {
     return {};
 }
 
-/// Sends this node's progress directly to the driver. Every step waits for it, and gossip would take a second or two.
+/// Sends this node's progress directly to the node that drives the rebalancing, because gossip takes a second or two.
 void RingMover::report(const port::Turn& turn) {
     const wire::RosterEntry& self = parts_.members.self();
     const Reported now{self.epoch, self.joint_proven, self.refilling_milli + self.filling_milli == 0, self.hints != 0};
@@ -147,7 +147,7 @@ void RingMover::propose_join(const port::Turn& turn, const RingEdit& edit) {
             return {};
         });
     const auto begin = [from, wanted](ledger::Agreed& state) -> Result<void> {
-        // Other changes, such as new tables, must not keep nodes from joining.
+        // Only a change of the ring or the replication invalidates the plan. Other metadata changes must not block it.
         if (state.move.any() || !ring::same_layout(state.ring, from->ring) || state.replicator != from->replicator ||
             widest_replication(state.tables) != widest_replication(from->tables))
             return fail(Code::conflict, "another change of the ring was committed first");
@@ -184,7 +184,7 @@ MoveProgress RingMover::progress() const {
     if (!state.move.any()) return out;
     out.paused = state.move.paused;
     out.plan = state.move.plan;
-    // Every node has the information that the driver has, so any node can compute the progress.
+    // Any node can compute the progress, by trying the next step on a copy of the metadata.
     ledger::Agreed next = state;
     const StepResult found = take_steps(next, parts_.replicators, reports(), false);
     out.waits_for = found.waits_for;

@@ -21,7 +21,7 @@ namespace ashlar::balance {
 
 /// The progress of a rebalancing, as the status shows it.
 struct MoveProgress {
-    std::uint32_t partitions = 0;  ///< The partitions that have yet to reach their new owners.
+    std::uint32_t partitions = 0;  ///< The moving partitions whose writes need a quorum of old and of new replicas.
     std::uint32_t joint = 0;       ///< The moving partitions whose writes currently need both quorums.
     bool paused = false;
     std::uint64_t plan = 0;
@@ -30,7 +30,7 @@ struct MoveProgress {
 
 class RingMover {
 public:
-    /// Works like request::TableChanges::Propose. `dead` lists the members that the change force-removes.
+    /// Proposes an edit of the cluster metadata. `dead` lists the members that the change force-removes.
     using Propose = std::function<void(const port::Turn&, std::function<Result<void>(ledger::Agreed&)>,
                                        Instant deadline, ledger::Changes::Then, std::vector<NodeId> dead)>;
     struct Parts {
@@ -41,7 +41,7 @@ public:
         port::Works& works;
         Log& log;
         Propose propose;
-        /// Calls LoadSurvey::ask.
+        /// Collects the load and size of each partition from all members (LoadSurvey::ask).
         std::function<void(const port::Turn&, LoadSurvey::Then)> survey;
     };
     explicit RingMover(Parts parts) : parts_(std::move(parts)) {}
@@ -64,7 +64,7 @@ private:
     void propose_join(const port::Turn& turn, const RingEdit& edit);
 
     Parts parts_;
-    /// The parts of this node's progress that steps depend on, as it last reported them.
+    /// This node's rebalancing progress, as last sent to the node that proposes the steps.
     struct Reported {
         Epoch epoch, joint_proven;
         bool is_filled = false, has_hints = false;

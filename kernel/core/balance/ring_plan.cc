@@ -17,7 +17,7 @@
 namespace ashlar::balance {
 namespace {
 
-/// Nodes are identified by their ID here, because the cluster metadata does not contain their names.
+/// Names a node for error messages by its ID, because the cluster metadata does not contain node names.
 std::string called(NodeId node) {
     return "node " + kit::hex16(node.value);
 }
@@ -79,7 +79,7 @@ std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const led
 }
 
 std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted) {
-    // The number must not depend on the progress of an earlier plan, because a rebalancing adds an epoch every second.
+    // The plan's ID ignores the epoch and the progress of a running rebalancing, which change every second.
     ledger::Agreed now = state;
     now.move = {};
     now.ring.epoch.value = 1;
@@ -92,7 +92,7 @@ std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted)
     for (const auto& [id, replication] : wanted.replication)
         for (port::Table& table : next.tables)
             if (table.id == id) table.replication = replication;
-    // Both states are hashed, because the same change to a different ring is a different plan.
+    // The metadata before the change is hashed too, because the same target from a different ring is a different plan.
     Bytes bytes = ledger::encode_agreed(now);
     bytes += ledger::encode_agreed(next);
     kit::Writer out(bytes);
@@ -136,7 +136,7 @@ Replication widest_replication(const std::vector<port::Table>& tables) {
 
 namespace {
 
-/// Returns the replicator after the edit, in the form in which the cluster metadata names it.
+/// Returns the name of the replicator after the edit, which is empty if nodes use their configured one.
 Result<std::string> replicator_after(const ledger::Agreed& state, const RingEdit& edit,
                                      const ring::Replicators& replicators) {
     if (edit.replicator.empty()) return state.replicator;
@@ -164,7 +164,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
         if (table == tables.end()) return fail(Code::not_found, kit::text("there is no table ", id.value));
         table->replication = replication;
     }
-    // A replaced member hands its claims to the new one, so that nothing else moves.
+    // A replacement node takes over exactly the partitions of the old member, so that no other data moves.
     Ring current = state.ring;
     for (const auto& [old, now] : edit.replace) {
         for (Member& member : current.members)
@@ -183,7 +183,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     request.current = &current;
     request.loads = edit.loads;
     request.replicas = neighbours_of(tables);
-    // Weights relieve a full disk, which matters more than spreading the replicas over racks.
+    // An edit has weights when it relieves a full disk, which matters more than spreading the replicas over racks.
     auto ring = edit.weights.empty()
                     ? ring::plan_over_racks(partitioner, replicator, widest_replication(tables), request)
                     : partitioner.plan(request);
@@ -198,15 +198,15 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     WantedRing out{std::move(*ring), edit.replication, edit.dead, 0, std::move(*named), replicators.name_of("")};
     out.machines = edit.machines;
     std::ranges::sort(out.dead);
-    // Plans have odd numbers, and cancellations have even ones (ring_cancel.cc).
+    // Plans have odd IDs, and cancellations have even IDs (ring_cancel.cc).
     out.plan = plan_number(state, out);
     return out;
 }
 
 namespace {
 
-/// Drops the former rings that no partition uses or is moving to. `steps` is the last epoch in which a partition
-/// changed its stage or owners. A node that appears only in a later ring has accepted no writes, and need not stay.
+/// Drops the earlier rings that no partition uses or is moving to. Their members may hold hints, and so stay as leaving
+/// members, unless the last epoch in which a partition advanced (`steps`) is not after that ring's.
 void drop_unused(port::RingMove& move, Epoch steps) {
     for (std::size_t at = move.former.size(); at-- > 0;) {
         const auto uses = [at](const port::RingSpan& span) { return span.layout == at || span.towards == at; };
@@ -231,7 +231,7 @@ void keep_leaving(port::RingMove& move, const Ring& wanted) {
     ledger::keep_first_of_each(move.leaving);
 }
 
-/// Records a table's current replication in every former ring that has none recorded, before the replication changes.
+/// Records a table's replication settings in each earlier ring that lacks them. Call it before the settings change.
 void remember_replication(port::RingMove& move, const port::Table& table) {
     for (port::FormerRing& former : move.former) {
         const auto at =
@@ -241,7 +241,7 @@ void remember_replication(port::RingMove& move, const port::Table& table) {
     }
 }
 
-/// Makes every ring name its replicator explicitly, because the one that the nodes are configured with may change
+/// Writes the name of the default replicator into every ring that has none, because the nodes' configuration may change
 /// later.
 void name_replicators(ledger::Agreed& state, const std::string& usual) {
     if (!state.replicator.empty()) return;
@@ -249,7 +249,7 @@ void name_replicators(ledger::Agreed& state, const std::string& usual) {
     for (port::FormerRing& former : state.move.former) former.replicator = usual;
 }
 
-/// Adjusts a partition that is changing owners when a new plan turns its target ring into former ring `overtaken`.
+/// Adjusts a range in mid-handover when a new plan supersedes its target ring, which gets the index `overtaken`.
 void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     const bool was_read_there = span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
     if (!was_read_there && !gives_up) {
@@ -257,12 +257,12 @@ void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
         return;
     }
     if (span.towards == port::RingSpan::wanted) span.towards = overtaken;
-    // A write that a force-removed node stored first may exist on only one other node, in either ring.
+    // After a force-removal, a write may survive on only one old or new replica, so they must be compared again.
     if (gives_up) span.stage = port::MoveStage::joint;
 }
 
-/// Identifies the ring whose owners serve the reads of each span by its epoch, which renumbering the rings does not
-/// change. With `undoes_switches`, a switched span counts with its former ring.
+/// Returns, for each range, the epoch of the ring whose replicas serve its reads. Unlike an index, the epoch survives
+/// the removal of other rings. With `undoes_switches`, a range whose reads have switched counts with its old ring.
 std::vector<Epoch> rings_being_read(const ledger::Agreed& state, bool undoes_switches) {
     const port::RingMove& move = state.move;
     std::vector<Epoch> out;
@@ -289,7 +289,7 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
                     "another change at the same time: try again in a few seconds, or upgrade those nodes");
     if (!wanted.replicator.empty()) name_replicators(state, wanted.usual_replicator);
     if (!move.any()) move.spans = {port::RingSpan{}};
-    // A force-removal makes switched partitions joint again, so that they are compared among the survivors.
+    // A force-removal sends reads back to the old replicas until the surviving replicas have been compared again.
     const std::vector<Epoch> read_before = rings_being_read(state, !wanted.dead.empty());
     const Epoch next{state.epoch().value + 1};
     const auto overtaken = static_cast<std::uint32_t>(move.former.size());

@@ -1,8 +1,8 @@
 // Computes the target ring for an operator's request, and begins the rebalancing in the cluster metadata.
 //
-// The partitioner chooses the owners, and the partitions then move to them in steps (move_steps.h). Another plan may
-// follow before the last one has finished, in which case partitions that have not moved yet go straight to the newest
-// ring. These functions are pure.
+// The partitioner assigns the partitions, which then move to their new replicas in steps (move_steps.h). Another plan
+// may follow before the last one has finished, in which case partitions that have not moved yet go straight to the
+// newest ring. These functions are pure.
 #pragma once
 
 #include <optional>
@@ -26,8 +26,8 @@ struct RingEdit {
     std::vector<std::pair<NodeId, Member>> replace;  ///< The new member takes over the place of an old one.
     std::vector<std::pair<TableId, Replication>> replication;
     std::string replicator;   ///< The plugin that is to place keys, or empty to keep the current one.
-    std::vector<Token> cuts;  ///< The claims are split at these tokens before planning (cut_ring.h).
-    /// One element for each claim of the target ring, or empty to spread the claims by capacity alone.
+    std::vector<Token> cuts;  ///< The partitions are split at these tokens before planning (cut_ring.h).
+    /// The load of each partition of the target ring, or empty to assign the partitions by node capacity alone.
     std::vector<ClaimLoad> loads;
     /// The partitioner uses these weights in place of the members' capacities. The ring keeps the real capacities.
     std::vector<std::pair<NodeId, std::uint32_t>> weights;
@@ -39,9 +39,9 @@ struct WantedRing {
     std::vector<std::pair<TableId, Replication>> replication;  ///< The tables whose replication changes.
     std::vector<NodeId> dead;
     std::uint64_t plan = 0;  ///< A non-zero ID. The same edit of the same ring always gets the same ID.
-    /// The replicator that places keys on this ring, in the form of ledger::Agreed::replicator.
+    /// The name of this ring's replicator, or empty for the configured one, as in ledger::Agreed::replicator.
     std::string replicator{};
-    /// The replicator of the rings that do not name one.
+    /// The name of the configured replicator, which applies to rings that do not name another.
     std::string usual_replicator{};
     std::vector<std::string> machines{};  ///< A copy of RingEdit::machines.
 };
@@ -51,14 +51,14 @@ struct PlacedTables {
     const Ring& ring;
     const std::vector<port::Table>& tables;
     const Replicator& replicator;
-    /// The preference lists of the ring that are known so far.
+    /// A cache of the preference lists that lists() has computed.
     mutable std::vector<std::shared_ptr<const ring::PreferenceLists>> known{};
 
-    /// Returns the lists for a replication, and computes them if they are not known yet.
+    /// Returns the ring's preference lists for these replication settings, and computes them if necessary.
     std::shared_ptr<const ring::PreferenceLists> lists(const Replication& replication) const;
 };
 
-/// Returns the preference lists of all tables in the target ring of the state that this node serves. Event loop only.
+/// Returns the preference lists of all tables in the target ring of this node's current metadata. Event loop only.
 std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const ledger::Agreed& state,
                                                                        const ring::Replicators& replicators);
 
@@ -68,22 +68,22 @@ Result<void> check_machine_places(std::span<const Member> members, const std::ve
 
 /// Returns the replication of the table that has the most replicas per key.
 Replication widest_replication(const std::vector<port::Table>& tables);
-/// Returns how many consecutive claims of the ring should belong to different nodes.
+/// Returns how many consecutive partitions of the ring should be assigned to different nodes.
 std::uint32_t neighbours_of(const std::vector<port::Table>& tables);
 
-/// Computes the target ring. Fails with an explanation if the edit does not fit the state.
+/// Computes the target ring. Fails with an explanation if the edit is invalid for the current cluster.
 Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
 
-/// Returns the value for WantedRing::plan.
+/// Returns a plan's ID (WantedRing::plan), which is a hash of the cluster metadata before and after the change.
 std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted);
-/// Returns whether plan_ring() would produce the same plan from this state, without computing it again.
+/// Returns whether plan_ring() would produce the same plan from this metadata, without computing it again.
 bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted);
 
-/// Edits the state so that partitions begin to move to the target ring. Switched partitions first complete their
-/// current step. If nodes are force-removed, all partitions in transit are compared again among the surviving nodes.
-/// `may_overtake` means that every member can read such a state (protocol 5). Without it, the call fails with conflict
-/// while any partition is switched. It also fails with conflict if too many plans are running.
+/// Edits the metadata so that partitions begin to move to the target ring. Partitions whose reads have already switched
+/// to new replicas first finish that move. After a force-removal, the survivors compare all moving partitions again.
+/// `may_overtake` means that all members support superseding a move (protocol 5). Without it, the call fails with
+/// conflict while any partition has switched its reads. It also fails with conflict if too many plans are running.
 Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake);
 
 }  // namespace ashlar::balance

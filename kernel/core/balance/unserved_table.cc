@@ -35,7 +35,7 @@ std::vector<std::string> unplaced_tables(const PlacedTables& placed) {
         const auto& named = table.replication.per_datacentre;
         const auto has_nodes = [&](const auto& one) { return datacentres.contains(one.first); };
         if (named.empty() || std::ranges::any_of(named, has_nodes)) continue;
-        // A replicator may ignore the names of data centres.
+        // Confirm with the replicator that the table has no replica, because a replicator may ignore data centres.
         if (!placed.replicator.needs({Level::one, 0}, placed.ring, table.replication, {})) out.push_back(table.name);
     }
     return out;

@@ -18,7 +18,7 @@ std::optional<UnservedTable> unserved_then(const PlacedTables& now, const Placed
 
 /// Returns the names of the tables that no node of the ring stores, because none of their data centres has a node.
 std::vector<std::string> unplaced_tables(const PlacedTables& placed);
-/// Returns the tables that no node of the state's target ring stores.
+/// Returns the names of the tables that no node stores in the target ring of this cluster metadata.
 std::vector<std::string> unplaced_tables(const ledger::Agreed& state, const ring::Replicators& replicators);
 /// Returns advice for a table that no node stores, worded as the end of a sentence.
 std::string unplaced_table_advice(const std::string& table);

@@ -10,7 +10,7 @@ namespace {
 
 /// The first protocol whose nodes can read cluster metadata with moving partitions.
 constexpr std::uint8_t protocol_of_moves = 4;
-/// The first protocol whose nodes can read a plan that has overtaken moving partitions.
+/// The first protocol whose nodes can read metadata in which a new plan supersedes a running rebalancing.
 constexpr std::uint8_t protocol_of_overtaking = 5;
 
 }  // namespace
@@ -36,8 +36,8 @@ Result<void> VersionCheck::all_can_read(const RingEdit& edit) const {
     std::vector<NodeId> older = below(protocol_of_moves, edit), unheard;
     // If a rebalancing is already in progress, every member must support it.
     const ledger::Agreed& agreed = changes_.state().agreed;
-    // Protocols are recorded only once every member has been reached. A member without a record has therefore joined
-    // since then, and was able to read the rebalancing that added it.
+    // This node records protocol versions only after it has reached every member. A member without a record must have
+    // joined later, through a rebalancing, and therefore supports rebalancing.
     const bool has_notes = std::ranges::any_of(changes_.state().addresses,
                                                [](const ledger::Address& noted) { return noted.protocol != 0; });
     std::erase_if(older, [&](NodeId node) {

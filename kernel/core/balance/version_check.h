@@ -14,7 +14,7 @@ public:
     /// Fails with unsupported, naming the nodes, if a member or a joining node is too old to support rebalancing.
     /// Force-removed nodes are not checked.
     Result<void> all_can_read(const RingEdit& edit) const;
-    /// Whether all nodes support a new plan that overtakes partitions while they are changing owners.
+    /// Whether all nodes support a new plan that supersedes a rebalancing while partitions are being handed over.
     bool may_overtake(const RingEdit& edit) const;
 
 protected:

@@ -1,4 +1,4 @@
-// What consensus needs from the roster: the known nodes, their addresses, and this node's own entry.
+// What consensus needs from gossip: the known nodes, their addresses, and this node's own gossip entry.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace ashlar::consensus {
 struct PeerView {
     const wire::RosterEntry* entry = nullptr;
     PeerState state = PeerState::alive;
-    bool is_hearsay = false;  ///< See member::MemberStatus.
+    bool is_hearsay = false;  ///< The peer is known only from entries that other nodes have relayed.
 };
 
 /// Returns text such as "n1 (0000000000000001)".
@@ -33,12 +33,12 @@ std::string first_names(const Items& items, NameOf name_of) {
 class ClusterView {
 public:
     virtual ~ClusterView() = default;
-    /// Returns the node's background address, which is empty while it is unknown.
+    /// Returns the node's address for background messages, which is empty while it is unknown.
     virtual port::Peer peer(NodeId node) const = 0;
-    /// Returns all known nodes including this one, sorted by ID. The result is valid until the roster changes.
+    /// Returns all known nodes including this one, sorted by ID. The result is valid until gossip changes them.
     virtual std::vector<PeerView> all() const = 0;
     virtual wire::RosterEntry& self() = 0;
-    /// Returns the recorded name of a node that has not been heard from since this start, or an empty string.
+    /// Returns the name stored on disk for a node that gossip has not reported yet, or an empty string.
     virtual std::string noted_name(NodeId) const { return {}; }
 
     /// Sends a background message, or drops it if the node's address is not known yet.

@@ -1,5 +1,5 @@
-// Decides whether the next cluster metadata uses format 1000 because of its size. Small clusters keep the older
-// formats, so that their nodes can still be downgraded.
+// Decides whether the next cluster metadata is large enough to use the compact encoding, format 1000. Small clusters
+// keep the older formats, so that their nodes can still be downgraded.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +9,10 @@
 
 namespace ashlar::consensus {
 
-/// Whether a node reads format 1000, according to gossip or, if it was not heard since the start, the node metadata.
+/// Whether a node can read format 1000, judging by its protocol version in gossip or else by the last stored one.
 bool reads_newest_format(const ledger::State& state, const ClusterView& view, NodeId node);
 
-/// Whether the product of the members and partitions of `next` reaches `least`, and all members read format 1000.
+/// Whether members times partitions in `next` is at least `least`, and all members can read the compact format.
 bool should_be_compact(const ledger::State& state, const ledger::Agreed& next, const ClusterView& view,
                        std::uint64_t least);
 

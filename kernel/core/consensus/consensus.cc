@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration unserved_lasts = seconds(130);
 
-/// Leaves out the value if the proposer has it or a newer one.
+/// Builds a Paxos promise. It omits the accepted value if the proposer already has that value or a newer one.
 wire::Promise promise_for(const wire::Prepare& asked, const wire::Ballot& accepted, View value) {
     return {asked.epoch, asked.ballot, true, {}, accepted, accepted > asked.known ? value : View()};
 }
@@ -49,7 +49,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Accepted& 
     refuse(turn, from, proposer_.accepted(turn, from, said));
 }
 
-/// Counts a rejected message, and logs it if an honest node cannot have sent it.
+/// Counts a rejected message, and logs it if a correct node cannot have sent it.
 void Consensus::refuse(const port::Turn& turn, NodeId from, const Result<void>& heard) {
     if (heard) return;
     counters_.refused.add();
@@ -66,7 +66,7 @@ bool Consensus::timely(const port::Turn& turn, NodeId from, Epoch epoch) {
     if (epoch.value > held.value + 1) catch_up(turn, from);
     if (epoch.value != held.value + 1 || is_removing(from)) return false;
     if (held.value == 0 || is_voter(state().agreed, from)) return true;
-    // The request is rejected here, so that it does not wait for the ledger.
+    // A request from a non-voter is rejected here, before it is queued behind writes of the node metadata.
     refuse(turn, from, fail(Code::not_authorized, "vote request from a node that is not a voter"));
     return false;
 }
@@ -98,7 +98,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Prepare& a
         // This promise is already durable, so the earlier response must have been lost.
         return send_to_peer(turn, from, promise_for(asked, vote.accepted, vote.value));
     }
-    if (!preparing_.insert(from).second) return;  // The proposer will ask again.
+    if (!preparing_.insert(from).second) return;  // Its last request is still pending, and it will retry.
     auto verdict = std::make_shared<VoteResult>();
     parts_.changes.ask(
         turn,
@@ -211,11 +211,11 @@ void Consensus::store(const port::Turn& turn, const std::shared_ptr<const ledger
 }
 
 void Consensus::pump(const port::Turn& turn) {
-    // Voters need the current state before they can vote on the next one, so it is sent first.
+    // Voters need the current metadata before they can vote on the next epoch, so the metadata is sent first.
     send_states(turn);
     proposer_.pump(turn);
     if (turn.now.steady < look_at_) return;
-    // A problem that was not reported again is over.
+    // A problem disappears from the status unless it is reported again before it expires.
     if (turn.now.steady >= problem_.since) problem_.what.clear();
     look_at_ = turn.now.steady + parts_.rules.tick;
     check_roster(turn);

@@ -1,14 +1,14 @@
 // Agrees with the other members on the next epoch of the cluster metadata.
 //
-// The founders decide epoch 1 (founders.h), and the members of each epoch decide the next one, each time by
-// single-decree Paxos (acceptor.h, ballot_round.h, proposer.h). A decided state is durable here before it is served or
-// passed on. A node that was down learns the newest state from any member. It accepts a state without having seen the
-// decision if the state is newer and has the same origin, unless the cluster has split (recovery.h). Two different
-// states in one epoch violate the consensus invariant, and the node logs, counts and rejects the second.
+// The initial nodes decide epoch 1 (founders.h), and the members of each epoch decide the next one, each time by
+// single-decree Paxos (acceptor.h, ballot_round.h, proposer.h). A node stores decided metadata durably before it uses
+// it or passes it on. A node that was down gets the newest metadata from any member, and accepts it if it is newer and
+// from the same cluster, unless the cluster has split (recovery.h). Two different values for one epoch violate the
+// consensus invariant, and the node logs, counts and rejects the second.
 //
-// Gossip decides nothing here, and only tells which nodes to ask. Votes and ballots are accepted only from voters,
-// states only from ring members, and numbers only within a bound of the current ones. See Lamport, "Paxos Made Simple",
-// 2001, and Lamport, Malkhi and Zhou, "Vertical Paxos", 2009. Event loop only.
+// Gossip decides nothing here, and only shows which nodes to ask. A node accepts votes only from voters, metadata only
+// from members, and ballots and epochs only within a bound of the current ones. See Lamport, "Paxos Made Simple", 2001,
+// and Lamport, Malkhi and Zhou, "Vertical Paxos", 2009. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -35,16 +35,16 @@ namespace ashlar::consensus {
 
 struct Rules {
     std::uint32_t expect = 1;           ///< The setting cluster.initial_size.
-    bool joins = false;                 ///< With cluster.join, this node founds no ring.
-    Duration tick = milliseconds(500);  ///< How often the roster is checked.
-    Duration settled = seconds(2);  ///< The founders must see the same list for this long, which is two gossip rounds.
-    /// A member that returns with an empty disk replaces its old self after this time. 0 leaves that to operators.
+    bool joins = false;                 ///< With cluster.join, this node never forms a new cluster.
+    Duration tick = milliseconds(500);  ///< How often the membership list is checked.
+    Duration settled = seconds(2);      ///< How long the initial nodes must agree on their list before they vote.
+    /// After this time, a node that returns with an empty disk replaces the member of its name. 0 disables this.
     Duration replace_dead_node_after{0};
     Duration usual_deadline = seconds(10);  ///< For a proposal that has no deadline of its own.
-    /// The metadata is compact once members times partitions reach this. Older formats would send 16 MiB per epoch.
+    /// The metadata uses the compact format once members times partitions reach this, which saves 16 MiB per epoch.
     std::uint64_t compact_from = 1 << 20;
-    std::size_t bytes_per_window = 4 << 20;  ///< For the SendBudget. It is a little less than 1 Gbit/s.
-    std::uint32_t leap = recovery_leap;      ///< Only a planted bug in the simulator lowers it.
+    std::size_t bytes_per_window = 4 << 20;  ///< The limit of the SendBudget, a little less than 1 Gbit/s.
+    std::uint32_t leap = recovery_leap;      ///< Epochs skipped after a lost majority. Only tests lower it.
 };
 
 struct Parts {
@@ -54,15 +54,15 @@ struct Parts {
     Log& log;
     Meter& meter;
     Rules rules;
-    /// Makes epoch 1 for exactly these members.
+    /// Creates the first cluster metadata (epoch 1) for exactly these members.
     std::function<Result<ledger::Agreed>(const std::vector<Member>&)> first;
     /// Computes which data this node gains when `now` replaces `before`.
     std::function<tables::OwnershipChange(const ledger::Agreed& before, const ledger::Agreed& now)> ownership_change;
-    /// Is called when a newer state is durable here, before the `then` of the proposal that it decides.
+    /// Called once newer metadata is durable on this node, before the callback of the proposal that produced it.
     std::function<void(const port::Turn&, const ledger::Agreed& before, const ledger::Agreed& now)> decided;
-    /// Fails if this node could not serve the state, in which case the node keeps its current one.
+    /// Fails if this node could not use the new metadata, in which case the node keeps its current metadata.
     std::function<Result<void>(const ledger::Agreed&)> check{};
-    /// Computes what is needed to serve a state before it is stored. Without this, states are stored at once.
+    /// Computes the preference lists of new metadata before it is stored. If this is null, it is stored at once.
     tables::ListPreparation* preparation = nullptr;
     ledger::SerialTest is_serial{};
 };
@@ -80,13 +80,13 @@ public:
     Consensus(const Consensus&) = delete;
     Consensus& operator=(const Consensus&) = delete;
 
-    /// Proposes an edit of the cluster metadata, and raises the epoch. The edit may be called again on newer states.
-    /// `then` receives success once the change is decided and durable here. Otherwise it receives the edit's error,
+    /// Proposes an edit of the cluster metadata as a new epoch. The edit may be called again on newer metadata. `then`
+    /// receives success once the change is decided and durable here. Otherwise it receives the edit's error,
     /// unavailable (no vote was taken), or timed_out (the change may still be decided). `dead` lists the members that
-    /// the change force-removes. If they leave no majority, the change is a recovery.
+    /// the change force-removes. If they leave no majority, the survivors decide alone (recovery.h).
     void propose(const port::Turn& turn, Edit edit, Instant deadline, Then then, std::vector<NodeId> dead = {});
-    /// Whether this node should now propose a change that any member might propose, and that it has wanted since
-    /// `since`. The k-th living member waits 2 s times log2(k), and all of them wait while another one proposes.
+    /// Whether this node should now propose a change that any member could propose, and that is needed since `since`.
+    /// To avoid conflicts, the k-th live member waits 2 s times log2(k), and all wait while another one proposes.
     bool has_turn(Instant now, Instant since) const;
     void hear(const port::Turn& turn, NodeId from, const wire::Prepare& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::Promise& promise);
@@ -95,26 +95,26 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::Decided& said);
     void hear(const port::Turn& turn, NodeId from, const wire::StateRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::PushState& given);
-    /// Requests the state from a node that has a newer epoch.
+    /// Requests the cluster metadata from a node that has a newer epoch.
     void catch_up(const port::Turn& turn, NodeId who) override;
-    /// Sends the newest state to a node that holds an older one.
+    /// Sends this node's cluster metadata to a node that has an older epoch.
     void give(const port::Turn& turn, NodeId who) override;
     void pump(const port::Turn& turn);
     Instant due() const;
     bool idle() const { return proposer_.idle(); }
-    /// Ends the proposals because this node is stopping (Proposer::close).
+    /// Ends the pending proposals because this node is stopping (Proposer::close).
     void close(const port::Turn& turn, bool last) { proposer_.close(turn, last); }
     /// Describes what keeps the cluster from forming or this node from taking part. It is empty if all is well.
     const std::string& problem() const { return problem_.what; }
 
 private:
-    /// Whether a request is about the next epoch. If not, its sender or this node is behind and gets the newer state.
+    /// Whether a vote request is for the next epoch. If not, the node that is behind gets the newer metadata.
     bool timely(const port::Turn& turn, NodeId from, Epoch epoch);
-    /// Whether this node has accepted a recovery that removes `node`, and therefore ignores that node.
+    /// Whether this node has voted to force-remove `node` after a lost majority, and therefore ignores that node.
     bool is_removing(NodeId node) const;
-    /// Whether this node also considers all the nodes that a recovery would remove to be down.
+    /// Whether this node agrees that all the nodes in `lost`, which a minority proposes to force-remove, are down.
     bool confirms_loss(const port::Turn& turn, NodeId from, const std::vector<NodeId>& lost);
-    /// `decision` is set if this node's proposer has decided the state, and so must announce it to the others.
+    /// Adopts decided metadata. `decision` is set if this node proposed it, and so must announce it to the others.
     void learn(const port::Turn& turn, ledger::Agreed decided, std::optional<Decision> decision, Then then);
     void store(const port::Turn& turn, const std::shared_ptr<const ledger::Agreed>& now,
                std::optional<Decision> decision, Then then);
@@ -146,28 +146,28 @@ private:
         Meter::Counter& refused;
         Meter::Counter& broken;
     } counters_;
-    std::vector<NodeId> founders_;  ///< The founders that this node sees, once their list is complete.
-    Since<std::uint64_t> settled_;  ///< The hash of the founders, once all of them report it.
-    Since<bool> disagreeing_;       ///< The founders are complete, but some report another hash.
+    std::vector<NodeId> founders_;  ///< The nodes that will form the cluster, once all of them are known.
+    Since<std::uint64_t> settled_;  ///< The hash of that list, once all of those nodes report it.
+    Since<bool> disagreeing_;       ///< All initial nodes are known, but some report a different list.
     Since<wire::Ballot> old_vote_;  ///< A ballot for which this node has voted without learning the outcome.
     Since<std::optional<NodeReplacement>> replacement_;
     Since<std::string> problem_;  ///< Here, `since` is the time at which the problem expires.
     base::Repeats said_;
-    std::set<NodeId> preparing_, voting_;  ///< The nodes with a request that waits for the ledger. Each may have one.
+    std::set<NodeId> preparing_, voting_;  ///< The nodes whose vote request is waiting for a disk write.
     Epoch learning_;                       ///< The epoch that is being stored, or 0.
-    /// The last Accept that was heard. Its decision may arrive before this node's vote is stored.
+    /// The last accept request received. It is kept because the decision may arrive before this node's vote is stored.
     struct Offer {
         Epoch epoch;
         wire::Ballot ballot;
         std::shared_ptr<const Bytes> value;
     } offer_;
     std::map<NodeId, Since<Epoch>> given_;  ///< The epoch that was last sent to each node, and when.
-    std::deque<NodeId> owed_;               ///< The nodes that get the state as soon as the budget allows.
+    std::deque<NodeId> owed_;               ///< The nodes that are waiting for the send budget to get the metadata.
     std::set<NodeId> is_owed_;              ///< The nodes in `owed_`.
     Epoch encoded_epoch_;
-    Bytes encoded_;                    ///< The encoded state of `encoded_epoch_`.
+    Bytes encoded_;                    ///< The encoded metadata of `encoded_epoch_`.
     std::size_t living_before_ = 0;    ///< The number of members that are up and have a lower ID than this node.
-    std::size_t next_stranger_ = 0;    ///< Rotates through the running non-members to ask for their state.
+    std::size_t next_stranger_ = 0;    ///< Rotates through the running non-members to ask for their metadata.
     Instant rival_at_{INT64_MIN / 2};  ///< When another node last asked for a vote on the next epoch.
     Instant look_at_;
     Instant asked_at_{INT64_MIN / 2};

@@ -58,7 +58,7 @@ std::string namesakes(const std::vector<PeerView>& sightings) {
     return out;
 }
 
-/// Returns the founders whose release could not read the first ring, if that ring would have machines.
+/// If any initial node sets node.machine, returns the initial nodes whose release is too old to support that.
 std::vector<std::string> too_old(const std::vector<PeerView>& sightings) {
     constexpr std::uint8_t protocol_of_machines = 11;
     std::vector<std::string> out;
@@ -85,14 +85,14 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
             if (out.formed.value == 0) out.formed = entry.node;
             continue;
         }
-        if (entry.join != wire::JoinMode::unset) continue;  // The node founds no ring.
+        if (entry.join != wire::JoinMode::unset) continue;  // The node only joins existing clusters.
         ids.push_back(entry.node);
         entries.push_back(&entry);
         // A slow node votes like any other.
         all_well = all_well && seen.state <= PeerState::slow && !entry.stopping;
     }
     out.mark = voters_hash(0, ids);
-    // A single node creates its ring at its first start (kernel/core/node), and must never create another here.
+    // A single-node cluster is formed at the node's first start (kernel/core/node), and must not be formed again here.
     out.complete = expect > 1 && ids.size() == expect && out.formed.value == 0;
     for (const wire::RosterEntry* entry : entries) {
         if (entry->known != out.mark) apart.push_back(entry);

@@ -1,6 +1,6 @@
-// Finds the founders of the first ring in this node's roster.
+// Finds the *founders*, which are the nodes that form a new cluster, in this node's membership list.
 //
-// The founders are the nodes that have no ring and are not down. Their list is *complete* when it has
+// The founders are the nodes that belong to no cluster yet and are not down. Their list is *complete* when it has
 // cluster.initial_size nodes, and each node then gossips a hash of the list that it sees (RosterEntry::known). They are
 // *ready* when none is suspect, all report the same hash, all expect the same size, and no two share a name.
 #pragma once
@@ -20,9 +20,9 @@ struct Founders {
     std::uint64_t mark = 0;             ///< The hash of the list, whether or not it is complete.
     bool complete = false;
     bool ready = false;
-    NodeId formed;        ///< A node that already has a ring, or 0.
+    NodeId formed;        ///< A node that already belongs to a formed cluster, or 0.
     std::string problem;  ///< A problem that the operator must solve, or empty.
-    std::string apart;    ///< Names the nodes that report another list, which may be transient.
+    std::string apart;    ///< Names the nodes that see different founders, which may be transient.
 };
 
 Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t expect);

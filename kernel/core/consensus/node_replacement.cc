@@ -11,7 +11,7 @@ namespace {
 /// Returns the replacement of `member` by the node `empty`, unless that node is in another data centre or rack.
 std::optional<NodeReplacement> place_of(const Member& member, const wire::RosterEntry& empty) {
     if (member.datacentre != empty.datacentre || member.rack != empty.rack) return std::nullopt;
-    // The machine is kept too, because a different one would change the replicas of keys at once.
+    // The new node inherits the old member's machine, because a different machine would change the replicas of keys.
     Member same = member;
     same.node = empty.node;
     return NodeReplacement{member.node, std::move(same)};
@@ -41,7 +41,7 @@ std::optional<NodeReplacement> find_replacement(const ledger::Agreed& held, cons
         for (const PeerView& other : sightings) {
             if (other.entry->node == empty.node || other.entry->name != empty.name) continue;
             const Member* member = held.member(other.entry->node);
-            // Earlier IDs of the same node stay in the roster for a while, but are down and are not members.
+            // Earlier IDs of the same node stay in the membership list for a while, but are down and are not members.
             if (member == nullptr && other.state == PeerState::down) continue;
             ++bearers;
             if (member == nullptr || other.state != PeerState::down) continue;
@@ -96,7 +96,7 @@ std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& s
 bool joins_without_data(const ledger::State& at, const ledger::Agreed& now) {
     const bool takes_part = now.members().size() > 1 && now.member(at.node) != nullptr;
     if (!takes_part || now.epoch().value == 1 || at.agreed.member(at.node) != nullptr) return false;
-    // A promise to its own ballot proves nothing, because a wiped node may make one before it learns of the ring.
+    // A promise to itself does not make the node an initial member: a wiped node may make one before finding its peers.
     const bool founder = at.agreed.epoch().value == 0 && at.vote.epoch.value == 1 &&
                          (at.vote.accepted.round != 0 || at.vote.promised.node != at.node);
     return !founder;
@@ -123,7 +123,7 @@ Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who) {
     std::erase(state.move.dead, who.was);
     // The hints that the old node still had to deliver are gone with its disk.
     std::erase_if(state.move.leaving, [&who](const Member& member) { return member.node == who.was; });
-    // Replicas change all over the ring, so every span begins a new term.
+    // Replicas change all over the ring, so every range gets the new epoch, and replicas reject older requests.
     const Epoch next{state.epoch().value + 1};
     for (port::RingSpan& span : state.move.spans) span.term = next;
     port::join_spans(state.move);

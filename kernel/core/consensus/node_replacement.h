@@ -1,7 +1,7 @@
 // Replaces a member that returns with an empty disk. It has the same name as before, but a new node ID.
 //
-// The new node has no ring and no vote, and the member with its name, data centre and rack is down. The new node takes
-// over that member's claims. Until their data has been copied to it, it does not count for reads
+// The new node is not a member yet, and the member with the same name, data centre and rack is down. The new node takes
+// over that member's partitions. Until their data has been copied to it, it does not count for reads
 // (tables/missing_ranges.h), so a read of R replicas still finds a write that W replicas have acknowledged.
 #pragma once
 
@@ -19,17 +19,17 @@ struct NodeReplacement {
     bool operator==(const NodeReplacement&) const = default;
 };
 
-/// Returns the first replacement found. A name that several nodes have is ambiguous, and is skipped. So is a node known
-/// only from others' gossip, because with TLS only its own messages prove its name. `noted` supplies the names of
-/// members that are missing from the roster, as after an outage of all nodes.
+/// Finds a new node that can replace a down member of the same name. It skips ambiguous names, and nodes known only
+/// from others' gossip, because with TLS only a node's own messages prove its name. `noted` supplies the names of
+/// members that gossip has not reported, as after an outage of all nodes.
 std::optional<NodeReplacement> find_replacement(const ledger::Agreed& held, const std::vector<PeerView>& sightings,
                                                 const std::vector<ledger::Address>& noted);
 /// Explains to the operator what a node outside the ring is waiting for, and what to do about it. `after` is
 /// Rules::replace_dead_node_after.
 std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& sightings, const wire::RosterEntry& self,
                       Duration after);
-/// Whether this state makes the node a replica of data that it does not hold. All its ranges are then marked as
-/// missing, in the same write as the state. A founder that learns late of the ring it voted for has missed nothing.
+/// Whether the metadata `now` makes this node a member of a cluster that may already hold data. All its ranges are then
+/// marked as missing. This does not apply to an initial node that merely learns late that the cluster has formed.
 bool joins_without_data(const ledger::State& at, const ledger::Agreed& now);
 /// Applies the replacement. Fails with conflict if another member has already made it.
 Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who);

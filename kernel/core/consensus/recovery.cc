@@ -19,10 +19,10 @@ Epoch record_recovery(const ledger::Agreed& held, std::vector<NodeId> dead, std:
     dead.erase(std::unique(dead.begin(), dead.end()), dead.end());
     next.recoveries.push_back({held.epoch(), survivors_of(held.voters(), dead), dead});
     next.last_table += leap;
-    // Partitions lack a quorum until they have moved, so a pause of an earlier rebalancing ends.
+    // Resume a paused rebalancing, because partitions lack a quorum until they have moved off the removed nodes.
     next.move.paused = false;
     const Epoch epoch{held.epoch().value + 1 + leap};
-    // Requests carry the term of their partition, which must not be one that the removed nodes can have reached.
+    // Requests carry the epoch of their partition's last change, so use an epoch that the removed nodes cannot reach.
     for (port::RingSpan& span : next.move.spans) span.term = epoch;
     port::join_spans(next.move);
     return epoch;
@@ -38,10 +38,10 @@ std::optional<ledger::Recovery> recovery_in(const ledger::Agreed& held, View val
 
 bool has_split(const ledger::Agreed& held, const ledger::Agreed& offered) {
     const auto [own, other] = std::ranges::mismatch(held.recoveries, offered.recoveries);
-    // A state without one of this node's recoveries is either from before it, or continues the history that it ended.
+    // `offered` lacks a recovery that this node knows. That is a split unless `offered` simply predates the recovery.
     if (own != held.recoveries.end()) return other != offered.recoveries.end() || offered.epoch() > own->after;
     if (other == offered.recoveries.end() || held.epoch() <= other->after) return false;
-    // This node's history continued without the recovery. It adopts the offered state unless it has removed a survivor.
+    // This node's side went on without the recovery. That is a split only if this side has removed a survivor.
     return std::ranges::any_of(other->survivors, [&held](NodeId node) {
         return held.member(node) == nullptr || std::ranges::binary_search(held.move.dead, node);
     });

@@ -1,5 +1,5 @@
-// Checks the roster for what concerns consensus: nodes with a newer state, founders of the first ring, members to
-// replace, and votes without an outcome.
+// Watches gossip for events that concern consensus: nodes with newer metadata, nodes that can form a new cluster, and
+// members to replace. It also completes votes that have no outcome.
 #include <algorithm>
 #include <bit>
 #include <utility>
@@ -12,14 +12,14 @@
 namespace ashlar::consensus {
 namespace {
 
-/// If the founders' lists differ for this long, gossip is not going to reconcile them.
+/// If the initial nodes see different sets of nodes for this long, the operator is warned.
 constexpr Duration apart_too_long = seconds(10);
 constexpr Duration challenge_pause = seconds(60);
-/// A proposer has this long to decide, beyond the time to send its value, before another node proposes.
+/// A proposer gets this long, plus the time to send its value, before another node makes a competing proposal.
 constexpr Duration proposer_time = seconds(2);
 
-/// Returns how long a node waits for the `nodes` before it to propose: proposer_time times log2 of its position,
-/// interpolated linearly. The wait thus stays short even if only the last of many nodes has something to propose.
+/// Returns how long a node lets the `nodes` with lower IDs propose first: about proposer_time times log2 of its
+/// position. The wait thus stays short even if only the last of many nodes has something to propose.
 Duration wait_behind(std::size_t nodes) {
     const std::size_t place = nodes + 1, floor = std::bit_floor(place);
     const std::size_t steps = static_cast<std::size_t>(std::countr_zero(floor)) * floor + place - floor;
@@ -36,11 +36,11 @@ std::vector<NodeId> ids_of(const std::vector<Member>& members) {
 
 bool Consensus::has_turn(Instant now, Instant since) const {
     const Instant turn = since + wait_behind(living_before_);
-    // A node that proposes again and again without success must not hold the others up for ever.
+    // Wait for another node's proposal only for a limited time, because that node may keep failing.
     return now >= turn && (now - rival_at_ >= proposer_time || now - turn >= parts_.rules.usual_deadline);
 }
 
-/// Requests a newer state, if gossip shows one, and finds this node's place among the living members.
+/// Requests newer metadata if gossip shows that a node has some, and counts the live members with lower IDs.
 void Consensus::find_newer_state(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const ledger::Agreed& held = state().agreed;
     std::vector<NodeId> newer, newer_outside, strangers;
@@ -56,12 +56,12 @@ void Consensus::find_newer_state(const port::Turn& turn, const std::vector<PeerV
         if (!member && peer.entry->epoch.value != 0) strangers.push_back(node);
         if (peer.entry->epoch > held.epoch()) (member ? newer : newer_outside).push_back(node);
     }
-    // Members are preferred, because another node may belong to another ring.
+    // Members are asked in preference to other nodes, which may belong to a different cluster.
     if (newer.empty()) newer = std::move(newer_outside);
     if (!newer.empty()) {
         catch_up(turn, newer[parts_.random.next() % newer.size()]);
     } else if (!strangers.empty() && turn.now.steady - challenged_at_ >= challenge_pause) {
-        // The node has left this ring or never belonged to it, and its state shows which.
+        // Ask a running non-member for its metadata, which shows whether it was removed or is from another cluster.
         challenged_at_ = turn.now.steady;
         send_to_peer(turn, strangers[next_stranger_++ % strangers.size()], wire::StateRequest{Epoch{0}});
     }
@@ -108,7 +108,7 @@ void Consensus::check_roster(const port::Turn& turn) {
         propose_replacement(turn, seen);
 }
 
-/// Usually only the first living member proposes a replacement. If a second one does too, its edit fails.
+/// Proposes that a node with an empty disk replaces the down member of its name. A duplicate proposal just fails.
 void Consensus::propose_replacement(const port::Turn& turn, const std::vector<PeerView>& seen) {
     auto now = find_replacement(state().agreed, seen, state().addresses);
     if (now != replacement_.what || !now) {
@@ -137,7 +137,7 @@ void Consensus::propose_replacement(const port::Turn& turn, const std::vector<Pe
         [](const port::Turn&, const Result<void>&) {});
 }
 
-/// Warns only while no member responds. A member sends its state, and prospects() then explains the wait.
+/// Warns a joining node's operator if no member responds. Once a member does, prospects() explains any further wait.
 void Consensus::await_ring(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const bool is_heard = std::ranges::any_of(
         seen, [](const PeerView& peer) { return peer.state != PeerState::down && peer.entry->epoch.value != 0; });
@@ -150,12 +150,12 @@ void Consensus::await_ring(const port::Turn& turn, const std::vector<PeerView>& 
 void Consensus::found(const port::Turn& turn, const Founders& seen) {
     const Duration looks = parts_.rules.tick + parts_.rules.tick;
     wire::RosterEntry& self = parts_.cluster_view.self();
-    // Every change is gossiped to all nodes, so the many incomplete lists of a large cluster are not reported.
+    // Only the hash of a complete list is gossiped, because each change of it makes all nodes fetch this node's entry.
     self.known = seen.complete ? seen.mark : 0;
     self.expect = parts_.rules.expect;
     const ledger::Vote& vote = state().vote;
     bool bound = vote.epoch.value == 1;
-    // A list with a problem has to change first, so the node does not bind itself to it.
+    // A vote commits this node to a list of initial nodes for ever, so a list with a problem is not used.
     if (seen.complete && seen.problem.empty()) founders_ = ids_of(seen.founders);
     if (!seen.problem.empty()) report_problem(turn, looks, seen.problem);
     const bool is_apart = seen.complete && seen.problem.empty() && !seen.apart.empty();
@@ -201,7 +201,7 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
     proposer_.propose(turn, std::move(proposal));
 }
 
-/// A failed proposer may have left a majority of votes. The outcome is unknown until another node completes them.
+/// Completes a Paxos round in which this node voted but learned no outcome, because its proposer may have failed.
 void Consensus::finish_old_votes(const port::Turn& turn) {
     const ledger::Vote& vote = state().vote;
     bool open = vote.epoch.value == state().agreed.epoch().value + 1 && vote.accepted.round != 0;

@@ -15,7 +15,7 @@ public:
 
     explicit SendBudget(std::size_t bytes_per_window) : bytes_per_window_(bytes_per_window) {}
 
-    /// Counts a message, or returns false if it must wait until renewed(). Every window admits at least one.
+    /// Charges a message to the budget, or returns false if it must wait until renewed(). Each window allows one.
     bool take(Instant now, std::size_t bytes) {
         if (now >= renewed_) {
             renewed_ = now + window;

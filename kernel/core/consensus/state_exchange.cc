@@ -1,4 +1,4 @@
-// The part of Consensus that sends decided states to other nodes, and validates the states that they send.
+// The part of Consensus that sends decided cluster metadata to other nodes, and validates the metadata that they send.
 #include <algorithm>
 #include <utility>
 
@@ -12,9 +12,9 @@ namespace ashlar::consensus {
 namespace {
 
 constexpr Duration ask_pause = milliseconds(200);
-/// The minimum time before the same state is sent to a node again. A node that is still behind asks again.
+/// The minimum time before the same metadata is sent to a node again. A node that is still behind asks again.
 constexpr Duration give_pause = milliseconds(200);
-/// A larger jump must be a false claim, because no node can have missed this many epochs.
+/// Metadata whose epoch is further ahead than this is rejected, because no node can have missed so many epochs.
 constexpr std::uint64_t epoch_leap_max = std::uint64_t{1} << 24;
 /// How long a problem stays in the status after its last occurrence. A persistent problem recurs before that.
 constexpr Duration other_ring_lasts = seconds(130);
@@ -37,7 +37,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Decided& s
 }
 
 void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState& given) {
-    // Several nodes often send the same state, which need not be decoded again.
+    // Several nodes often send the same metadata, which need not be decoded again.
     if (given.epoch == learning_ && learning_.value != 0) return;
     if (given.epoch == state().agreed.epoch() && given.epoch.value != 0 && given.state == encoded_state()) return;
     if (ledger::epoch_in(given.state) != given.epoch || given.epoch.value == 0)
@@ -59,7 +59,7 @@ void Consensus::receive_state(const port::Turn& turn, NodeId from, View bytes) {
                       " belongs to a different cluster with the same cluster.name: rename one of the two "
                       "clusters, or start that node with an empty data directory"));
     }
-    // A removed node that merely continued with the old majority adopts this node's state once it receives it.
+    // A force-removed sender that will adopt this node's newer metadata is not reported as a split cluster.
     const bool gives_way = epoch < held.epoch() && !has_split(*agreed, held);
     if (has_split(held, *agreed) && !gives_way) {
         counters_.refused.add();
@@ -70,7 +70,7 @@ void Consensus::receive_state(const port::Turn& turn, NodeId from, View bytes) {
                       "no data. Stop the nodes of one part, and add them again with empty data directories"));
     }
     if (epoch < held.epoch() || (is_removing(from) && !agreed->has_lost(from))) return;
-    // The sender must be in one of the two rings. A node that has left knows what its last ring decided.
+    // The sender must be a member in the old or the new metadata, so a node that has just left may still send it.
     if (held.member(from) == nullptr && agreed->member(from) == nullptr)
         return refuse(turn, from,
                       fail(Code::not_authorized, "cluster metadata from a node that is not a cluster member"));
@@ -96,7 +96,7 @@ void Consensus::receive_state(const port::Turn& turn, NodeId from, View bytes) {
     learn(turn, std::move(*agreed), std::nullopt, [](const port::Turn&, const Result<void>&) {});
 }
 
-/// A voter that already has the value is told only which ballot was decided, so each node receives the state once.
+/// Announces a decision to all members. Voters that already have the value get only its ballot, which saves traffic.
 void Consensus::announce_decision(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
                                   const Decision& decision) {
     std::set<NodeId> all;
@@ -114,7 +114,7 @@ void Consensus::announce_decision(const port::Turn& turn, const ledger::Agreed& 
 }
 
 void Consensus::catch_up(const port::Turn& turn, NodeId who) {
-    // The timers are separate, so that a node outside the ring cannot keep this node from asking a member.
+    // Members and non-members have separate rate limits, so that a non-member cannot delay a request to a member.
     const bool member = state().agreed.member(who) != nullptr;
     Instant& last = member ? asked_at_ : stranger_asked_at_;
     if (turn.now.steady - last < ask_pause) return;

@@ -17,7 +17,7 @@ void AwaitedHints::returned(const port::Turn& turn) {
 }
 
 void AwaitedHints::await(const port::Turn& turn, NodeId node) {
-    // A new reference invalidates the responses to earlier requests, including those from before a restart.
+    // A new request ID invalidates the responses to earlier requests, including those from before a restart.
     ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     since_ = turn.now.steady;
     awaited_.insert(node);
@@ -67,7 +67,7 @@ void AwaitedHints::send(const port::Turn& turn, NodeId to, const wire::Message& 
 }
 
 void AwaitedHints::hear(const port::Turn& turn, NodeId from, const wire::HintsRequest& asked) {
-    // This node keeps storing new hints for the requester for as long as it considers the requester down.
+    // While this node considers the requester down, it keeps storing hints for it, and so cannot report having none.
     const bool none = members_.state(from) != PeerState::down && hints_.holds_none_for(from);
     send(turn, from, wire::HintsResponse{asked.ref, none});
 }

@@ -1,5 +1,5 @@
 // Tracks which members still hold hints for this node after it was unreachable. Until those hints have arrived, the
-// node *stands aside*: its read responses count only if the other replicas are too few or too slow.
+// node *stands aside*, which means that its read responses count only if the other replicas are too few or too slow.
 //
 // The node asks each member that is up whether it holds hints for this node, and stands aside until all have said no,
 // or for at most `longest`. It does so after a start, after a pause of its process, and when a member that was down
@@ -39,8 +39,8 @@ private:
     member::Members& members_;
     const Hints& hints_;
     std::uint64_t ref_ = 0;
-    std::set<NodeId> awaited_;              ///< members that may hold hints for this node
-    std::map<NodeId, std::uint32_t> down_;  ///< members that are down, with their incarnations
+    std::set<NodeId> awaited_;              ///< The members that may hold hints for this node.
+    std::map<NodeId, std::uint32_t> down_;  ///< The members that are down, with their incarnations.
     std::uint64_t members_changes_ = 0;
     Instant since_{0};
     Instant ask_at_{0};

@@ -13,13 +13,13 @@ namespace ashlar::handoff {
 namespace {
 
 constexpr ScanLimits scan_limits{256, 1024 * 1024};
-/// At most this many bytes are in flight to one owner, however few entries they are.
+/// At most this many bytes of hints are in flight to one replica, even if they are only a few entries.
 constexpr std::size_t given_bytes_most = 4 * 1024 * 1024;
 constexpr Duration answer_within = seconds(3);
 constexpr Duration pause = seconds(1);
-/// The pause after the owner or the transport was overloaded.
+/// The pause after the replica or the transport was overloaded.
 constexpr Duration busy_pause = milliseconds(100);
-/// Larger entries use the request transport, which allows larger frames.
+/// Hints larger than this are sent over the connection for client requests, which allows larger messages.
 constexpr std::size_t background_most = 1024 * 1024;
 constexpr Duration recount_pause = seconds(10);
 /// This many recent keys are remembered, so that a second write to one of them is not counted as another hint.
@@ -38,10 +38,10 @@ void subtract_hint(Hints::Account& account, std::uint64_t bytes) {
     account.bytes -= std::min(account.bytes, bytes);
 }
 
-/// Whether every owner that serves reads of the hint's key was force-removed, or the table has no owners left. The
-/// hint may then be the only copy of an acknowledged write, and it stays here until a living node has taken the
-/// partition over. Future owners must not get it earlier, because a later plan may choose other nodes, and they would
-/// discard it.
+/// Whether every replica that serves reads of the hint's key was force-removed, or the table has no replicas left. The
+/// hint may then be the only copy of an acknowledged write, and it stays here until a live node has taken the partition
+/// over. A future replica must not get the hint earlier, because a later plan may choose other nodes, and that replica
+/// would then discard the write.
 bool awaits_owner(tables::Catalogue& catalogue, const OpenHint& hint) {
     tables::ServedTable* table = catalogue.find(hint.table);
     if (table == nullptr || hint.entry.empty()) return false;
@@ -73,7 +73,7 @@ Result<void> Hints::admit(const tables::HintWrite& record) {
     const auto earlier = latest_.find(kit::hash64(record.where()));
     const std::uint64_t replaced = earlier == latest_.end() ? 0 : earlier->second;
     if (bytes_ + record.bytes() <= limits_.hint_bytes + replaced) return {};
-    // Keys that were written repeatedly may have been counted twice, so a new count may find room.
+    // Keys that were written repeatedly may have been counted twice, so schedule a recount, which may find room.
     count_at_ = std::min(count_at_, counted_at_ + recount_pause);
     return fail(Code::overloaded,
                 kit::text("hints already use ", bytes_, " bytes, and ", record.bytes(),
@@ -86,7 +86,7 @@ void Hints::kept(NodeId owner, const tables::HintWrite& record) {
     stored_.add();
     if (latest_.size() >= latest_most) latest_.clear();
     const auto [latest, is_new] = latest_.try_emplace(kit::hash64(record.where()), record.bytes());
-    // A key written again still has one record, as large as the latest entry.
+    // A second hint for the same key replaces the first, so only the size changes.
     const std::uint64_t replaced = is_new ? 0 : std::exchange(latest->second, record.bytes());
     for (Account* account : {&queue.account, &queue.added, &queue.added_since_count}) {
         account->entries += is_new ? 1 : 0;
@@ -124,7 +124,7 @@ bool Hints::Queue::has_room() const {
 
 bool Hints::Queue::wants() const {
     if (!open || scanning || !has_room()) return false;
-    // A new pass reads from the beginning, where the hints in flight are still open: wait for their acknowledgement.
+    // A new scan would find the hints in flight again, so it waits until they have been acknowledged.
     return !ready.empty() || !cursor.empty() || in_flight.empty();
 }
 
@@ -132,7 +132,7 @@ bool Hints::Queue::is_done() const {
     return !open && !scanning && account.entries == 0 && in_flight.empty() && acknowledged.empty() && missed.empty();
 }
 
-/// Removes the queues of nodes that have left the ring, because every turn visits all queues.
+/// Removes the empty queues of nodes that have left the ring, because each iteration of the loop visits all queues.
 void Hints::forget_replaced() {
     std::erase_if(queues_, [this](const auto& queue) { return queue.second.is_done() && replaced(queue.first); });
 }
@@ -142,7 +142,7 @@ Instant Hints::due() const {
     Instant due = count_at_;
     for (const auto& [owner, queue] : queues_) {
         if (!queue.in_flight.empty()) due = std::min(due, queue.answer_by);
-        // An owner that is down is checked again when the membership changes, or after a pause.
+        // A replica that is down is checked again when the membership changes, or after a pause.
         if (queue.wants()) due = std::min(due, queue.not_before);
     }
     return due;
@@ -158,12 +158,12 @@ void Hints::pump(const port::Turn& turn) {
     split_marks();
     for (auto& [owner, queue] : queues_) {
         if (!queue.in_flight.empty() && queue.answer_by <= turn.now.steady) {
-            // The hints or their acknowledgements were lost. The records are still open, so a later scan finds them.
+            // The hints or their acknowledgements were lost. The hints are still pending, so a later scan finds them.
             forget_in_flight(turn, queue);
             queue.pace.lost();
         }
-        // Hints sent before this node noticed that the owner was away or restarted are most likely lost. Send them
-        // again without waiting: delivering a hint twice changes nothing.
+        // Hints that were sent while the replica was unreachable or restarting are most likely lost. Send them again
+        // without waiting for the timeout, because delivering a hint twice is harmless.
         const bool is_back = changed && note_state(owner, queue);
         if (is_back) forget_in_flight(turn, queue);
         if (is_back || (changed && queue.away)) queue.not_before = turn.now.steady;
@@ -189,7 +189,7 @@ void Hints::pump(const port::Turn& turn) {
     }
 }
 
-/// Returns true if the owner has become reachable or has restarted since the last call.
+/// Returns true if the replica has become reachable or has restarted since the last call.
 bool Hints::note_state(NodeId owner, Queue& queue) const {
     const wire::RosterEntry* entry = members_.entry(owner);
     const std::uint32_t incarnation = entry == nullptr ? 0 : entry->incarnation;
@@ -209,11 +209,11 @@ void Hints::count_all(const port::Turn& turn) {
     count_at_ = port::never;
     counted_at_ = turn.now.steady;
     for (auto& [owner, queue] : queues_) queue.added_since_count = {};
-    latest_.clear();  // These records may be closed from now on, so a key that is written again counts as new.
+    latest_.clear();  // The hints in `latest_` may now be delivered, so another write to their keys counts as new.
     auto work = std::make_unique<HintScan>(engine_.snapshot(), NodeId{}, Bytes(), ScanLimits{});
     HintScan* scan = work.get();
     auto counted = [this, scan](const port::Turn& later, const Result<void>& outcome) {
-        // Only this scan finds the hints from before the start, and their writes have been acknowledged to clients.
+        // A failed scan is retried, because nothing else finds the hints stored before this node started.
         if (!outcome) return note_unreadable(later, outcome.error());
         some_unread_ = !scan->incomplete_reason.empty();
         if (some_unread_)
@@ -240,7 +240,7 @@ void Hints::count_all(const port::Turn& turn) {
 }
 
 void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
-    // Another pass would only find the same undeliverable hints, so pause between passes.
+    // If the last scan left undeliverable hints, pause before the next, which would only find the same hints.
     if (queue.cursor.empty() && queue.held_up != 0 && turn.now.steady < queue.pass_ended + held_up_pause) {
         queue.not_before = queue.pass_ended + held_up_pause;
         return;
@@ -264,8 +264,8 @@ void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
                  });
 }
 
-/// Handles a failure to read the hint records. They are counted again after a pause, which shows when they are
-/// readable.
+/// Handles a failure to read the stored hints. It reports the problem and schedules another count, which clears the
+/// report once the hints can be read.
 void Hints::note_unreadable(const port::Turn& turn, const Error& why) {
     count_at_ = std::min(count_at_, turn.now.steady + pause);
     some_unread_ = false;
@@ -295,7 +295,7 @@ void Hints::scanned(const port::Turn& turn, NodeId owner, HintScan& scan) {
     queue.ready = std::move(scan.open);
     queue.cursor = scan.ended ? Bytes() : scan.last;
     if (scan.ended) {
-        // A complete pass gives the exact number, apart from the hints stored meanwhile.
+        // A complete scan gives the exact number of pending hints, to which those stored meanwhile are added.
         bytes_ -= std::min(bytes_, queue.account.bytes);
         queue.account =
             Account{queue.seen.entries + queue.added.entries + queue.held_up, queue.seen.bytes + queue.added.bytes, 0};
@@ -319,7 +319,7 @@ void Hints::hold_up(NodeId owner, Queue& queue, std::uint64_t entries, View why)
                       {{"peer_id", id}});
 }
 
-/// Leaves a hint in storage for a later pass if no living node owns its key yet.
+/// Leaves a hint in storage for a later scan, and returns true, if all replicas of its key were force-removed.
 bool Hints::hold_for_next_owner(Queue& queue, const OpenHint& hint) {
     if (!awaits_owner(catalogue_, hint)) return false;
     subtract_hint(queue.seen, hint.key.size() + hint.entry.size());
@@ -337,7 +337,7 @@ void Hints::deliver(const port::Turn& turn, NodeId owner, Queue& queue) {
             continue;
         }
         if (hold_for_next_owner(queue, hint)) continue;
-        // The partition has moved, so the write must go to its current owners.
+        // The partition has moved, so the write must go to its current replicas.
         if (!owns(owner, hint)) {
             if (!store_for_current_owners(hint) || !close_record(hint)) return postpone(turn, queue);
             continue;
@@ -371,8 +371,8 @@ void Hints::hear(const port::Turn& turn, NodeId from, const wire::HintAck& ackno
     if (in_flight == queue.in_flight.end()) return;
     if (acknowledged.fault.none()) {
         in_flight->second.acknowledged_by = from;
-        // Even if the record cannot be closed, the hint is not sent again. That would cost the owner another write, and
-        // two full nodes may hold hints for each other.
+        // Even if the engine cannot record the delivery, the hint is not sent again. That would cost the replica
+        // another write, which matters when two nodes with full disks hold hints for each other.
         if (!close_record(in_flight->second)) queue.acknowledged.push_back(in_flight->second);
         queue.answer_by = turn.now.steady + answer_within;
         // This node has clients too, so its own load also slows the delivery.
@@ -386,7 +386,7 @@ void Hints::hear(const port::Turn& turn, NodeId from, const wire::HintAck& ackno
     queue.in_flight.erase(in_flight);
 }
 
-/// The owner was replaced: store the hints for the current owners instead.
+/// Redirects the hints for a node that is no longer a member to the current replicas of their keys.
 void Hints::reroute(const port::Turn& turn, Queue& queue) {
     while (!queue.ready.empty()) {
         OpenHint hint = std::move(queue.ready.back());
@@ -397,13 +397,13 @@ void Hints::reroute(const port::Turn& turn, Queue& queue) {
     }
 }
 
-/// Whether the node still owns the hint's key. A dropped table has no owners, so its hints go to their original target.
+/// Whether the node is still a replica of the hint's key. For a dropped table it returns true, so the hint is sent.
 bool Hints::owns(NodeId owner, const OpenHint& hint) {
     const std::vector<NodeId> owners = catalogue_.owners(hint.table, hint.token);
     return owners.empty() || std::ranges::count(owners, owner) != 0;
 }
 
-/// Pauses the delivery because the engine is rejecting writes. The records stay open, so a later scan finds them.
+/// Pauses the delivery because the engine is rejecting writes. The hints stay pending, so a later scan finds them.
 void Hints::postpone(const port::Turn& turn, Queue& queue) {
     queue.ready.clear();
     queue.not_before = turn.now.steady + pause;
@@ -420,7 +420,7 @@ bool Hints::store_for_current_owners(OpenHint& hint) {
     std::vector<Write> writes;
     for (const tables::HintWrite& record : records) writes.push_back(record.write());
     if (!engine_.apply(writes)) return false;
-    // The hint replaces one that was admitted before, so limits.hint_bytes does not apply.
+    // The new hints replace one that was already within limits.hint_bytes, so that limit is not checked again.
     for (std::size_t i = 0; i < owners.size(); ++i) kept(owners[i], records[i]);
     rerouted_.add();
     hint.is_redirected = true;
@@ -430,7 +430,7 @@ bool Hints::store_for_current_owners(OpenHint& hint) {
 bool Hints::is_still_needed(const OpenHint& hint) {
     if (hint.acknowledged_by == hint.owner || hint.is_redirected) return false;
     if (hint.entry.empty() || catalogue_.find(hint.table) == nullptr) return false;
-    // If this node has become the only owner, the entry is already where it belongs.
+    // If this node has become the only replica, the entry is already where it belongs.
     return catalogue_.owners(hint.table, hint.token) != std::vector<NodeId>{members_.self().node};
 }
 
@@ -438,7 +438,7 @@ bool Hints::close_record(const OpenHint& hint) {
     kit::invariant(!is_still_needed(hint), "a hint is closed only after it was acknowledged or redirected");
     const auto record = tables::HintWrite::delivered(hint.where, hint.pending);
     const Write write = record.write();
-    // If this write is refused or lost, the record stays open and the hint is delivered again.
+    // If this write is refused or lost, the hint stays pending and is delivered again.
     if (!engine_.apply(std::span<const Write>(&write, 1))) return false;
     delivered_.add();
     Queue& queue = queues_[hint.owner];

@@ -1,11 +1,11 @@
-// Stores hints for absent owners and delivers them once the owners are back.
+// Hinted handoff: stores hints for unreachable replicas, and delivers them once those replicas are back.
 //
 // A hint is a record in the storage engine, beside the entry that it refers to (tables/hint_record.h). This class
 // counts hints, keeps them within limits.hint_bytes and delivers them over the background transport, as fast as the
-// owner can accept them without slowing its clients (base/pace.h). A record is closed only after the owner has
-// acknowledged that the entry is synced. Delivering a hint twice is harmless, because entries are merged. After a
-// start, a scan counts the hints again. Event loop only.
-// Paper: DeCandia et al., Dynamo, SOSP 2007, 4.6.
+// replica (`owner`) can accept them without slowing its clients (base/pace.h). A record is *closed*, or marked as
+// delivered, only after the replica has synced the entry. Delivering a hint twice is harmless, because entries are
+// merged. After a start, a scan counts the hints again. Event loop only. Paper: DeCandia et al., Dynamo, SOSP 2007,
+// 4.6.
 #pragma once
 
 #include <map>
@@ -25,16 +25,16 @@ namespace ashlar::handoff {
 
 class Hints final : public tables::HintStore, public tables::MissedWrites {
 public:
-    /// The hints for one owner, for status.
+    /// The totals of the pending hints for one replica, as the status shows them.
     struct Account {
         std::uint64_t entries = 0;
-        std::uint64_t bytes = 0;  ///< estimate
-        /// An estimate.
+        std::uint64_t bytes = 0;  ///< An estimate.
+        /// The estimated number of partitions in which the replica has missed writes whose hints were dropped.
         std::uint64_t missed_partitions = 0;
     };
 
-    /// `first_ref` is random at each start, so that an acknowledgement meant for an earlier incarnation matches
-    /// nothing.
+    /// `first_ref` is the first request ID. It is random at each start, so that an acknowledgement of a hint sent
+    /// before a restart matches no request.
     Hints(StorageEngine& engine, port::Works& works, member::Members& members, tables::Catalogue& catalogue,
           const port::Limits& limits, Log& log, Meter& meter, std::uint64_t first_ref);
 
@@ -49,46 +49,46 @@ public:
     void stop() { stopped_ = true; }
     std::map<NodeId, Account> accounts() const;
     bool all_delivered() const override;
-    /// Whether this node holds no hints for the owner. Returns false until the hints have been counted after a start.
+    /// Whether this node holds no hints for the replica. Returns false until the hints have been counted after a start.
     bool holds_none_for(NodeId owner) const;
     bool readable_are_delivered() const override;
     void lost(const std::vector<std::pair<TableId, Token>>& partitions) override;
     std::vector<std::pair<TableId, Token>> missed() const override;
     void forget_missed(TableId table, const TokenRange& tokens, Instant then) override;
-    /// Returns a warning if hints cannot be read or owners have missed writes whose hints were dropped, or an empty
+    /// Returns a warning if hints cannot be read or replicas have missed writes whose hints were dropped, or an empty
     /// string.
     std::string problem() const;
-    /// The number of pending hints for all owners.
+    /// The number of pending hints for all replicas.
     std::uint64_t entries() const;
-    /// The number of owners that have a queue. Every turn of the event loop visits all queues.
+    /// Returns the number of replicas that have a hint queue. Every iteration of the event loop visits all queues.
     std::size_t known_owners() const { return queues_.size(); }
 
 private:
-    /// Records that an owner has missed writes in a token range, which begins at the token in the mark's key.
+    /// Records that hints for a replica were dropped in a token range. The range's first token is the key in the map.
     struct Mark {
         Token last = 0;
-        Instant at;  ///< when a write was last missed there
+        Instant at;  ///< When the replica last missed a write in the range.
     };
     struct Queue {
         Account account;
         Bytes cursor;  ///< The next scan begins after this record.
         bool scanning = false;
-        bool open = false;  ///< The owner may have undelivered hints.
-        Account seen;       ///< The open hints that the current pass has found and that are not acknowledged yet.
-        Account added;      ///< The hints stored since the current pass began.
+        bool open = false;          ///< The replica may have undelivered hints.
+        Account seen;               ///< The undelivered hints that the current scan has found so far.
+        Account added;              ///< The hints stored since the current scan began.
         Account added_since_count;  ///< The hints stored since the last count of all hints began.
         Instant pass_ended{0};
-        std::uint64_t held_up = 0;    ///< Open hints of this pass that cannot be delivered.
+        std::uint64_t held_up = 0;    ///< The hints in the current scan that cannot be delivered.
         std::vector<OpenHint> ready;  ///< Hints that were read but not sent yet. The last is sent first.
-        std::map<std::uint64_t, OpenHint> in_flight;  ///< Indexed by the reference of the message.
-        std::vector<OpenHint> acknowledged;  ///< Delivered hints whose records the engine has refused to close.
+        std::map<std::uint64_t, OpenHint> in_flight;  ///< Indexed by request ID.
+        std::vector<OpenHint> acknowledged;  ///< Delivered hints that could not yet be marked as delivered on disk.
         std::map<std::pair<TableId, Token>, Mark> missed;  ///< By table and first token.
         std::size_t bytes_in_flight = 0;
         Instant answer_by;  ///< Timeout of the hints in flight.
         Instant not_before{0};
-        bool away = false;              ///< The owner was down or had no address at the last check.
-        bool heard = false;             ///< The owner was neither suspect nor down at the last note_state().
-        std::uint32_t incarnation = 0;  ///< The owner's incarnation at the last note_state().
+        bool away = false;              ///< The replica was down or had no address when last checked.
+        bool heard = false;             ///< The replica was not suspect or down at the last note_state().
+        std::uint32_t incarnation = 0;  ///< The replica's incarnation at the last note_state().
         base::Pace pace;
         std::uint64_t unreadable = 0;  ///< The hints among `held_up` whose entry cannot be read.
         bool has_room() const;
@@ -114,7 +114,7 @@ private:
     tables::HintWrite mark_of(NodeId owner, const std::pair<TableId, Token>& where) const;
     void store_marks(const std::vector<tables::HintWrite>& marks);
     bool store_for_current_owners(OpenHint& hint);
-    /// Whether closing the hint would leave its write without a way to reach an owner.
+    /// Whether marking the hint as delivered would lose a write that some replica has yet to receive.
     bool is_still_needed(const OpenHint& hint);
     void note_unreadable(const port::Turn& turn, const Error& why);
     void note_all_unreadable(const port::Turn& turn, const std::string& why);
@@ -123,7 +123,7 @@ private:
     void postpone(const port::Turn& turn, Queue& queue);
     bool note_state(NodeId owner, Queue& queue) const;
     void forget_in_flight(const port::Turn& turn, Queue& queue);
-    /// Marks a hint as delivered. Returns false, and leaves the record open, if the engine rejects the write.
+    /// Marks a hint as delivered. Returns false, and leaves the hint pending, if the engine rejects the write.
     bool close_record(const OpenHint& hint);
 
     StorageEngine& engine_;
@@ -141,10 +141,10 @@ private:
     /// The size of each hint stored since the last scan began, by the hash of its record's key.
     std::map<std::uint64_t, std::uint64_t> latest_;
     std::uint64_t refs_ = 0;
-    /// The value of Members::changes() at the last check for owners that are back.
+    /// The value of Members::changes() at the last check for replicas that are back.
     std::uint64_t members_changes_ = 0;
-    Epoch epoch_;           ///< The epoch at the last check for owners that have left.
-    Epoch marks_split_in_;  ///< No mark spans several partitions of this epoch's ring.
+    Epoch epoch_;           ///< The epoch at the last check for replicas that have left.
+    Epoch marks_split_in_;  ///< The epoch for which the ranges of missed writes were last split by partition.
     Instant count_at_{0};   ///< When all records are next counted, or port::never if no count is due.
     Instant counted_at_{0};
     Instant pumped_at_{0};

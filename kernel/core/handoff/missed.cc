@@ -1,4 +1,4 @@
-// Marks the partitions in which an owner has missed writes, because their hints exceeded the limit or were lost in a
+// Marks the partitions in which a replica has missed writes, because their hints exceeded the limit or were lost in a
 // damaged block. A mark stays until anti-entropy has verified that the partition's replicas are in sync. When a
 // partition is split, so is its mark, because verifying one part says nothing about the others.
 #include "handoff/hints.h"
@@ -6,7 +6,7 @@
 
 namespace ashlar::handoff {
 
-/// A mark is stored durably, like a hint. There is at most one per owner, table and partition, so no limit applies.
+/// Durably records that a replica has missed a write in the key's partition. These few records need no size limit.
 void Hints::mark_missed(NodeId owner, const EntryKey& key) {
     dropped_.add();
     const TokenRange tokens = partition_around(key.token);
@@ -19,7 +19,7 @@ TokenRange Hints::partition_around(Token token) const {
     return ring.claims.empty() ? TokenRange{} : ring.range_of(ring.partition_of(token));
 }
 
-/// Returns whether the mark is new or has grown, and must therefore be stored.
+/// Records missed writes in a token range. Returns whether the record is new or has grown, and so must be stored.
 bool Hints::add_mark(Queue& queue, TableId table, const TokenRange& tokens, Instant at) {
     const auto [place, is_new] = queue.missed.try_emplace({table, tokens.first}, Mark{tokens.last, at});
     Mark& mark = place->second;
@@ -28,13 +28,13 @@ bool Hints::add_mark(Queue& queue, TableId table, const TokenRange& tokens, Inst
     return is_new || grows;
 }
 
-/// Gives each partition that a mark covers a mark of its own. The stored record of the first one keeps its whole
-/// range, so a crash before the new records are durable loses nothing.
+/// Splits each record of missed writes that covers several partitions into one per partition. The stored record of the
+/// first partition keeps its whole range, so a crash before the new records are durable loses nothing.
 void Hints::split_marks() {
     if (std::exchange(marks_split_in_, catalogue_.ring()->epoch) == catalogue_.ring()->epoch) return;
     std::vector<tables::HintWrite> records;
     for (auto& [owner, queue] : queues_) {
-        // The loop also visits the marks that it adds, and splits them further.
+        // The loop also visits the ranges that it adds, and splits them further.
         for (auto& [where, mark] : queue.missed) {
             const Token last = partition_around(where.second).last;
             if (mark.last <= last) continue;
@@ -54,7 +54,7 @@ tables::HintWrite Hints::mark_of(NodeId owner, const std::pair<TableId, Token>& 
 void Hints::store_marks(const std::vector<tables::HintWrite>& marks) {
     std::vector<Write> writes;
     for (const tables::HintWrite& mark : marks) writes.push_back(mark.write());
-    // If the engine refuses the write, the marks last only until this node stops.
+    // If the engine refuses the write, the missed writes are remembered only until this node stops.
     if (!engine_.apply(writes))
         log_.write(LogLevel::error, "cannot record that a replica has missed writes: the disk is rejecting writes");
 }
@@ -64,7 +64,7 @@ void Hints::lost(const std::vector<std::pair<TableId, Token>>& partitions) {
         for (const auto& [table, token] : partitions)
             for (const NodeId owner : catalogue_.owners(table, token))
                 if (owner != members_.self().node) add_mark(queues_[owner], table, partition_around(token), pumped_at_);
-    // The marks are stored beside the hints, so the lost block may have held some of them: write them again.
+    // The records of missed writes are stored beside the hints, so the lost block may have held some. Write them again.
     std::vector<tables::HintWrite> marks;
     for (const auto& [owner, queue] : queues_)
         for (const auto& [where, mark] : queue.missed) marks.push_back(mark_of(owner, where));
@@ -124,7 +124,7 @@ void Hints::forget_missed(TableId table, const TokenRange& tokens, Instant then)
         for (auto at = queue.missed.lower_bound({table, tokens.first});
              at != queue.missed.end() && at->first.first == table && at->first.second <= tokens.last;) {
             const EntryKey marked{at->first.second, table, {}};
-            // A newer mark may stand for a write that was not compared.
+            // Keep the record if a write was missed after the comparison began, because that write was not compared.
             if (then <= at->second.at) {
                 ++at;
                 continue;

@@ -1,8 +1,8 @@
 // The metadata is encoded in the oldest format that suffices. Every release reads format 1. Format 200 is needed during
-// rebalancing, 300 for the table settings of 0.3.0 or a superseded move, 400 once a plan has chosen the replicator, 500
-// once actors contain an epoch, 700 for later table and cluster settings, 800 for grouped or serial tables and for
-// machines, 1000 in a large cluster or after a recovery, 1100 for a change feed, and 1200 for a mirror target or a
-// promoted table. docs/internals/disk.md, section "Cluster metadata", describes the fields.
+// rebalancing, 300 for the table settings of 0.3.0 or a superseded rebalancing, 400 after a change of the replicator,
+// 500 once writer IDs contain an epoch, 700 for later settings, 800 for grouped or serial tables and for machines, 1000
+// in a large cluster or after a lost majority, 1100 for a change feed, and 1200 for a mirror target or a promoted
+// table. docs/internals/disk.md, section "Cluster metadata", describes the fields.
 #include "ledger/agreed.h"
 
 #include <algorithm>
@@ -32,17 +32,17 @@ constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},   {500
                               {700, 10}, {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
-/// A release with a new setting must add a format and a protocol above, so that no older node is asked to read it.
+/// Checks that each setting belongs to a format listed above, so that older nodes are never asked to read a new one.
 constexpr auto has_format = [](const auto& row) {
     return row.since == 100 || std::ranges::count(formats, row.since, &Format::number) == 1;
 };
 static_assert(std::ranges::all_of(kit::table_settings, has_format) &&
               std::ranges::all_of(kit::cluster_settings, has_format));
 
-/// Actor::slice has 32 bits.
+/// The highest valid Agreed::named_from, which must fit into the 32 bits of Actor::slice.
 constexpr std::uint64_t slice_max = 0xffff'ffff;
 
-// From format 300 on, one byte says which kind of move is in progress.
+// From format 300 on, one byte says whether a rebalancing is in progress, and whether it supersedes an earlier one.
 constexpr std::uint8_t kind_moving = 1;
 constexpr std::uint8_t kind_overtaken = 2;
 
@@ -108,8 +108,8 @@ bool rest_on_one_ring(const Agreed& a, const Agreed& b) {
            a.replicator == b.replicator;
 }
 
-/// Whether both have the same tables with the same replicas, and nothing is moving. Table names count too, because
-/// clients learn together with the ring which tables are grouped or serial.
+/// Whether `a` and `b` have the same tables with the same replicas, and neither is rebalancing. Table names are
+/// compared too, because clients refresh their list of grouped and serial tables only when the ring's epoch changes.
 bool places_alike(const Agreed& a, const Agreed& b) {
     const auto is_same = [](const port::Table& one, const port::Table& other) {
         return one.id == other.id && one.name == other.name && one.replication == other.replication;
@@ -117,7 +117,7 @@ bool places_alike(const Agreed& a, const Agreed& b) {
     return rest_on_one_ring(a, b) && a.named_from == b.named_from && std::ranges::equal(a.tables, b.tables, is_same);
 }
 
-/// Whether the tables that exist in both have the same replicas, and nothing is moving.
+/// Whether the tables that exist in both `a` and `b` have the same replicas, and neither is rebalancing.
 bool owners_alike(const Agreed& a, const Agreed& b) {
     const auto keeps_replicas = [&b](const port::Table& table) {
         const auto later = std::ranges::lower_bound(b.tables, table.name, {}, &port::Table::name);
@@ -126,7 +126,7 @@ bool owners_alike(const Agreed& a, const Agreed& b) {
     return rest_on_one_ring(a, b) && std::ranges::all_of(a.tables, keeps_replicas);
 }
 
-/// Counts the members that disappear without handing their data over, so that mirrors check their targets afterwards.
+/// Counts force-removed and replaced members in each mirror target, so that its mirror checks the table for lost data.
 void note_lost_nodes(const Agreed& before, Agreed& next) {
     if (std::ranges::none_of(next.tables, &port::Table::mirror_target)) return;
     const auto is_replaced = [&next](const Member& member) { return next.member(member.node) == nullptr; };
@@ -329,7 +329,7 @@ std::vector<Member> Agreed::members() const {
     for (auto former = move.former.rbegin(); former != move.former.rend(); ++former)
         out.insert(out.end(), former->ring.members.begin(), former->ring.members.end());
     out.insert(out.end(), move.leaving.begin(), move.leaving.end());
-    // A node's description in the latest ring takes precedence.
+    // A node may be in several rings. Its entry in the newest ring comes first, and is the one that is kept.
     keep_first_of_each(out);
     return out;
 }

@@ -1,8 +1,8 @@
-// The cluster metadata: the ring and the tables on which the members have agreed, under one epoch.
+// The cluster metadata: the ring and the table definitions, which the members agree on and number with an epoch.
 //
-// The encoding is canonical, so two nodes can compare their metadata by its bytes. Those bytes are the value that
-// consensus decides, are sent to nodes that are behind, and are stored in the ledger. Decoding rejects bytes that are
-// too large or not canonical.
+// The encoding is canonical, so two nodes can compare their metadata by its bytes. The same bytes are decided by Paxos,
+// sent to nodes that are behind, and stored in each node's metadata file. Decoding rejects bytes that are too large or
+// not canonical.
 #pragma once
 
 #include <algorithm>
@@ -22,8 +22,8 @@
 
 namespace ashlar::ledger {
 
-/// The metadata must fit into one background message, with room to spare. A member takes about 50 bytes, a claim 16 (2
-/// in format 1000), and a table about 60.
+/// The metadata must fit into one message between nodes, with room to spare. A member takes about 50 bytes, a partition
+/// 16 (2 in the compact format 1000), and a table about 60.
 inline constexpr std::size_t agreed_bytes_max = 2 * 1024 * 1024 - 64 * 1024;
 
 /// One entry in the history of operators' changes.
@@ -37,7 +37,7 @@ struct NotedChange {
 };
 inline constexpr std::size_t history_max = 100;
 
-/// A change that a minority of the voters decided, after an operator had force-removed all the others.
+/// Records a recovery from a lost majority, in which the surviving minority force-removed all other members.
 struct Recovery {
     Epoch after;                    ///< The last epoch that the survivors knew.
     std::vector<NodeId> survivors;  ///< The voters that decided the recovery, sorted.
@@ -46,43 +46,43 @@ struct Recovery {
 };
 
 struct Agreed {
-    Ring ring;  ///< The wanted ring. Its epoch is that of the whole metadata, and 0 before the cluster has formed.
+    Ring ring;  ///< The target of any rebalancing. Its epoch is that of the metadata, or 0 until the cluster forms.
     std::vector<port::Table> tables;  ///< Sorted by name.
     std::uint32_t last_table = 0;     ///< The highest table ID that was ever assigned.
-    std::uint64_t origin = 0;         ///< A random number from epoch 1, which distinguishes clusters of the same name.
+    std::uint64_t origin = 0;         ///< A random number chosen at formation, to tell clusters of the same name apart.
     std::uint64_t stamp = 0;  ///< A random number for each epoch, by which its proposer recognises its own proposal.
-    port::RingMove move;      ///< The partitions that do not follow `ring` yet.
-    /// The replicator of `ring`, once a plan has changed it. If empty, each node uses the one that it was set up with
-    /// (State::replicator). If it is set, every former ring in `move` names its replicator too.
+    port::RingMove move;      ///< The partitions that are still moving to their replicas in `ring`.
+    /// The name of the replicator plugin for `ring`. Until an operator changes the replicator it is empty, and each
+    /// node uses its configured one (State::replicator). If it is set, each ring in `move` also names a replicator.
     std::string replicator;
-    /// Nodes that know this epoch use it as the Actor::slice of new versions. It is 0 until a node proposes one.
+    /// The epoch that nodes include in their writer ID in vector clocks (Actor::slice), or 0 if none was chosen yet.
     Epoch named_from;
     kit::ClusterSettings settings;
-    /// The earlier epoch since which only settings, such as permissions, have changed, or 0 if this epoch changed more.
+    /// If the latest epochs changed only settings, such as permissions, this is the epoch before them. Otherwise 0.
     Epoch placed;
-    /// The latest changes by operators, oldest first. They are kept only while the metadata needs format 700 or later.
+    /// The latest changes by operators, oldest first. They are dropped while the metadata fits a format before 700.
     std::vector<NotedChange> history;
-    /// The sorted names of the members' machines (port/machine.h). Gossip cannot supply them for members that are down.
+    /// The sorted names of the members' machines. They are kept here because gossip omits members that are down.
     std::vector<std::string> machines;
     // The next two fields are 0 unless some table is serial.
     Epoch owned_since;       ///< Since this epoch, the keys of serial tables have had their current replicas.
     WallTime purged_before;  ///< Serial tombstones up to this time may be purged, and all new writes are later.
-    /// The cluster is so large that it uses format 1000 for its size alone (consensus/compact_state.h).
+    /// Whether the metadata is so large that it uses the compact format 1000 (consensus/compact_state.h).
     bool is_compact = false;
-    std::vector<Recovery> recoveries;  ///< All recoveries of this cluster, oldest first.
+    std::vector<Recovery> recoveries;  ///< All recoveries from a lost majority, oldest first.
     Departures departures;
     Epoch epoch() const { return ring.epoch; }
     bool has_feed() const;
     /// Returns the epoch of the ring as requests and clients see it. A change of settings alone does not raise it.
     Epoch ring_epoch() const { return placed.value != 0 ? placed : epoch(); }
-    /// Finds a member of the wanted ring, of a former ring, or among those leaving. Returns nullptr for other nodes.
+    /// Finds a member, which may be joining or leaving in a rebalancing. Returns nullptr for any other node.
     const Member* member(NodeId node) const;
-    /// Returns the members of all rings and those that are leaving, sorted by node ID.
+    /// Returns all members, including those that are joining or leaving, sorted by node ID.
     std::vector<Member> members() const;
-    /// Returns the sorted voters for the next epoch, which are normally all members. During rebalancing they are the
-    /// members of the rings that serve reads, except force-removed ones, so failing joiners cannot break the majority.
+    /// Returns the sorted nodes that vote on the next epoch, normally all members. Force-removed nodes have no vote.
+    /// Nor do joining nodes until their ring serves reads, so that their failure cannot cost the cluster its majority.
     std::vector<NodeId> voters() const;
-    /// Whether a recovery has removed the node.
+    /// Whether the node was force-removed when the cluster recovered from the loss of its majority.
     bool has_lost(NodeId node) const {
         for (const Recovery& recovery : recoveries)
             if (std::ranges::binary_search(recovery.lost, node)) return true;
@@ -99,13 +99,13 @@ void keep_first_of_each(std::vector<Member>& members);
 struct Vote {
     Epoch epoch;               ///< The epoch being voted on, or 0 if there is no vote.
     wire::Ballot promised;     ///< Lower ballots are refused.
-    wire::Ballot accepted;     ///< Its round is 0 if nothing has been accepted.
+    wire::Ballot accepted;     ///< The ballot last accepted. Its round is 0 if there is none.
     Bytes value;               ///< The accepted value.
-    std::uint64_t voters = 0;  ///< The hash of the voters. For epoch 1, a promise binds the node to that list for ever.
+    std::uint64_t voters = 0;  ///< The hash of the list of voters. A promise for epoch 1 fixes this list for ever.
     bool operator==(const Vote&) const = default;
 };
 
-/// Tells whether a table is serial. The metadata names only the table's resolver, whose capabilities decide that.
+/// Returns whether a table is serial (linearizable), which depends on the capabilities of its conflict resolver.
 using SerialTest = std::function<bool(const port::Table&)>;
 /// Turns `next`, an edited copy of `before`, into the metadata of `epoch`, and updates its derived fields. Without
 /// `is_serial`, no table is serial.
@@ -117,7 +117,7 @@ std::uint8_t protocol_of(const Agreed& agreed);
 Bytes encode_agreed(const Agreed& agreed);
 /// Fails with corrupt if the bytes are damaged or not canonical, or if a claim's owner is not a member.
 Result<Agreed> decode_agreed(View bytes);
-/// The epoch of an encoded state, without decoding or checking the rest.
+/// Returns the epoch of encoded cluster metadata, without decoding or checking the rest.
 Epoch epoch_in(View bytes);
 /// Returns the tables of `before` that `now` lacks, whose data must be deleted.
 std::vector<port::Table> gone(const Agreed& before, const Agreed& now);

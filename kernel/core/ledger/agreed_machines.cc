@@ -11,7 +11,7 @@
 namespace ashlar::ledger {
 namespace {
 
-/// Returns all members in the order of the encoding: those of the wanted ring, of the former rings, and those leaving.
+/// Returns pointers to all members in encoding order: the target ring, the earlier rings, then the leaving members.
 template <class State>
 auto all_places(State& agreed) {
     std::vector<decltype(agreed.ring.members.data())> out;

@@ -9,16 +9,16 @@
 
 namespace ashlar::ledger {
 
-/// Adds the names that are not known yet. follow() removes those of machines on which no member runs.
+/// Adds machine names to the metadata. ledger::follow() later removes the names of machines that have no member.
 void name_machines(Agreed& agreed, std::span<const std::string> names);
-/// Returns an empty string if the node has a machine of its own or is not a member.
+/// Returns the name of a member's machine, or an empty string if the node has its own machine or is not a member.
 std::string machine_name(const Agreed& agreed, NodeId node);
 
 // The following functions are only for agreed.cc.
 bool has_machines(const Agreed& agreed);
 void forget_unused_machines(Agreed& agreed);
 void put_machines(kit::Writer& out, const Agreed& agreed);
-/// The rings must already have been decoded.
+/// Decodes the machines and assigns the members to them. The rings in `agreed` must already have been decoded.
 void take_machines(kit::Reader& in, Agreed& agreed);
 
 }  // namespace ashlar::ledger

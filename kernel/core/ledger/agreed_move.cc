@@ -1,4 +1,4 @@
-// The fields of a move in formats 200 and 300 are described in docs/internals/disk.md, section "Cluster metadata".
+// The encoding of a rebalancing is described in docs/internals/disk.md, section "Cluster metadata".
 #include <algorithm>
 #include <functional>
 
@@ -20,7 +20,7 @@ bool spans_hold(const port::RingMove& move, Epoch epoch) {
             port::RingSpan same = move.spans[i - 1];
             if (same.first >= span.first) return false;
             same.first = span.first;
-            if (same == span) return false;  // Equal neighbours must have been merged.
+            if (same == span) return false;  // Adjacent ranges in the same stage must have been merged.
         }
         const bool changes = span.stage != port::MoveStage::settled;
         if (span.layout > move.former.size() || (changes && span.layout == move.former.size())) return false;
@@ -69,7 +69,7 @@ void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, 
 void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtaken) {
     wanted = take_compact_ring(in);
     const std::uint64_t formers = in.count(8);
-    // A few bytes of differences stand for a whole ring, so the number of rings is checked before they are read.
+    // A ring encoded as differences takes few bytes but much memory, so the number of rings is checked first.
     if (formers > port::RingMove::former_max) in.spoil();
     for (std::uint64_t n = formers; n > 0 && in.ok(); --n) {
         port::FormerRing& former = move.former.emplace_back();

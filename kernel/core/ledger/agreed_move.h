@@ -6,13 +6,13 @@
 
 namespace ashlar::ledger {
 
-/// Whether the move has too many former rings, or a superseded destination, for nodes before protocol 5 to read.
+/// Whether the rebalancing supersedes earlier ones in a way that nodes before protocol 5 cannot read.
 bool is_overtaken(const port::RingMove& move);
-/// With `as_differences` (format 1000), former rings may be written as their differences from the wanted ring.
+/// Encodes a rebalancing. With `as_differences`, earlier rings may be written as differences from the target ring.
 void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, bool overtaken, bool as_differences);
-/// Marks the reader as failed if the bytes are malformed.
+/// Decodes what put_move() wrote. Marks the reader as failed if the bytes are malformed.
 void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtaken);
-/// Whether the spans, terms and former rings are consistent. The caller checks that each ring is well-formed.
+/// Whether the moving ranges refer only to valid rings, stages and epochs. The caller validates the rings themselves.
 bool move_holds(const Ring& wanted, const port::RingMove& move);
 
 }  // namespace ashlar::ledger

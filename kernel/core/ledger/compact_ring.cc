@@ -11,7 +11,7 @@
 namespace ashlar::ledger {
 namespace {
 
-// The three encodings of the claims.
+// The three ways to encode the partitions of a ring.
 constexpr std::uint8_t claims_with_tokens = 0;
 constexpr std::uint8_t claims_of_equal_length = 1;
 constexpr std::uint8_t claims_that_differ = 2;

@@ -1,5 +1,5 @@
-// The encoding of a ring in which a claim takes one or two bytes. Every format uses it while partitions move, and
-// format 1000 always does. docs/internals/disk.md, section "Cluster metadata", describes the fields.
+// The compact encoding of a ring, with one or two bytes per partition. Every metadata format uses it while partitions
+// move, and format 1000 always does. docs/internals/disk.md, section "Cluster metadata", describes the fields.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,11 @@
 
 namespace ashlar::ledger {
 
-/// Finds a member's position in a ring in constant time, for loops over all claims. The ring must outlive it.
+/// Finds a member's position in a ring in constant time, for loops over all partitions. The ring must outlive it.
 class MemberIndex {
 public:
     explicit MemberIndex(const Ring& ring);
-    /// Returns the number of members if the node is not one of them.
+    /// Returns the node's index in Ring::members, or the number of members if the node is not a member.
     std::size_t of(NodeId node) const;
 
 private:
@@ -22,12 +22,12 @@ private:
 
     const Ring& ring_;
     int shift_;
-    std::vector<std::uint32_t> slots_;  ///< A guess for each slot. A wrong guess falls back to a binary search.
+    std::vector<std::uint32_t> slots_;  ///< A hash table of member indices. Collisions fall back to binary search.
 };
 
-/// If `base` has the same partitions, only the claims that differ from it are written.
+/// Encodes a ring. If `base` has the same partitions, only those that are assigned differently are written.
 void put_compact_ring(kit::Writer& out, const Ring& ring, const Ring* base = nullptr);
-/// Marks the reader as failed if the bytes are malformed. The caller checks that the ring is well-formed.
+/// Decodes what put_compact_ring() wrote, or marks the reader as failed. The caller validates the ring.
 Ring take_compact_ring(kit::Reader& in, const Ring* base = nullptr);
 
 }  // namespace ashlar::ledger

@@ -1,6 +1,6 @@
-// The members that have left the cluster recently. A follower of a change feed needs them, because the change log of a
-// node that joined and left between two of its calls is gone. They are part of the cluster metadata while any table has
-// a feed.
+// The members that have left the cluster recently, which the cluster metadata lists while any table has a change feed.
+// A consumer of the feed needs this list, because a node may have joined and left between two of the consumer's calls,
+// and that node's change log is then gone.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ struct Agreed;
 struct Departure {
     NodeId node;
     std::string datacentre;
-    Epoch no_writes_from;  ///< Once it knew this epoch, the member stored no more writes as a replica.
+    Epoch no_writes_from;  ///< The member stored no more writes as a replica once it knew this epoch.
     Epoch epoch;           ///< The first epoch without the member.
     bool operator==(const Departure&) const = default;
 };
@@ -28,7 +28,7 @@ struct Departures {
     bool operator==(const Departures&) const = default;
 };
 
-/// Updates the departures of `next`, which is the state after `before`.
+/// Records in `next` the members that have left since `before`, which is the metadata of the previous epoch.
 void note_departures(const Agreed& before, Agreed& next);
 void put_departures(kit::Writer& out, const Departures& departures);
 Departures take_departures(kit::Reader& in);

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::size_t text_max = 1024;
 
-// The encodings of the table settings of release 0.1.0. Settings of later types are not stored this way.
+// Encoders for the types of the table settings in release 0.1.0. The generic overloads skip all later types.
 void put(kit::Writer&, const auto&) {}
 void take(kit::Reader&, auto&) {}
 void put(kit::Writer& out, const Replication& value) {

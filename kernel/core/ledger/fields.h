@@ -1,4 +1,4 @@
-// Encoders and decoders that several formats of the ledger share. docs/internals/disk.md describes the fields.
+// Encoders and decoders that the formats of the node and cluster metadata share (docs/internals/disk.md).
 #pragma once
 
 #include <algorithm>
@@ -37,9 +37,9 @@ void put_replication(kit::Writer& out, const Replication& replication);
 Replication take_replication(kit::Reader& in);
 void put_tables(kit::Writer& out, const std::vector<port::Table>& tables);
 std::vector<port::Table> take_tables(kit::Reader& in);
-/// Encodes the table settings of 0.3.0, with one bit for each that differs from its default.
+/// Encodes the table settings added in release 0.3.0, with one bit for each that differs from its default.
 std::uint8_t flags_of(const port::Table& table);
-/// `table` must still have the defaults of those settings.
+/// Applies a result of flags_of() to `table`, in which those settings must still have their defaults.
 void take_flags(std::uint8_t flags, port::Table& table);
 void put_texts(kit::Writer& out, const kit::SettingTexts& texts);
 kit::SettingTexts take_texts(kit::Reader& in);

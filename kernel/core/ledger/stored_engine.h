@@ -1,7 +1,7 @@
 // The meaning of State::engine: the name of the storage engine whose files are in the data directory.
 //
-// While a conversion replaces one engine's files with another's, the name has a suffix that says how far the conversion
-// has come. No plugin has such a name, so every release refuses to start on the half-replaced files.
+// While the data is converted to another engine, the name has a suffix that records the step of the conversion. No
+// plugin has such a name, so every release refuses to start on the half-replaced files.
 #pragma once
 
 #include <cstdint>

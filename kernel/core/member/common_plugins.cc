@@ -9,8 +9,8 @@
 namespace ashlar::member {
 namespace {
 
-/// A node uses exactly one plugin of each of these kinds. They survive when a long list of plugins is truncated
-/// (host::cluster_parts).
+/// A node uses exactly one plugin of each of these kinds. Its gossip always lists them, even if a long list of plugins
+/// has to be truncated (host::cluster_parts).
 constexpr std::string_view single_kinds[] = {"partitioner", "replicator", "failure_detector", "storage_engine"};
 
 /// Maps each of the single_kinds to the "NAME VERSION" of its plugin.

@@ -71,13 +71,13 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
                          wire::upgrade_advice(ours.protocol_max, theirs.protocol_max));
     if (ours.parts == theirs.parts && ours.settings == theirs.settings && ours.formats == theirs.formats) return out;
     const bool is_new = ours.epoch.value == 0 || theirs.epoch.value == 0;
-    // The cluster metadata decides which replicator members use, and two members may be at different epochs.
+    // Members may report different replicators, because one of them may not have learned of a change yet.
     const std::string here = replicator_name(ours.parts), there = replicator_name(theirs.parts);
     const bool may_differ = here.empty() || there.empty() || (!is_new && here != there);
     const auto compared = [may_differ](const std::string& text) {
         return may_differ ? without_replicator(text) : text;
     };
-    // A node that lacks a table's resolver can be a member, because it serves the other tables (node/common_tables.h).
+    // Only nodes that form a new cluster need every resolver. A member that lacks one still serves the other tables.
     const bool is_first = ours.epoch.value == 0 && theirs.epoch.value == 0;
     const auto add = [&out](const std::string& found) { out += (out.empty() || found.empty() ? "" : "; ") + found; };
     if (ours.parts != theirs.parts) add(differing_parts(compared(ours.parts), compared(theirs.parts)));

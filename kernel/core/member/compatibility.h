@@ -1,4 +1,4 @@
-// Decides which roster entries this node accepts. An entry must be well formed and describe a compatible node.
+// Decides which gossip entries this node accepts. An entry must be well formed and describe a compatible node.
 //
 // Nodes that use different plugins (common_plugins.h) would place and merge the same data differently, and nodes
 // without a common protocol version cannot communicate. Such nodes are refused and counted, and the log shows the
@@ -25,13 +25,13 @@ std::string printable(View text);
 /// Every valid heartbeat is below this limit.
 inline constexpr std::uint64_t heartbeat_end = std::uint64_t{1} << 62;
 
-/// Whether all fields are within the limits that a correct node observes.
+/// Whether all fields of a gossip entry are within the limits that a correct node observes.
 bool well_formed(const wire::RosterEntry& entry);
 
-/// Removes the replicator from the text of RosterEntry::parts or RosterEntry::settings.
+/// Removes the replicator from a node's gossiped list of plugins or of plugin settings.
 std::string without_replicator(std::string_view parts);
-/// Removes the replicator from this node's entry. Once a plan has chosen the replicator, members stop advertising
-/// theirs, because a joining node learns it from the cluster metadata.
+/// Removes the replicator from this node's gossip entry. Once an operator has changed the replicator, members stop
+/// advertising theirs, because a joining node learns it from the cluster metadata.
 void leave_out_replicator(wire::RosterEntry& self);
 
 /// Describes how `theirs` is incompatible with `ours`, or returns an empty string. A different replicator or different
@@ -48,17 +48,17 @@ public:
     /// describes.
     Answer judge(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, bool by_itself, View cluster,
                  Instant now);
-    /// Sets the conflict resolvers that tables use. Each node is checked against them when its next entry arrives.
+    /// Sets the conflict resolvers that tables use. Each node is checked against them when it next gossips.
     void use(Resolvers used) { used_ = std::move(used); }
     const Resolvers& used() const { return used_; }
     bool refuses(NodeId node) const { return refused_.contains(node); }
-    /// Whether a node is refused and has sent its own entry since this time.
+    /// Whether a node is refused as incompatible, and has contacted this node directly since this time.
     bool refuses_since(NodeId node, Instant since) const;
-    /// Returns the refused nodes that have sent their own entry since this time, each with the reason.
+    /// Returns the incompatible nodes that have contacted this node directly since this time, each with the reason.
     std::map<NodeId, std::string> refused(Instant since) const;
-    /// Returns the newest protocol shared with a refused node at this address, or the oldest protocol if there is no
-    /// such node. An older protocol might not show the refused node how the two differ, and it would keep sending
-    /// requests.
+    /// Returns the protocol version for messages to an address that belongs to no member, which is normally the oldest.
+    /// For a refused node it is the newest common version, because older messages may omit the fields from which that
+    /// node would learn that it is incompatible.
     std::uint8_t protocol_at(View address) const;
     /// Describes the most recent refusal. The text is empty if there has been none.
     const std::string& newest_refusal() const { return newest_refusal_; }
@@ -70,7 +70,7 @@ private:
     struct Refusal {
         std::string why, at;
         std::uint8_t protocol = wire::protocol_min;
-        Instant heard{std::numeric_limits<std::int64_t>::min()};  ///< when the node last sent its own entry
+        Instant heard{std::numeric_limits<std::int64_t>::min()};  ///< When the node last gossiped to this one.
     };
     std::map<NodeId, Refusal> refused_;
     Resolvers used_;

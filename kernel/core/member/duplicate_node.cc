@@ -8,20 +8,20 @@
 namespace ashlar::member {
 namespace {
 
-/// A heartbeat reported for another address may be a stale memory of an earlier address of this node. If it rises this
-/// many times, another process is running there.
+/// Gossip may show this node's ID at another address merely because the node has moved. If the heartbeat at that
+/// address rises this many times, another process must be running there.
 constexpr std::uint32_t rises_enough = 3;
-/// A node that stopped cleanly before the first ring may restart in the same incarnation, and then learns its last
-/// heartbeat from its peers. That takes at most this many rounds, so a higher heartbeat later on comes from another
-/// process.
+/// A node that stopped cleanly before its cluster formed may restart with the same incarnation number, and its peers
+/// then report its earlier, higher heartbeat. That ends within this many gossip rounds. After this warm-up, a heartbeat
+/// above the node's own must come from another process.
 constexpr std::uint64_t warm_up_rounds = 30;
-/// After the warm-up, this many successively higher heartbeats prove that another process exists.
+/// After the warm-up, another process has this node's ID if peers report a higher heartbeat this many times.
 constexpr std::uint64_t namesake_counts = 3;
 constexpr std::int64_t quiet_rounds = 60;
-/// A duplicate counts as gone after this many rounds without a sign of it.
+/// A process with this node's ID is assumed to have stopped after this many gossip rounds without a sign of it.
 constexpr std::int64_t gone_rounds = 10;
-/// This node adopts a higher heartbeat at most once a round, and only if it is at most this far ahead, so that false
-/// reports cannot exhaust the numbers.
+/// This node adopts a higher heartbeat that peers report for it at most once per gossip round, and only if it is at
+/// most this far ahead, so that false reports cannot make the heartbeat overflow.
 constexpr std::uint64_t heartbeat_leap_max = std::uint64_t{1} << 32;
 /// After a change of address, this node continues this far above the heartbeat that a peer remembers. That peer may lag
 /// by some rounds, and delayed gossip with a higher heartbeat would otherwise bring the old address back.
@@ -49,13 +49,13 @@ void Members::Impl::send_to_duplicate(const port::Turn& turn, const wire::Roster
     turn.effects.send(port::Peer{to.node, to.background_at}, port::Channel::background, message);
 }
 
-/// Handles another node's copy of this node's entry. If the copy has a higher heartbeat in the same incarnation, this
-/// node continues from that heartbeat.
+/// Handles a peer's copy of this node's own gossip entry, which may reveal a duplicate process. If the copy has a
+/// higher heartbeat in the same incarnation, this node continues from that heartbeat.
 void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::RosterEntry& entry) {
     const Instant now = turn.now.steady;
     wire::RosterEntry& self = roster.self;
     const bool same_incarnation = entry.incarnation == self.incarnation && entry.heartbeat > self.heartbeat;
-    // Otherwise peers would keep a version that this process never wrote, and would never fetch its real entry.
+    // The peer holds a higher version than this process has written, so publish a new one that the peer will fetch.
     if (entry.incarnation == self.incarnation && version_of(entry) > version_of(self)) news.refresh();
     if (entry.incarnation <= self.incarnation && !same_incarnation) return;
     if (!rules.is_confirmed && !same_incarnation) {
@@ -67,14 +67,14 @@ void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::
         ++duplicate.rises;
         send_to_duplicate(turn, entry, true);
     }
-    // Gossip from before a restart may arrive late, but unlike that of a duplicate its heartbeat no longer rises.
+    // A higher heartbeat may be late gossip from before a restart. Only a duplicate process keeps raising it.
     if (!same_incarnation || duplicate.rises >= rises_enough || schedule.overtaken >= namesake_counts)
         note_duplicate(entry, entry.incarnation, false, now);
     if (same_incarnation) overtake(entry.heartbeat, is_elsewhere(entry) ? moved_lead : 1);
 }
 
-/// Handles a heartbeat mark about this node. If the sender holds an entry that this process cannot have written, the
-/// heartbeat is adopted only when that entry arrives and shows its address.
+/// Handles this node's own heartbeat in a peer's digest, and adopts it if it is higher. If the peer holds an entry that
+/// this process cannot have written, this node waits for that entry instead, to check its address.
 void Members::Impl::about_self(const wire::HeartbeatMark& mark) {
     const wire::RosterEntry& self = roster.self;
     if (mark.incarnation != self.incarnation) return;
@@ -118,7 +118,7 @@ std::string Members::Impl::duplicate_problem() const {
                      "directory so that it becomes a new node");
 }
 
-/// A higher incarnation is believed only if at least half of the peers that are not down report one.
+/// Believes a higher incarnation of this node only if at least half of the peers that are not down report one.
 std::uint32_t Members::Impl::newer_incarnation() const {
     if (later_incarnations.empty()) return 0;
     const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),

@@ -5,7 +5,7 @@
 namespace ashlar::member {
 namespace {
 
-/// Returns an upper bound on the encoded size, assuming the longest numbers and a length of two bytes for each text.
+/// Returns an upper bound on an entry's encoded size, assuming the longest varints and two bytes per string length.
 std::size_t bytes_of(const wire::RosterEntry& entry) {
     std::size_t texts = entry.name.size() + entry.datacentre.size() + entry.rack.size() + entry.clients_at.size() +
                         entry.link_at.size() + entry.background_at.size() + entry.parts.size() +
@@ -47,7 +47,7 @@ wire::GossipDigest entry_digest(const Roster& roster, Random& random) {
 wire::GossipDelta answer_entry_digest(const Roster& roster, const std::vector<wire::RosterMark>& marks,
                                       Random& random) {
     const std::vector<Peer>& peers = roster.peers;
-    // The digest's mark for each element of `peers`, followed by its mark for this node.
+    // What the digest says about each element of `peers`, and finally about this node. Null if it omits the node.
     std::vector<const wire::RosterMark*> told(peers.size() + 1);
     for (const wire::RosterMark& mark : marks) {
         if (mark.node == roster.self.node)

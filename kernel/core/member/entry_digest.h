@@ -1,8 +1,8 @@
-// The form of gossip in which every heartbeat is a new version of its roster entry. It is used in small clusters, and
-// with peers whose protocol is older than 13. The message limits here also apply to heartbeat_digest.h.
+// Gossip for small clusters and for peers before protocol 13, in which every heartbeat resends the node's whole entry.
+// A digest lists one *mark* (ID, incarnation and heartbeat) per node. The limits here also apply to heartbeat_digest.h.
 //
-// Messages stay below 64 KiB. Each begins at a random place in the roster, so entries that do not fit are sent in a
-// later round. Event loop only.
+// Messages stay below 64 KiB. Each begins at a random place in the membership list, so entries that do not fit are sent
+// in a later round. Event loop only.
 //
 // Paper: van Renesse et al., "Efficient reconciliation and flow control for anti-entropy protocols", 2008.
 #pragma once
@@ -14,8 +14,8 @@
 
 namespace ashlar::member {
 
-/// The limits of one message. A mark takes at most 23 bytes, so marks_max marks fit into 64 KiB, and so do
-/// entries_bytes_max and wanted_max marks together.
+/// These limits keep a gossip message below 64 KiB. A digest has at most marks_max items of up to 23 bytes. A response
+/// has at most entries_bytes_max of entries, and at most wanted_max requests of the same size as those items.
 inline constexpr std::size_t entries_max = 128;
 inline constexpr std::size_t entries_bytes_max = 48 * 1024;
 inline constexpr std::size_t wanted_max = 512;

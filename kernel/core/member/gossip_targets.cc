@@ -10,7 +10,7 @@ namespace {
 /// A node that knows no peer contacts this many seeds per round, because clients may be waiting for it to join.
 constexpr std::size_t seeds_max = 16;
 
-/// choose_nearby() picks arbitrary partners once in this many calls, in case the regular links have failed.
+/// choose_nearby() picks random peers once in this many calls, in case the links to its usual peers have failed.
 constexpr std::uint64_t distant_one_in = 40;
 
 }  // namespace

@@ -32,7 +32,7 @@ void start_anywhere(std::vector<Item>& items, Random& random) {
     std::rotate(items.begin(), items.begin() + static_cast<std::ptrdiff_t>(random.next() % items.size()), items.end());
 }
 
-/// The entries in which a digest and the roster differ.
+/// The nodes whose gossip entries differ between a peer's digest and this node's membership list.
 struct EntryDifferences {
     std::vector<const Peer*> unknown_there, newer_here;
     std::vector<wire::RosterMark> unknown_here, newer_there;
@@ -73,7 +73,7 @@ MergedHeartbeats merge_heartbeats(Roster& roster, const std::vector<wire::Heartb
         peer->news = mark.heartbeat - mark.news_age;
         peer->held = std::min(peer->held, peer->news);
         peer->advanced = peer->heard = peer->checked = now;
-        // The first mark may be the last heartbeat of a node that died before this one heard of it.
+        // One higher heartbeat may be the last of a node that has since died, so only a second shows that it is alive.
         if (peer->is_marked) peer->proven = true;
         peer->is_marked = true;
         out.advanced.push_back(peer);
@@ -98,8 +98,8 @@ HeartbeatAnswer answer_heartbeat_digest(const Roster& roster, const std::vector<
                 higher.push_back(heartbeat_mark(*peer));
             differences.compare(*peer++, mark);
         } else if (mark.node == self.node) {
-            // This node's entry is sent after every heartbeat, so that its partners have its current statistics and
-            // epoch.
+            // This node's entry is sent whenever the sender's heartbeat for it is behind, so that its direct gossip
+            // partners have its current statistics and epoch.
             lacks_self = newer(self, mark) || held_by_sender(mark) < version_of(self);
         } else if (!roster.is_gone({mark.node, mark.incarnation, mark.heartbeat})) {
             differences.unknown_here.push_back(wire::RosterMark{mark.node, 0, 0});

@@ -78,7 +78,7 @@ std::uint64_t Members::heartbeat(NodeId node) const {
 Duration Members::entry_age(NodeId node, Instant now) const {
     const Peer* known = impl_->roster.find(node);
     if (known == nullptr) return Duration{0};
-    // The entry may have been old when it arrived. A round lasts at most a tenth longer than the interval.
+    // The entry may have been old when it arrived, so count the heartbeats since. Each takes at most 1.1 intervals.
     const auto rounds = static_cast<std::int64_t>(known->heartbeat - known->entry().heartbeat);
     const Duration before_heartbeat{rounds * impl_->rules.gossip_interval.us * 11 / 10};
     return std::max(now - known->record->taken, (now - known->advanced) + before_heartbeat);
@@ -125,7 +125,7 @@ std::string Members::clock_problem() const {
         off += (++count == 1 ? "" : ", ") + lead_text(*peer.record);
     }
     if (count == 0) return {};
-    // If more than one clock differs, and most do, this node's own clock is probably wrong.
+    // If the clocks of several peers, and of most peers, differ from this node's, its own clock is probably wrong.
     const bool is_own = count > 1 && count * 2 > others;
     return kit::text("clocks differ by more than limits.clock_skew (", impl_->rules.clock_skew.us / 1'000'000,
                      " s): relative to this node, ", off, is_own ? ", so this node's clock is probably wrong" : "",

@@ -1,4 +1,4 @@
-// The members of the cluster and their state: the roster that gossip spreads, and how this node judges each peer.
+// The membership list that gossip spreads (the *roster*), and this node's view of which peers are alive.
 //
 // Every node writes its own roster entry and relays those of the others. An entry is newer if it has a higher
 // incarnation, or the same incarnation and a higher heartbeat. Each second the node sends a digest to a few random
@@ -8,9 +8,9 @@
 // (down_verdict.h). Incompatible nodes are refused (compatibility.h). If this node was paused for more than three
 // rounds, it disregards the silence of its peers in that time, and marks no further peer down for five rounds.
 //
-// In a *large* cluster (Rules::large_from) the digest carries the heartbeats, and entries travel only when they have
-// news (heartbeat_digest.h, own_news.h). The statistics and the epoch in an entry can then be as old as one round for
-// every 32 nodes: see entry_age(). Only the nearest live nodes accuse a suspect, and probes are rationed.
+// In a *large* cluster (Rules::large_from) the digest carries the heartbeats, and entries travel only after important
+// changes (heartbeat_digest.h, own_news.h). The statistics and the epoch in an entry can then lag by one round for
+// every 32 nodes (entry_age()). Only a few nodes report each suspect peer, and probes are limited per round.
 //
 // A roster entry also carries its node's wall clock, so that a wrong clock can be reported (clock_lead.h).
 //
@@ -38,7 +38,7 @@ namespace ashlar::member {
 
 struct Rules {
     std::string cluster;             ///< The value of cluster.name, which appears in log messages.
-    std::vector<std::string> seeds;  ///< Background addresses, host:port.
+    std::vector<std::string> seeds;  ///< The gossip addresses of the seed nodes, as host:port.
     Duration gossip_interval = seconds(1);
     std::uint32_t gossip_peers = 2;       ///< Random peers per round.
     Duration probe_timeout = seconds(1);  ///< Applies unless the failure detector chooses a timeout.
@@ -46,8 +46,8 @@ struct Rules {
     /// Whether other nodes confirmed this node's incarnation before it started. If they did not, a peer that remembers
     /// a higher incarnation shows that the data directory is an outdated copy.
     bool is_confirmed = true;
-    /// A cluster with at least this many nodes counts as large. Tests lower the number, which scales the related
-    /// limits.
+    /// A cluster with at least this many nodes uses the gossip protocol for large clusters. Tests lower this number,
+    /// which also scales the limits that are derived from it.
     std::uint32_t large_from = 64;
 };
 
@@ -73,8 +73,8 @@ public:
     bool hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message);
     /// Tells the failure detector whether a peer responded to a replica request in time.
     void data_path(NodeId peer, bool alive, Duration round_trip, const Now& now);
-    /// Must be called in every turn of the event loop, and does nothing before due(). A call long after due() is taken
-    /// to mean that this node was paused.
+    /// Runs the gossip rounds and probes that are due. Call it in every iteration of the event loop. A call long after
+    /// due() is taken to mean that this process was paused.
     void pump(const port::Turn& turn);
     Instant due() const;
 
@@ -82,17 +82,17 @@ public:
     /// replaced. Call in every turn of the loop.
     void keep_to(const Ring& ring, const Now& now);
 
-    /// Sends this node's current entry directly to one node. The others receive it with the next round or refresh.
+    /// Sends this node's current gossip entry directly to one node, without waiting for a gossip round.
     void report(const port::Turn& turn, NodeId to);
     /// Announces to every peer that is not down that this node is stopping, so that they avoid it at once.
     void announce_stop(const port::Turn& turn);
 
-    /// This node's own entry, which the next round spreads. This class maintains its identity, heartbeat and
-    /// accusations, and other modules write their own fields.
+    /// Returns this node's own gossip entry, which later rounds spread. This class maintains the identity, the
+    /// heartbeat and the list of suspected peers. Other modules write their own fields.
     wire::RosterEntry& self();
     const wire::RosterEntry& self() const;
 
-    /// This node itself is always alive; an unknown node is down.
+    /// Returns whether a node is alive, slow, suspect or down. This node is always alive, and an unknown node is down.
     PeerState state(NodeId node) const;
     /// Whether requests should prefer the node, which they do unless it is slow, suspect or down.
     bool healthy(NodeId node) const { return state(node) == PeerState::alive; }
@@ -105,9 +105,9 @@ public:
     Instant heard(NodeId node) const;
     /// The highest known heartbeat of a peer, which can exceed the one in its entry. It is 0 for an unknown peer.
     std::uint64_t heartbeat(NodeId node) const;
-    /// How long ago a peer wrote the entry that this node holds, not counting the time that its heartbeats travel.
+    /// Estimates how long ago a peer wrote the gossip entry that this node holds, ignoring the delay of its heartbeats.
     Duration entry_age(NodeId node, Instant now) const;
-    /// Returns nullptr for an unknown node. The result is valid until the next non-const call.
+    /// Returns a node's gossip entry, or nullptr if it is unknown. The result is valid until the next non-const call.
     const wire::RosterEntry* entry(NodeId node) const;
     /// The node's address on a channel; the address is empty while unknown.
     port::Peer peer(NodeId node, port::Channel channel) const;
@@ -120,8 +120,8 @@ public:
     /// Returns the incarnation that peers remember of this node if it is higher than the one on its disk, and 0
     /// otherwise.
     std::uint32_t newer_incarnation() const;
-    /// Whether another process with this node's identity has a later incarnation or wins the tie. If so, this node must
-    /// create no more versions.
+    /// Whether another process with this node's ID takes precedence, because it has a later incarnation, or the same
+    /// one and an address that sorts first. If so, this node must not create any more versions of keys.
     bool is_superseded() const;
     /// Sets the conflict resolvers that tables use. Nodes must agree on their formats (common_plugins.h).
     void use(Resolvers used);

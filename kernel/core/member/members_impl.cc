@@ -12,15 +12,15 @@ namespace {
 
 /// A delay of more than this many rounds means that the node was paused (SIGSTOP, a suspended machine), not just busy.
 constexpr std::int64_t away_rounds = 3;
-/// After a pause, the node marks no further peer down for this many rounds. That gives it time to read the messages
-/// that have queued up, and lets all earlier accusations expire.
+/// After a pause, the node marks no further peer down for this many gossip rounds. That gives it time to read the
+/// messages that have queued up, and lets other nodes' earlier failure reports expire.
 constexpr std::int64_t lenient_rounds = fresh_rounds;
 constexpr Duration tick_longest = milliseconds(250);
 /// A node that is down and not in the ring is forgotten after this many rounds of silence.
 constexpr std::int64_t absent_rounds = 30;
-/// In a large cluster, a report is repeated this many times, because only the next refresh would replace a lost one.
+/// In a large cluster, Members::report() repeats its message in this many rounds, because gossip would be slow.
 constexpr std::uint64_t report_repeats = 2;
-/// An entry must be refreshed well within heartbeat_slack rounds, because peers ignore marks beyond that distance.
+/// A node republishes its entry at least this often, because peers ignore heartbeats that are far ahead of the entry.
 constexpr std::uint64_t refresh_rounds_most = 128;
 /// In a large cluster, each round requests a new clock reading from at most this many peers whose clock is wrong.
 constexpr std::size_t clock_checks_max = 2;
@@ -125,14 +125,14 @@ void Members::Impl::round(const port::Turn& turn) {
     counters.rounds.add();
     ++schedule.rounds;
     schedule.overdue_probes = schedule.suspect_probes = 0;
-    // The interval grows with the cluster, so each node receives about 32 refreshed entries a round. The node's id
-    // spreads the refreshes evenly over the interval.
+    // Each node republishes its full entry periodically. The period grows with the cluster, so that a node receives
+    // about 32 such entries per round, and the node ID staggers the nodes within the period.
     const std::uint64_t refresh_rounds =
         std::clamp<std::uint64_t>((roster.peers.size() + 1) * 2 / rules.large_from, 1, refresh_rounds_most);
     const bool refreshes = (schedule.rounds + roster.self.node.value) % refresh_rounds == 0;
     if (refreshes) news.refresh();
     beat(turn);
-    // A delay between the partners passes the first one's news on to the second, which shortens the longest gaps.
+    // Contacting half of the peers later in the round passes on what the first half replied, so gossip spreads faster.
     const std::size_t later = is_large() ? rules.gossip_peers / 2 : 0;
     schedule.half_round = later != 0 ? now + Duration{rules.gossip_interval.us / 2} : port::never;
     std::vector<NodeId> nodes = partners(rules.gossip_peers - later);
@@ -175,12 +175,12 @@ void Members::Impl::gossip(const port::Turn& turn, const std::vector<NodeId>& no
     for (View address : seeds) {
         const port::Peer seed{NodeId{}, address, compatibility.protocol_at(address)};
         turn.effects.send(seed, port::Channel::background, own);
-        // A seed that knows this node's entry spreads it, which is enough for two large clusters to meet.
+        // In a large cluster a seed gets no digest, because this node's entry is enough for two clusters to meet.
         if (spreads_all()) turn.effects.send(seed, port::Channel::background, digest_for(false));
     }
 }
 
-/// Only a direct message reveals a peer's clock, and in a large cluster the next one may be hours away.
+/// Asks peers with a wrong clock for a new reading, because in a large cluster their next message may be hours away.
 void Members::Impl::recheck_clocks(const port::Turn& turn) {
     std::vector<NodeId> wrong;
     for (const Peer& peer : roster.peers)

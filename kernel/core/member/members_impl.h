@@ -13,7 +13,7 @@
 
 namespace ashlar::member {
 
-/// An accusation counts only if its author's heartbeat has risen within this many rounds.
+/// A node's report that a peer has failed counts only if that node's heartbeat has risen within this many rounds.
 inline constexpr std::int64_t fresh_rounds = 5;
 
 struct Counters {
@@ -22,9 +22,9 @@ struct Counters {
     Meter::Counter& probes;
     Meter::Counter& probes_failed;
     Meter::Counter& stalls;
-    Meter::Counter& duplicates;   ///< signs of a second process with this node's identity
-    Meter::Counter& rejected;     ///< nodes rejected because the roster was full
-    Meter::Counter& unconfirmed;  ///< relayed claims about a node that only the node itself can confirm
+    Meter::Counter& duplicates;   ///< Signs of a second process with this node's ID.
+    Meter::Counter& rejected;     ///< Nodes rejected because the membership list was full.
+    Meter::Counter& unconfirmed;  ///< Relayed entries that their own node had to confirm.
     Meter::Counter& marked_down;  ///< how often a node was marked down
     Meter::Counter& known;
     Meter::Counter& suspect;
@@ -36,18 +36,18 @@ struct Schedule {
     bool started = false;
     Instant now;                       ///< Time of the last event.
     Instant round;                     ///< Next gossip round.
-    Instant half_round = port::never;  ///< When a node of a large cluster contacts the rest of this round's partners.
+    Instant half_round = port::never;  ///< In a large cluster, when to contact this round's remaining peers.
     Instant tick;                      ///< Next check of probes and states.
     Instant lenient_until{0};          ///< No further peer is marked down before this time.
     Instant swept{0};                  ///< Last search for nodes to forget.
     std::uint64_t rounds = 0;
     std::uint64_t ticks = 0;
-    std::size_t overdue_probes = 0;  ///< The probes of overdue peers in this round.
+    std::size_t overdue_probes = 0;  ///< Probes sent in this round to peers whose heartbeat is late.
     std::size_t suspect_probes = 0;  ///< The probes of suspected peers that the detector requested in this round.
     NodeId report_to;
-    std::uint64_t report_until = 0;  ///< The last round that repeats the report to `report_to`.
-    std::uint64_t overtaken = 0;     ///< How often this node has adopted a higher heartbeat since its warm-up.
-    std::uint64_t refuted = 0;       ///< 1 + the round in which this node last adopted a higher heartbeat
+    std::uint64_t report_until = 0;  ///< The last round that resends this node's entry to `report_to`.
+    std::uint64_t overtaken = 0;     ///< How often, after the warm-up, this node adopted a heartbeat from its peers.
+    std::uint64_t refuted = 0;       ///< One more than the round in which it last did so.
 };
 
 /// Another process with this node's identity.
@@ -57,7 +57,7 @@ struct DuplicateNode {
     bool is_proven = false;   ///< The other process has contacted this node directly.
     Instant until{-1};        ///< The process counts as gone after this time.
     Instant quiet_until{-1};  ///< The duplicate is not logged again before this time.
-    std::uint64_t beat = 0;   ///< The highest heartbeat reported for another address.
+    std::uint64_t beat = 0;   ///< The highest heartbeat that peers report for this ID at another address.
     std::uint32_t rises = 0;  ///< How often `beat` rose.
 };
 
@@ -74,7 +74,7 @@ struct Members::Impl {
         return roster.peers.size() + 1 >= rules.large_from &&
                roster.self.protocol_max >= wire::protocol_of_heartbeat_marks;
     }
-    /// Whether every heartbeat is a new version of the entry, which small clusters and older peers require.
+    /// Whether every heartbeat is gossiped with the node's full entry, as small clusters and older peers require.
     bool spreads_all() const { return !is_large() || has_older_peer; }
     void tick(const port::Turn& turn);
     void round(const port::Turn& turn);
@@ -87,14 +87,14 @@ struct Members::Impl {
     /// Logs an event of a peer. The rate is limited, because a peer could flood the log by restarting.
     void log_peer_event(View topic, const wire::RosterEntry& entry, const std::string& what, Instant now,
                         LogLevel level = LogLevel::info);
-    /// Sends a message to a node of the roster, and drops it if the node is unknown.
+    /// Sends a message to a peer, or drops the message if gossip has not reported that peer.
     void send_to_peer(const port::Turn& turn, NodeId to, const wire::Message& message);
 
     // members_judge.cc
     void judge(Instant now);
     void judge_one(Peer& peer, Instant now);
     void update_state(Peer& peer, Instant now);
-    /// A refused node counts as running if it has sent its own entry since the returned time.
+    /// Returns the time since which an incompatible node must have gossiped to count as running.
     Instant refused_since() const;
     void accuse(Instant now);
     /// Logs when the peer's clock begins or ceases to differ from this node's by more than the allowed skew.
@@ -150,10 +150,10 @@ struct Members::Impl {
     ProbeTracker probing;
     OwnNews news;
     UnmetSeeds unmet_seeds;
-    bool has_older_peer = false;  ///< At the last tick, a peer that was not down lacked heartbeat marks.
+    bool has_older_peer = false;  ///< Some peer that is not down is too old to read heartbeats from a digest.
     Schedule schedule;
     DuplicateNode duplicate;
-    /// Incarnations of this node that others remember, while its own is not confirmed.
+    /// The higher incarnation of this node that each peer remembers. It is filled only without Rules::is_confirmed.
     std::map<NodeId, std::uint32_t> later_incarnations;
     base::Repeats said;
     std::uint64_t changes = 0;

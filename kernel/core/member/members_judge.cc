@@ -1,4 +1,4 @@
-// Decides the state of each peer, and which peers this node accuses.
+// Decides whether each peer is alive, suspect or down, and which peers this node reports as failed.
 #include <algorithm>
 
 #include "base/clock_skew.h"
@@ -10,17 +10,17 @@
 namespace ashlar::member {
 namespace {
 
-/// A refused node counts as stopped if it has not sent its entry for this many rounds. While it runs, it sends the
-/// entry to its seeds and to the members that it remembers, though not in every round.
+/// An incompatible node counts as stopped if it has not contacted this node for this many gossip rounds. While it runs,
+/// it gossips with its seeds and with the members that it remembers, though not in every round.
 constexpr std::int64_t refused_rounds = 15;
-/// In a large cluster, a live peer is judged only once in `sweep_ticks` ticks if its heartbeat has risen within this
-/// many rounds and there is no other evidence about it.
+/// To save time in a large cluster, the state of a live peer is recomputed only once in `sweep_ticks` ticks, provided
+/// that its heartbeat has risen within this many rounds and there is no other evidence about it.
 constexpr std::int64_t calm_rounds = 2;
 constexpr std::uint64_t sweep_ticks = 32;
-/// Any node accuses a peer that its detector has found down for this many rounds without a second source, because the
-/// peer's nearest nodes may have forgotten it.
+/// In a large cluster, only a few neighbours normally report a peer as failed. They may have forgotten the peer, so any
+/// node reports it once its detector has found the peer down for this many rounds without confirmation.
 constexpr std::int64_t unconfirmed_rounds = 10;
-/// The swim detector waits longer unless three other nodes confirm its suspicion.
+/// At least this many nodes report a failed peer, because the swim detector waits longer without three confirmations.
 constexpr std::uint32_t accusers_least = 4;
 
 }  // namespace
@@ -66,7 +66,7 @@ Instant Members::Impl::refused_since() const {
 }
 
 void Members::Impl::update_state(Peer& peer, Instant now) {
-    // A refused node counts as down, so that it receives no requests. The reason has already been logged.
+    // An incompatible node counts as down, so that it receives no requests. The reason has already been logged.
     if (compatibility.refuses_since(peer.node, refused_since())) {
         if (peer.state != PeerState::down) ++changes;
         peer.state = PeerState::down;
@@ -103,10 +103,10 @@ void Members::Impl::compare_clock(Peer& peer) {
                      {{"peer", known.entry.name}, {"peer_id", kit::hex16(known.entry.node.value)}});
 }
 
-/// Accuses only peers that this node's own detector suspects. A relayed accusation would look like a second witness.
+/// Lists in this node's entry the peers that its own detector suspects. Repeating others' reports would double them.
 ///
-/// Every accusation is news that all nodes fetch. So in a large cluster a suspect is accused only by the nearest live
-/// nodes that precede it in the order of ids, eight by default, however many nodes have failed.
+/// Whenever that list changes, all nodes fetch the entry again. So in a large cluster a suspect is listed only by the
+/// nearest live nodes that precede it in the order of IDs, eight by default, however many nodes have failed.
 void Members::Impl::accuse(Instant now) {
     std::vector<NodeId>& accuses = roster.self.accuses;
     const std::size_t all = roster.peers.size(), own_place = roster.place_of(roster.self.node);

@@ -11,9 +11,9 @@ namespace {
 constexpr Duration late_answers = seconds(2);
 /// A node that relays a probe waits at most this long, whatever the request asks for.
 constexpr Duration relay_longest = seconds(10);
-/// A round probes at most this many doubtful peers, as many overdue ones, and as many that the detector suspects.
+/// The limit on probes per gossip round, for each of probe_doubtful(), probe_overdue() and probe_for_detector().
 constexpr std::size_t looks_max = 16;
-/// Among a thousand nodes, only about one gap between heartbeats in 100,000 lasts this many rounds.
+/// A heartbeat is overdue after this many rounds. Among a thousand nodes, about one in 100,000 arrives that late.
 constexpr std::int64_t overdue_rounds = 4;
 
 }  // namespace
@@ -29,13 +29,13 @@ void Members::Impl::expire_probes(const port::Turn& turn) {
     }
 }
 
-/// In a large cluster, only its accusers probe a peer that is down. The other nodes learn of its return by gossip.
+/// In a large cluster, only the nodes that report a peer as down probe it. The others learn of its return by gossip.
 bool Members::Impl::is_probed_by_others(const Peer& peer) const {
     return peer.state == PeerState::down && is_large() && !std::ranges::binary_search(roster.self.accuses, peer.node);
 }
 
-/// A failure detector counts a probe that was never sent as failed, so only the probes of peers that it already
-/// suspects are rationed.
+/// Sends the probes that the failure detector requests. A large cluster limits them, but only for peers that are
+/// already suspected, because the detector counts a probe that was never sent as failed.
 void Members::Impl::probe_for_detector(const port::Turn& turn) {
     const auto send = [&](const Probe& wanted) {
         const Duration wait = wanted.wait.us > 0 ? wanted.wait : rules.probe_timeout;
@@ -59,8 +59,8 @@ void Members::Impl::probe_for_detector(const port::Turn& turn) {
     }
 }
 
-/// Gossip has no upper bound on its delay, and a large cluster has so many pairs of nodes that the rarest gaps occur. A
-/// peer whose heartbeat is overdue gets a chance to answer before a detector suspects it.
+/// Probes the peers whose heartbeat is overdue, so that they can respond before the failure detector suspects them.
+/// Gossip has no upper bound on its delay, and a large cluster has so many pairs of nodes that rare delays do occur.
 void Members::Impl::probe_overdue(const port::Turn& turn) {
     const Instant now = turn.now.steady;
     if (lenient(now)) return;
@@ -75,15 +75,15 @@ void Members::Impl::probe_overdue(const port::Turn& turn) {
     }
 }
 
-/// Probes three kinds of peer. Suspected peers are probed so that a detector that uses only gossip gets a second
-/// channel. Peers that are known only through other nodes are probed to confirm them. Peers that missed their last
-/// probe are probed again, so that one lost message does not count against them for ever.
+/// Probes three kinds of peer. Suspected peers are probed to give the failure detector evidence other than gossip.
+/// Peers that are known only through other nodes are probed to confirm that they are alive. Peers that missed their
+/// last probe are probed again, so that one lost message does not count against them for ever.
 void Members::Impl::probe_doubtful(const port::Turn& turn) {
     const bool awaits_marks = is_large();
     const Instant recently{turn.now.steady.us - rounds(overdue_rounds).us};
     std::vector<NodeId> doubtful;
     for (const Peer& peer : roster.peers) {
-        // Heartbeat marks prove a live node within a few rounds, without a connection to it.
+        // In a large cluster, a newly discovered peer needs no probe while its heartbeat keeps rising in digests.
         const bool is_unproven = !peer.proven && (!awaits_marks || peer.is_accused || peer.advanced <= recently);
         if (peer.is_believed() && !is_unproven && !peer.unanswered) continue;
         if (!is_probed_by_others(peer) && !probing.waits_for(peer.node)) doubtful.push_back(peer.node);
@@ -99,8 +99,8 @@ void Members::Impl::probe(const port::Turn& turn, NodeId to, NodeId target, Dura
 void Members::Impl::relay(const port::Turn& turn, NodeId asker, const wire::Probe& asked) {
     const Instant now = turn.now.steady;
     const Duration wait = std::min(asked.wait.us > 0 ? asked.wait : rules.probe_timeout, relay_longest);
-    // Wait for only half of the time, and leave the rest for the round trip to the requesting node. That node doubts
-    // its own health if its helpers do not respond in time.
+    // Wait for only half of the time, so that the reply reaches the requesting node before its own timeout. If that
+    // node hears nothing from the nodes that probe for it, it concludes that it may be unhealthy itself.
     send_probe(turn, Asked{asked.target, asked.target, now, now + Duration{wait.us / 2}, asker, asked.ref}, wait);
 }
 

@@ -84,7 +84,7 @@ void Members::Impl::merge_marks(NodeId from, const std::vector<wire::HeartbeatMa
     if (merged.own) about_self(*merged.own);
 }
 
-/// Responds to a process whose node has since restarted, by sending only the newer entry to the address that it gives.
+/// Answers a process with an outdated incarnation by sending it the newer gossip entry of its own node ID.
 void Members::Impl::answer_outdated_process(const port::Turn& turn, const wire::Sender& from,
                                             const wire::GossipDelta& delta) {
     for (const wire::RosterEntry& entry : delta.entries) {
@@ -144,8 +144,8 @@ void Members::Impl::merge_entry(const port::Turn& turn, const wire::Sender& from
             return;
     }
     const Roster::UpdateResult merged = roster.merge(entry, own ? Source::own : Source::anothers, now);
-    // Only a direct message shows a node's current clock. An entry without a wall time merely announces a start
-    // (node/identity_check.h).
+    // Only an entry sent by the node itself shows its current clock. An entry without a time is the announcement that a
+    // node sends while it starts (node/identity_check.h).
     if (Peer* known = own && entry.wall.us != 0 ? roster.find(entry.node) : nullptr)
         known->record->clock.hear(base::lead_of(entry.wall, turn.now.wall), now,
                                   Duration{rules.gossip_interval.us * clock_rounds});
@@ -159,8 +159,8 @@ void Members::Impl::merge_entry(const port::Turn& turn, const wire::Sender& from
     apply_accusations(kit::existing(roster.find(entry.node), in_roster), before, now);
 }
 
-/// Handles a node that reports a lower heartbeat than the known one. If its address has changed, the known entry is
-/// sent there, because no other gossip reaches that address and the node would never learn its earlier heartbeat.
+/// Handles a node that reports a lower heartbeat than this node has stored for it. If the node has a new address, the
+/// stored entry is sent there so that it can continue from that heartbeat. No other gossip would reach that address.
 void Members::Impl::send_known_entry(const port::Turn& turn, const wire::RosterEntry& said) {
     const wire::RosterEntry& known = kit::existing(roster.find(said.node), in_roster).entry();
     if (said.background_at != known.background_at)
@@ -200,8 +200,8 @@ void Members::Impl::note_merged_entry(Roster::UpdateResult merged, const wire::S
     judge_one(known, now);
 }
 
-/// Passes a peer's accusations to the failure detector. They are repeated with each new heartbeat of the accuser,
-/// unless this node lacks its newest entry. An accusation in `before` that the entry no longer has is withdrawn.
+/// Passes a peer's reports of failed nodes to the failure detector, again with each new heartbeat of that peer, unless
+/// this node lacks its newest entry. Reports that were in `before` and are no longer in the entry are withdrawn.
 void Members::Impl::apply_accusations(const Peer& accuser, const std::vector<NodeId>& before, Instant now) {
     const std::vector<NodeId>& accuses = accuser.entry().accuses;
     const NodeId witness = accuser.node;

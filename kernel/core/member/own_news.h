@@ -1,8 +1,8 @@
-// Decides which heartbeats of this node are new versions of its entry, which all other nodes then fetch.
+// Decides when this node publishes a new version of its gossip entry, which all other nodes then fetch.
 //
-// A change is *news* if others must act on it soon: an address, an accusation, a counter lease, a full disk. The other
-// fields are statistics, such as the load, and progress that only the coordinator of a rebalancing waits for, such as
-// the epoch. They change all the time, and spread only with the next news or the next refresh. Event loop only.
+// A change is *news* if other nodes must act on it soon, such as a new address, a failure report or a full disk. News
+// is published with the next heartbeat. Other fields, such as the load and the epoch, change all the time, and spread
+// only together with news or with the periodic refresh. Event loop only.
 #pragma once
 
 #include "wire/roster_entry.h"
@@ -11,12 +11,12 @@ namespace ashlar::member {
 
 class OwnNews {
 public:
-    /// Must be called before the entry is sent. A change that a peer has seen counts as news even if it is undone at
-    /// once.
+    /// Checks the entry for changes that must be published. Call it before sending the entry, so that a change which a
+    /// peer has seen is published even if it is undone at once.
     void observe(const wire::RosterEntry& self);
-    /// Makes the next heartbeat a new version.
+    /// Publishes a new version of the entry with the next heartbeat, even if nothing has changed.
     void refresh() { is_pending_ = true; }
-    /// Raises the heartbeat by one. With `always`, this heartbeat and the next are new versions.
+    /// Raises the heartbeat by one. With `always`, this heartbeat and the next publish a new version of the entry.
     void beat(wire::RosterEntry& self, bool always);
 
 private:

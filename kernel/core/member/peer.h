@@ -1,7 +1,7 @@
 // What this node knows about one other node.
 //
 // In a large cluster, every gossip message is compared with all peers. The fields needed for that are kept together in
-// `Peer`, which the roster stores in one array, and the rest is in `PeerRecord`. Event loop only.
+// `Peer`, which is stored in one array for cache efficiency, and the rest is in `PeerRecord`. Event loop only.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ struct PeerRecord {
     Instant taken;                 ///< When the entry arrived.
     Opinion own;                   ///< The opinion of this node's failure detector alone.
     std::vector<NodeId> accusers;  ///< The live nodes that report the peer as failed, sorted.
-    /// The peer has sent its own entry to this node, at `spoken_at` and with the heartbeat `spoken_beat`.
+    /// Whether the peer has sent its entry to this node directly. The next two fields have the time and the heartbeat.
     bool spoken = false;
     Instant spoken_at;
     std::uint64_t spoken_beat = 0;
@@ -31,14 +31,14 @@ struct PeerRecord {
     void speaks(std::uint64_t heartbeat, Instant now);
 };
 
-/// Names the invariant of Peer.
+/// The message for a violation of the invariant below.
 inline constexpr const char* versions_are_ordered = "the versions of a roster entry satisfy held <= news <= heartbeat";
 
-/// The fields satisfy held <= news <= heartbeat. The stored entry's heartbeat lies between `held` and `heartbeat`.
+/// An entry's version is the heartbeat at which it last changed, so held <= news <= heartbeat always holds.
 struct Peer {
     NodeId node;
-    std::uint64_t heartbeat = 0;  ///< The highest heartbeat received, in an entry or in a mark.
-    std::uint64_t news = 0;       ///< The newest version of the peer's entry, as of `heartbeat`.
+    std::uint64_t heartbeat = 0;  ///< The highest heartbeat received, in an entry or in a digest.
+    std::uint64_t news = 0;       ///< The newest version of the peer's entry that is known to exist.
     std::uint64_t held = 0;       ///< The version of the entry that this node holds.
     Instant advanced;             ///< When `heartbeat` last rose.
     Instant heard;                ///< The time of the last message or higher heartbeat.
@@ -49,16 +49,16 @@ struct Peer {
     PeerState opinion = PeerState::alive;  ///< The state in PeerRecord::own.
     bool unanswered : 1 = false;           ///< The last direct probe failed: probe again.
     bool proven : 1 = false;        ///< The peer has shown a sign of life, and was not merely mentioned by others.
-    bool is_marked : 1 = false;     ///< A heartbeat mark has raised `heartbeat`.
-    bool is_stirred : 1 = false;    ///< There is evidence other than a heartbeat since the peer was last judged.
-    bool accuses : 1 = false;       ///< The peer's entry accuses some node.
-    bool is_accused : 1 = false;    ///< PeerRecord::accusers is not empty
-    bool is_older : 1 = false;      ///< The peer's protocol has no heartbeat marks.
+    bool is_marked : 1 = false;     ///< A digest has raised `heartbeat` at least once.
+    bool is_stirred : 1 = false;    ///< Evidence other than a heartbeat has arrived since `state` was computed.
+    bool accuses : 1 = false;       ///< The peer's entry reports some node as failed.
+    bool is_accused : 1 = false;    ///< Some live node reports this peer as failed.
+    bool is_older : 1 = false;      ///< The peer's protocol is too old to read heartbeats from a digest.
     bool is_refused : 1 = false;    ///< The peer's latest entry was refused as incompatible.
     bool clock_is_off : 1 = false;  ///< The peer's clock has been logged as wrong.
 
     const wire::RosterEntry& entry() const { return record->entry; }
-    /// Whether the entry has all the news that this node has heard of.
+    /// Whether this node holds the newest version of the peer's entry that it has heard of.
     bool is_current() const { return held == news; }
     /// Whether this node's own detector finds the peer alive or slow.
     bool is_believed() const { return opinion == PeerState::alive || opinion == PeerState::slow; }

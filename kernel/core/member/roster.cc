@@ -29,8 +29,8 @@ void keep_omitted_fields(const wire::RosterEntry& known, wire::RosterEntry& newe
     newer.disk_free_bytes = known.disk_free_bytes;
 }
 
-/// Stores an accepted entry. If it `continues` the stored incarnation, marks may already have brought a higher
-/// heartbeat.
+/// Stores an accepted gossip entry. `continues` means that the incarnation is unchanged, in which case a digest may
+/// already have brought a higher heartbeat, which is kept.
 void store_entry(Peer& peer, const wire::RosterEntry& entry, bool continues, Instant now) {
     wire::RosterEntry copy = entry;
     keep_omitted_fields(peer.entry(), copy);
@@ -138,7 +138,7 @@ Roster::UpdateResult Roster::merge(const wire::RosterEntry& entry, Source by, In
         result.what = weigh(record, entry, by, now);
         if (result.what == UpdateKind::old && entry.incarnation == known->incarnation) {
             if (by == Source::own && !record.spoken) record.speaks(entry.heartbeat, now);
-            // The stored entry is at least as recent, so it includes the news of the received one.
+            // The stored entry has at least the same heartbeat, so it is at least the version that was received.
             known->held = std::min(std::max(known->held, version_of(entry)), known->news);
         }
         if (result.what == UpdateKind::old || result.what == UpdateKind::unconfirmed) return result;

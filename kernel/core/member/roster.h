@@ -1,4 +1,4 @@
-// The latest roster entry of every node, and the rule for which of two entries is newer.
+// The membership list: the latest gossip entry of every node, and the rule for which of two entries is newer.
 //
 // An entry is replaced only by one with a higher incarnation, or with the same incarnation and a higher heartbeat, so
 // delayed messages never undo newer ones. Relayed entries are trusted until the node sends its own entry here. From
@@ -23,31 +23,31 @@
 
 namespace ashlar::member {
 
-/// Names the invariant behind lookups of a node that the caller has just found or added.
+/// The message with which a node stops if a peer that it has just found or added is missing from the list.
 inline constexpr const char* in_roster = "the node is in the roster";
 
-/// An entry accuses at most this many nodes. A node with more suspects rotates through them.
+/// A gossip entry reports at most this many nodes as failed. A node that suspects more rotates through them.
 inline constexpr std::size_t accuses_max = 512;
 
-/// At most this many nodes are known only from relayed entries.
+/// At most this many nodes may be known only through other nodes, without ever having contacted this one.
 inline constexpr std::size_t spoken_of_max = wire::members_max / 2;
-/// The tolerance for relayed heartbeats. A heartbeat normally rises by one a round, and by a little more when its node
-/// stops or adopts the value that its peers remember.
+/// A heartbeat that another node relays may be this far ahead of the expected value. A heartbeat normally rises by one
+/// per gossip round, and by a little more when its node stops or adopts the value that its peers remember.
 inline constexpr std::uint64_t heartbeat_slack = 1000;
 inline constexpr std::uint64_t heartbeats_per_round = 4;
-/// A real incarnation never advances this far (256 unclean starts) while the node is known only from relayed entries.
+/// A reported incarnation that is further ahead than this, which equals 256 crashes, is considered false.
 inline constexpr std::uint32_t life_leap_max = std::uint32_t{1} << 24;
 
 /// Which node sent an entry: the one it describes, or another that relays it.
 enum class Source : std::uint8_t { own, anothers };
 
-/// Whether `a` is newer than `b`. Each can be a roster entry or a mark.
+/// Whether `a` is newer than `b`. Each can be a gossip entry or an item of a digest.
 template <class A, class B>
 bool newer(const A& a, const B& b) {
     return std::pair(a.incarnation, a.heartbeat) > std::pair(b.incarnation, b.heartbeat);
 }
 
-/// The heartbeat at which the entry last had news.
+/// Returns the version of a gossip entry, which is the heartbeat at which its node last published a change.
 inline std::uint64_t version_of(const wire::RosterEntry& entry) {
     return entry.heartbeat - std::min<std::uint64_t>(entry.news_age, entry.heartbeat);
 }
@@ -57,13 +57,13 @@ public:
     Roster(wire::RosterEntry own, Duration round) : self(std::move(own)), round_(round) {}
 
     enum class UpdateKind : std::uint8_t {
-        old,          ///< Nothing new.
-        newer,        ///< The same incarnation, a higher heartbeat.
-        restarted,    ///< A higher incarnation.
-        joined,       ///< Not known before.
+        old,          ///< The entry is not newer than the stored one.
+        newer,        ///< The entry has the same incarnation and a higher heartbeat.
+        restarted,    ///< The entry has a higher incarnation.
+        joined,       ///< The node was not known before.
         corrected,    ///< The node's own entry has replaced an implausible relayed one that looked newer.
         unconfirmed,  ///< The entry was not stored, because the node itself must confirm it.
-        full,         ///< Not known before, and no room.
+        full,         ///< The node was not known before, and the list has no room for it.
     };
     struct UpdateResult {
         UpdateKind what = UpdateKind::old;
@@ -81,7 +81,7 @@ public:
     const Peer* find(NodeId node) const;
     /// Returns the index in `peers` of the first node whose ID is not below `node`.
     std::size_t place_of(NodeId node) const;
-    /// Whether the node was forgotten, and the mark is no newer than its last known heartbeat.
+    /// Whether the node was removed from the list, and this digest item is no newer than its last known heartbeat.
     bool is_gone(const wire::RosterMark& mark) const;
     /// Rises whenever a node is added or removed, or its address changes.
     std::uint64_t address_changes() const { return address_changes_; }

@@ -8,7 +8,7 @@ namespace ashlar::repair {
 namespace {
 
 constexpr Duration absence_pause = seconds(1);
-/// Each repair uses up one of the node's 65,535 actor IDs, so blocks are collected for this long and repaired together.
+/// Each repair uses up one of the node's 65,535 writer IDs, so damaged blocks are collected this long and batched.
 constexpr Duration heal_pause = seconds(10);
 
 }  // namespace
@@ -16,8 +16,8 @@ constexpr Duration heal_pause = seconds(10);
 void BadBlockRepair::pump(const port::Turn& turn) {
     if (turn.now.steady < look_at_) return;
     look_at_ = turn.now.steady + absence_pause;
-    // A discarded block may have held tokens that this node does not own. Anti-entropy never restores those, so they
-    // must not stay marked as missing.
+    // A discarded block may have held tokens of which this node is not a replica. Anti-entropy never restores those
+    // tokens, so they must not stay marked as missing.
     if (missing_.needs_owned()) missing_.keep_to(turn, catalogue_.owned());
     problem_.clear();
     needs_new_disk_ = false;
@@ -74,7 +74,7 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<BadBlock> blocks) 
         if (!outcome) return log_.write(LogLevel::error, "cannot repair damaged blocks yet: " + outcome.error().detail);
         kit::invariant(missing_.times_marked() != marked_before,
                        "a damaged block is discarded only after its tokens are durably marked as missing");
-        // A hint may have been stored meanwhile.
+        // Check each block again, because a hint may have been stored while its tokens were being marked as missing.
         for (const BadBlock& block : blocks)
             if (why_left(block).empty()) give_up(block);
     };
@@ -83,7 +83,7 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<BadBlock> blocks) 
 
 void BadBlockRepair::give_up(const BadBlock& block) {
     auto done = engine_.give_up(block);
-    // The block is still listed as damaged, so it is tried again.
+    // If the engine is overloaded, the block stays listed as damaged, and a later call tries again.
     if (!done && done.error().code == Code::overloaded) return;
     if (!done && done.error().code != Code::not_found) {
         refused_.emplace(block.file, block.offset);

@@ -1,4 +1,4 @@
-// Repairs blocks of the engine that can no longer be read, from the other replicas.
+// Repairs the damaged blocks of the storage engine from the other replicas.
 //
 // Once a second, this class checks the damaged blocks that reads, scrubs and compactions have found. If other nodes own
 // the same tokens, it first marks those tokens durably as missing, so that this node's responses for them do not count.

@@ -15,7 +15,7 @@ constexpr Duration again_pause = milliseconds(10);
 constexpr Duration idle_pause = seconds(1);
 constexpr Duration failure_pause = seconds(1);
 constexpr Duration backlog_pause = milliseconds(50);
-/// From this backlog on, maintenance runs at full speed.
+/// Maintenance is not throttled once the engine reports a backlog of this many percent.
 constexpr std::uint32_t urgent_percent = 50;
 /// Rewriting this many bytes disturbs clients about as much as sending one byte to another node does.
 constexpr std::uint64_t rewritten_bytes_per_cost = 4;
@@ -36,7 +36,7 @@ private:
 void EngineMaintenance::pump(const port::Turn& turn) {
     if (stopped_) return;
     if (purge_at_ <= turn.now.steady) {
-        // Ten checks per grace period purge tombstones soon after they are due, at little cost.
+        // Checking ten times per tombstone grace period purges tombstones soon after they are due, at little cost.
         purge_at_ = turn.now.steady + Duration{std::max<std::int64_t>(limits_.tombstone_grace.us / 10, 100'000)};
         purge_tombstones(turn);
     }
@@ -89,7 +89,7 @@ std::uint32_t EngineMaintenance::pressure_milli() const {
 }
 
 void EngineMaintenance::ask(const port::Turn& turn) {
-    // The first slice after a rest is a small one in any case, so an idle engine is not asked for its statistics.
+    // After an idle period the backlog is assumed to be zero, which saves reading the engine's statistics.
     if (was_idle_) backlog_percent_ = 0;
     if (!was_idle_ && pace_.pressure_milli() != 0) look_at_backlog(turn.now.steady);
     const std::uint64_t budget = pressure_milli() == 0

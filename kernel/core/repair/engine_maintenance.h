@@ -1,4 +1,4 @@
-// Runs the slow work of the engine, one slice at a time: flushes, compaction, the purge of tombstones, scrubs.
+// Runs the storage engine's background work in slices: flushes, compaction, tombstone purges and scrubs.
 //
 // The engine's contract allows only one maintenance Work at a time. The next is requested as soon as one finishes, or
 // after a pause if the engine had nothing to do. A failed slice is logged and retried later, because a full disk may
@@ -29,7 +29,7 @@ public:
                       tables::Catalogue& catalogue, base::BackgroundPace& pace)
         : engine_(engine), works_(works), limits_(limits), log_(log), catalogue_(catalogue), pace_(pace) {}
 
-    /// Starts the work that is due. Call it at the end of each turn and when the node is woken.
+    /// Starts the work that is due. Call it at the end of each iteration of the event loop, and at due().
     void pump(const port::Turn& turn);
     Instant due() const { return working_ || stopped_ ? port::never : std::min(wake_at_, purge_at_); }
     /// Called after each slice with the findings so far. It returns true to continue the scrub.
@@ -46,7 +46,7 @@ private:
     void ask(const port::Turn& turn);
     /// Reads the engine's statistics, unless that was done very recently.
     void look_at_backlog(Instant now);
-    /// The node's pressure, reduced by the engine's backlog.
+    /// Returns how strongly to throttle maintenance for the sake of clients. It falls as the engine's backlog grows.
     std::uint32_t pressure_milli() const;
     void go_on(const port::Turn& turn, std::shared_ptr<ScrubWork> scrub, ScrubThen then);
 
@@ -59,11 +59,11 @@ private:
     base::Throttle throttle_;
     std::uint32_t backlog_percent_ = 0;
     Instant backlog_at_{0};  ///< When the backlog is next read.
-    bool was_idle_ = true;   ///< The last request for a slice found none.
+    bool was_idle_ = true;   ///< The engine had no work when it was last asked.
     Instant ask_at_{0};      ///< The engine is not asked for work before this time.
     Instant wake_at_{0};     ///< The engine is asked at this time even if the node is idle.
     Instant purge_at_{0};
-    std::deque<Now> readings_;  ///< The clock readings of the last grace period.
+    std::deque<Now> readings_;  ///< The clock readings taken during the last tombstone grace period.
     bool working_ = false;
     bool stopped_ = false;
 };

@@ -1,4 +1,4 @@
-// The token ranges that other nodes own, and whether this node still holds entries in them.
+// The token ranges of which this node is not a replica, and whether it still holds entries in them.
 #pragma once
 
 #include <utility>
@@ -17,10 +17,10 @@ using ForeignRange = std::pair<TableId, TokenRange>;
 std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, StorageEngine& engine);
 /// Whether the snapshot has an entry in the range. An unreadable range counts as having one. This call may block.
 bool holds_entry(const Snapshot& snapshot, const ForeignRange& range);
-/// Whether this node is a current or next owner of any partition that overlaps the range. Event loop only.
+/// Whether this node is a current or future replica of any partition that overlaps the range. Event loop only.
 bool owns_any(tables::Catalogue& catalogue, const ForeignRange& range);
-/// Drops all entries of the range. This node must own none of it, and must have no hints, because their entries may
-/// lie in the range. Event loop only.
+/// Drops all entries of the range. This node must not be a replica of any part of it, and must have no hints, because
+/// hints refer to entries that may lie in the range. Event loop only.
 Result<void> drop_range(StorageEngine& engine, HashTrees& forest, tables::Catalogue& catalogue,
                         const tables::MissedWrites& hints, const ForeignRange& range);
 

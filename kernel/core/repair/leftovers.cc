@@ -9,7 +9,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// A pass waits this long after a ring change, because hints for the former owners may still arrive.
+/// The cleanup waits this long after a ring change, because hints for the former replicas may still arrive.
 constexpr Duration ring_change_pause = seconds(2);
 constexpr Duration hints_pause = seconds(1);
 
@@ -44,8 +44,8 @@ void Leftovers::pump(const port::Turn& turn) {
                  [this, run, found](const port::Turn& later, const Result<void>& outcome) {
                      working_ = false;
                      look_at_ = later.now.steady;
-                     // During the scan, a new ring may have returned the range to this node, or a hint may have been
-                     // stored.
+                     // During the scan, a new ring may have made this node a replica of the range again, or a hint that
+                     // refers to the range may have been stored.
                      if (outcome && *found && epoch_ == ring_epoch() && !holds_hints()) drop(run);
                      if (foreign_.empty()) log_dropped();
                  });
@@ -58,7 +58,7 @@ void Leftovers::drop(const Run& run) {
     ++dropped_;
 }
 
-/// A pass may drop thousands of ranges, so it logs only their number.
+/// Logs one line for all dropped ranges, because one cleanup may drop thousands.
 void Leftovers::log_dropped() {
     if (dropped_ == 0) return;
     log_.write(LogLevel::info, kit::text("cleaned up ", dropped_, " token ranges that have moved to other nodes"));

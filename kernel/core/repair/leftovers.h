@@ -1,6 +1,6 @@
-// Drops what this node still holds of partitions that it does not own any more.
+// Drops the data that this node still holds for partitions of which it is no longer a replica.
 //
-// After a rebalancing, the former owners still have their copies, which are useless and prevent the partition's
+// After a rebalancing, the former replicas still have their copies, which are useless and prevent the partition's
 // tombstones from being purged. After each ring change and each start, one pass therefore checks every range that
 // belongs to other nodes, one range at a time. Nothing is dropped while this node holds hints, because their entries
 // lie in those same ranges. Event loop only.

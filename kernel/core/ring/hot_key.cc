@@ -35,7 +35,7 @@ void HotKeySearch::look(const EntryKey& key, const Separators& separators) {
         candidate_.table = key.table;
         name(key.key, false);
     }
-    // After a listing of the group or a request for a second key in it, the whole group is reported as hot.
+    // The whole key group is reported as hot once a request lists the group or names a second key in it.
     if (separator && hash == hash_ && (key.key == group_of(key.key, separator) || key.key != candidate_.key))
         name(Bytes(placing) + *separator, true);
     if (hash == hash_)

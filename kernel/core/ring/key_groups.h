@@ -9,7 +9,7 @@
 
 namespace ashlar::ring {
 
-/// Unset if the table has no key groups.
+/// The character that ends the partition key within a key. It is unset if the table has no key groups.
 using Separator = std::optional<char>;
 
 /// Parses the setting `group-by`, which is one byte, or 0x and two hex digits. Any other text yields no separator.
@@ -17,7 +17,7 @@ Separator separator_of(View group_by);
 /// Returns the canonical text of a separator, which is what table settings store.
 std::string text_of(char separator);
 
-/// Returns the group of a key or prefix with its separator, or nothing if the separator is absent or comes first.
+/// Returns a key's group prefix, including the separator. It is empty if the separator is absent or comes first.
 inline View group_of(View key, Separator separator) {
     const std::size_t at = separator ? key.find(*separator) : View::npos;
     return at == View::npos || at == 0 ? View() : key.substr(0, at + 1);

@@ -25,7 +25,7 @@ void ReplicaPlacer::place(Token token, const Replication& replication, Walk& wal
 void ReplicaPlacer::separate_machines(Walk& walk) {
     struct Listed {
         std::size_t place, member;
-        std::uint32_t turn;  ///< The number of nodes of the same machine that precede this one.
+        std::uint32_t turn;  ///< The number of earlier nodes in the list that are on the same machine.
     };
     std::vector<std::vector<Listed>> datacentres(sites_.datacentres);
     for (std::size_t place = 0; place < walk.nodes.size(); ++place) {
@@ -36,7 +36,7 @@ void ReplicaPlacer::separate_machines(Walk& walk) {
         listed.push_back({place, member, met_[sites_.machine[member]]++});
     }
     for (const std::vector<Listed>& listed : datacentres) {
-        // A counting sort by turn: next[t] is the position of the next node whose turn is t.
+        // A counting sort by `turn`: next[t] is the position for the next node whose `turn` is t.
         std::vector<std::size_t> next(listed.size() + 1);
         for (const Listed& node : listed) ++next[node.turn + 1];
         std::partial_sum(next.begin(), next.end(), next.begin());
@@ -72,7 +72,7 @@ MachinesAsRacks::MachinesAsRacks(const PlanRequest& asked) : request_(asked) {
             const auto there = racks.find(member.datacentre);
             if (there == racks.end() || there->second.size() > 1 || !with_machines.contains(member.datacentre))
                 continue;
-            // The machine is cleared, so that a measurement shows how well the claims alone separate the replicas.
+            // The machine is cleared, so that ReplicaPlacer does not reorder replicas while this plan is evaluated.
             const std::uint32_t machine = std::exchange(member.machine, 0);
             member.rack = machine != 0 ? kit::text("machine ", machine) : kit::text("node ", member.node.value);
         }

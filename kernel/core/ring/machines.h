@@ -1,6 +1,6 @@
 // Keeps the replicas of a key on different machines, even if the plugins know nothing of machines (decision 84).
 //
-// Rings without machines keep the order that the replicator chose. Any thread may use this.
+// If no member of a ring names its machine, the replicator's order is kept. Any thread may use this.
 #pragma once
 
 #include <vector>
@@ -17,9 +17,9 @@ class ReplicaPlacer {
 public:
     ReplicaPlacer(const Replicator& replicator, const Ring& ring);
 
-    /// Builds the preference list of a token. Each data centre keeps the positions that the replicator gave it, and
-    /// fills them with the first node of each machine, then the second of each, and so on. Replicas thus share a
-    /// machine only if no other is left. The list is then cut to kit::fallback_nodes fallback nodes per data centre.
+    /// Builds the preference list of a token. It reorders the replicator's list within each data centre, so that the
+    /// first node of each machine comes first, then the second of each, and so on. Replicas thus share a machine only
+    /// if no other is left. Finally it keeps at most kit::fallback_nodes fallback nodes per data centre.
     void place(Token token, const Replication& replication, Walk& walk);
 
 private:
@@ -30,7 +30,7 @@ private:
     const Ring& ring_;
     kit::MemberIndex index_;
     kit::MemberSites sites_;
-    std::vector<std::uint32_t> met_;  ///< A counter for each machine. All are 0 between calls.
+    std::vector<std::uint32_t> met_;  ///< The nodes seen so far on each machine. All are 0 between calls.
 };
 
 /// Rewrites a plan request for the partitioner. If a data centre is a single rack, its machines are presented as racks.

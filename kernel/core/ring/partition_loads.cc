@@ -12,7 +12,7 @@ constexpr Duration looks = seconds(2);
 /// A partition is hot if it gets at least 1/hot_part of a node's requests, and at least hot_least per second.
 constexpr std::uint64_t hot_part = 4;
 constexpr std::uint64_t hot_least = 20;
-/// Above this many requests per second, the search samples only some of them.
+/// Above this many requests per second, the hot key search samples only some of the requests.
 constexpr std::uint64_t looked_at = 100;
 constexpr std::uint64_t stride_max = 64;
 

@@ -1,7 +1,7 @@
-// Counts the requests that this node serves as a replica, for each partition of the wanted ring.
+// Counts the requests that this node serves as a replica, for each partition of the newest ring.
 //
-// Every minute the counts are halved, and so is the period that they represent, so their ratio is always a valid rate.
-// If a new ring has other boundaries, the counts are divided among the new partitions. If one partition gets at least a
+// Every minute the counts are halved, and so is the period that they represent, so old requests fade from the rate. If
+// a new ring has other boundaries, the counts are divided among the new partitions. If one partition gets at least a
 // quarter of all requests, it is searched for a hot key. Event loop only.
 #pragma once
 
@@ -24,7 +24,7 @@ std::vector<CommonPart> common_parts(const std::vector<Token>& from, const std::
 
 class PartitionLoads {
 public:
-    /// Counts by the partitions of this ring from now on.
+    /// Switches to the partitions of a new ring, and carries the existing counts over to them.
     void follow(std::shared_ptr<const Ring> ring);
     void follow(Separators separators) { separators_ = std::move(separators); }
 
@@ -40,17 +40,17 @@ public:
         load.written_bytes += bytes;
     }
 
-    /// Returns true if hot_key() may have changed.
+    /// Does the periodic halving and hot key search. Returns true if hot_key() may have changed.
     bool pump(Instant now);
     Instant due() const { return look_at_; }
 
-    /// Returns one element for each partition.
+    /// Returns the request counts of each partition.
     std::vector<wire::PartitionLoad> loads() const { return loads_.empty() ? no_loads() : loads_; }
     /// Returns the period that the counts represent.
     Duration counted(Instant now) const { return before_ + (now - since_); }
-    /// Returns the number of requests since the start.
+    /// Returns the number of requests since this node started.
     std::uint64_t served() const { return served_; }
-    /// The result's table is 0 if there is no hot key.
+    /// Returns the current hot key. Its table ID is 0 if no key is hot.
     const wire::HotKey& hot_key() const { return hot_key_; }
 
 private:
@@ -69,7 +69,7 @@ private:
 
     static constexpr std::size_t nothing = ~std::size_t{0};
 
-    std::shared_ptr<const Ring> ring_;  ///< Before the first ring it is nullptr, and all tokens count as one partition.
+    std::shared_ptr<const Ring> ring_;  ///< Null until the node has a ring, when all tokens count as one partition.
     std::vector<wire::PartitionLoad> loads_;  ///< Empty until the first request.
     unsigned shift_ = 0;  ///< With equal partitions, token >> shift_ is the partition. If 0, a search is needed.
     Duration before_{0};  ///< The period before `since_` that the counts represent.

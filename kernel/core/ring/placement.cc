@@ -117,7 +117,7 @@ std::vector<NodeId> Placement::holders(Token token, bool with_next) {
             for (const NodeId owner : owners_in(layout, token)) add_once(out, owner);
     }
     std::erase_if(out, [&move](NodeId node) { return std::ranges::binary_search(move.dead, node); });
-    // If all current replicas were force-removed, their hints go to the next replicas, even while the move is paused.
+    // If all current replicas were force-removed, their hints go to the future replicas, even during a pause.
     return out.empty() && !with_next ? holders(token, true) : out;
 }
 
@@ -161,7 +161,7 @@ bool Placement::same_owners(std::size_t a, std::size_t b) {
         return one.owners == other.owners &&
                std::is_permutation(one.nodes.begin(), one.nodes.begin() + one.owners, other.nodes.begin());
     };
-    // During rebalancing, two partitions can have the same writers but different readers.
+    // During rebalancing, two partitions can have the same replicas for writes but different replicas for reads.
     return same(walk(first), walk(second)) && same(writers(first), writers(second));
 }
 
@@ -191,7 +191,7 @@ Result<std::shared_ptr<const Needs>> Placement::write_needs(const Consistency& c
     if (const auto at = known.find(key); at != known.end()) return at->second;
     auto present = needs_in(span.layout, consistency);
     auto wanted = needs_in(topology_->next_layout(span), consistency);
-    // If only one ring can serve the level, for example because the other has no local replicas, only that ring counts.
+    // If only one ring can meet the consistency level (the other may have no local replicas), only that ring counts.
     if (!wanted) return present;
     auto both = present ? std::make_shared<Needs>(**present) : std::make_shared<Needs>();
     both->wanted_from = both->groups.size();

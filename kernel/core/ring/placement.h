@@ -2,8 +2,8 @@
 // have the same replicas, and what each consistency level requires. A placement belongs to one topology, and is cheap
 // to create because it shares each ring's preference lists (preference_lists.h).
 //
-// While a partition moves (port/ring_move.h), both its former and its next replicas store writes. A response then
-// counts towards the quorum of one ring or of both, which are called its `sides`.
+// While a partition moves (port/ring_move.h), both its old and its new replicas store writes. A replica's response then
+// counts towards the quorum of the old ring, the new ring or both. The two rings are called `sides`.
 //
 // Preference lists follow DeCandia et al., "Dynamo", SOSP 2007, section 4.3. Event loop only.
 #pragma once
@@ -30,8 +30,8 @@ inline constexpr Sides both_sides = present_side | wanted_side;
 /// The responses that a consistency level requires from a table's replicas. Requests share this object.
 struct Needs {
     std::vector<Need> groups;
-    std::uint32_t needed = 0;  ///< The total number of responses. While a partition moves, that of the larger side.
-    std::size_t wanted_from = ~std::size_t{0};  ///< The groups from this index on belong to the wanted side.
+    std::uint32_t needed = 0;  ///< The total number of responses. During a move, that of the ring that needs more.
+    std::size_t wanted_from = ~std::size_t{0};  ///< The groups from this index on apply to the new ring.
     Sides side(std::size_t group) const { return group < wanted_from ? present_side : wanted_side; }
 };
 
@@ -47,32 +47,32 @@ public:
     Placement(std::shared_ptr<const Ring> ring, const Replicator& replicator, Replication replication, Seat seat);
     Placement(const Placement&) = delete;
     Placement& operator=(const Placement&) = delete;
-    /// `replications` has the table's replication for each layout of the topology.
+    /// `replications` has the table's replication settings for each ring in Topology::layouts().
     Placement(std::shared_ptr<const Topology> topology, const Replicators& replicators,
               std::vector<Replication> replications, Seat seat);
 
     /// Returns a token's preference list for reads. All returned lists are valid for as long as this placement.
     const Walk& walk(Token token);
-    /// Returns the owners in walk(), without keeping the whole list.
+    /// Returns the replicas that serve a token's reads, without caching the whole preference list.
     std::span<const NodeId> owners(Token token);
-    /// Returns the partitions of ring() of which a node is a replica in any layout, in ascending order. They include
-    /// all that it holds or will hold.
+    /// Returns the partitions of ring() of which a node is a replica before, during or after the current rebalancing.
+    /// They are in ascending order.
     std::vector<std::uint32_t> partitions_of(NodeId node) const;
     const std::shared_ptr<const PreferenceLists>& lists(std::size_t layout) const { return layouts_[layout].lists; }
     /// Returns the preference list for writes. While a partition moves, it begins with the replicas of both rings.
     const Walk& writers(Token token);
     /// Returns the rings in which a node from writers() is a replica.
     Sides sides(Token token, NodeId owner);
-    /// Returns the current and next replicas of a token, which are those that anti-entropy compares. While rebalancing
-    /// is paused, next replicas that take no writes yet are included only if `with_next` is set.
+    /// Returns the current and future replicas of a token, which are the nodes that anti-entropy compares. While
+    /// rebalancing is paused, future replicas that receive no writes yet are included only if `with_next` is set.
     std::vector<NodeId> holders(Token token, bool with_next = false);
-    /// Whether the token has a replica in this layout that has not been force-removed.
+    /// Whether the ring with the index `layout` gives the token a replica that has not been force-removed.
     bool has_living_owner(std::size_t layout, Token token);
-    /// Whether the wanted ring gives the token different replicas than it has now.
+    /// Whether the current rebalancing changes the replicas of the token.
     bool moves(Token token);
     /// Returns the widest range around this token that has the same replicas, and that one request can therefore cover.
     const TokenRange& run(Token token);
-    /// Returns the responses that a read at this level requires. Fails as Replicator::needs does.
+    /// Returns the responses that a read at this consistency level requires. Fails if Replicator::needs fails.
     Result<std::shared_ptr<const Needs>> needs(const Consistency& consistency, Token token = 0);
     /// Returns the responses that a write at this level requires.
     Result<std::shared_ptr<const Needs>> write_needs(const Consistency& consistency, Token token);
@@ -90,13 +90,13 @@ private:
         std::shared_ptr<const Ring> ring;
         const Replicator* replicator;
         std::shared_ptr<const PreferenceLists> lists;
-        /// The lists that requests have used, by PreferenceLists::number. Empty until the first request.
+        /// The preference lists that requests have used so far, indexed by PreferenceLists::number().
         std::vector<std::unique_ptr<const Walk>> walks;
         /// Only levels that the replicator accepts are cached, so the replication factor bounds the size.
         NeedsByLevel needs;
         // The last token is cached, because a request looks up the same token several times in a row.
         Token latest = 0;
-        std::optional<std::size_t> partition = {};  ///< The partition of `latest`, once there is one.
+        std::optional<std::size_t> partition = {};  ///< The partition of the token `latest`.
         std::size_t partition_of(Token token);
     };
     const Walk& walk_in(std::size_t layout, Token token);
@@ -108,9 +108,9 @@ private:
     std::shared_ptr<const Topology> topology_;
     Seat seat_;
     std::vector<Layout> layouts_;
-    std::vector<TokenRange> runs_;  ///< The cached run() of each partition. An inverted range is not computed yet.
+    std::vector<TokenRange> runs_;  ///< The cached run() of each partition, or first > last if not computed yet.
     std::map<Token, Walk> joint_;   ///< The cached writers() of moving partitions, by first token.
-    /// The cached write_needs() of moving partitions, by their current and next layout.
+    /// The cached write_needs() of moving partitions, by the indices of their old and new ring.
     std::map<std::pair<std::size_t, std::size_t>, NeedsByLevel> joint_needs_;
 };
 

@@ -63,7 +63,7 @@ void PreferenceLists::compute(const Replicator& replicator) {
         for (const NodeId node : std::span(walk.nodes).subspan(replicas.size()))
             if (const std::size_t at = index_of(node); at <= std::numeric_limits<std::uint16_t>::max())
                 fallbacks.push_back(static_cast<std::uint16_t>(at));
-        // The hash table holds the first partition that has each list.
+        // `by_hash` is a hash table of the distinct lists. Each slot holds the first partition that had the list.
         const auto has_this_list = [&](std::uint32_t earlier) {
             return std::ranges::equal(owners(earlier), replicas) &&
                    std::ranges::equal(fallbacks_of(list_of_[earlier]), fallbacks);

@@ -1,7 +1,7 @@
-// The preference lists of all partitions of one ring, for one replicator and one replication.
+// The preference lists of all partitions of one ring, for one replicator and one set of replication settings.
 //
-// They do not depend on the epoch, so they serve for as long as the members and claims stay the same. Once computed
-// they are immutable, and any thread may read them.
+// The lists do not depend on the epoch, so they stay valid until the members or the partition assignments change. Once
+// computed they are immutable, and any thread may read them.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ public:
     /// The lists are empty until compute() is called.
     PreferenceLists(std::shared_ptr<const Ring> ring, Replication replication)
         : ring_(std::move(ring)), replication_(std::move(replication)) {}
-    /// Computes the lists of a ring that outlives them.
+    /// Computes the lists of `ring`, which must outlive the result.
     static std::shared_ptr<const PreferenceLists> of(const Replicator& replicator, const Ring& ring,
                                                      const Replication& replication);
 
@@ -32,16 +32,16 @@ public:
         const std::uint32_t list = list_of_[partition];
         return {owners_.data() + begins_[list].owners, owners_.data() + begins_[list + 1].owners};
     }
-    /// Returns the owners followed by the fallback nodes.
+    /// Returns the replicas followed by the fallback nodes.
     Walk walk(std::size_t partition) const;
-    /// Partitions with equal lists have the same number, which is less than distinct().
+    /// Returns the ID of a partition's list, which is below distinct(). Partitions with equal lists share an ID.
     std::uint32_t number(std::size_t partition) const { return list_of_[partition]; }
     std::size_t distinct() const { return begins_.size() - 1; }
-    /// Returns the partitions that have this node among their owners, in ascending order.
+    /// Returns the partitions of which this node is a replica, in ascending order.
     std::span<const std::uint32_t> owned_by(NodeId node) const;
-    /// Returns false if the replicator listed an owner twice, or counted more owners than it listed.
+    /// Returns false if the replicator listed a replica twice, or counted more replicas than it listed.
     bool has_distinct_owners() const { return has_distinct_owners_; }
-    /// Returns false if the replicator listed an owner that is not a member of the ring.
+    /// Returns false if the replicator listed a replica that is not a member of the ring.
     bool are_owners_members() const { return are_owners_members_; }
     /// Returns the memory that the lists take, without the ring.
     std::size_t bytes() const;
@@ -54,8 +54,8 @@ private:
 
     std::shared_ptr<const Ring> ring_;
     Replication replication_;
-    std::vector<std::uint32_t> list_of_;  ///< The number of each partition's list.
-    std::vector<Begin> begins_;           ///< One for each list, and one more for the end of the last list.
+    std::vector<std::uint32_t> list_of_;  ///< For each partition, the ID of its list.
+    std::vector<Begin> begins_;           ///< The start offsets of each list, and then the end of the last list.
     std::vector<NodeId> owners_;
     std::vector<std::uint16_t> fallbacks_;  ///< Indices into `nodes_`.
     std::vector<NodeId> nodes_;             ///< The members, followed by any other nodes that the replicator listed.

@@ -14,7 +14,7 @@ namespace {
 using Rack = std::pair<View, View>;  ///< A data centre and a rack in it.
 
 constexpr std::uint64_t whole_ppm = 1'000'000;
-/// This much crowding is tolerated, because a number of racks rarely divides the number of partitions evenly.
+/// Up to 1% of keys may have two replicas in a rack, because partitions rarely divide evenly among the racks.
 constexpr std::uint32_t crowded_least = 10'000;
 constexpr std::uint64_t weight_one = 1u << 20;
 
@@ -44,10 +44,10 @@ struct Racks {
         }
     }
 };
-using Shares = std::map<Rack, std::uint64_t>;  ///< The share of each rack, as a fraction of weight_one.
+using Shares = std::map<Rack, std::uint64_t>;  ///< Each rack's part of the ring, where weight_one is the whole.
 
-/// Divides the ring by capacity. A rack beyond the bound of 1/replicas gets the bound and the others share the rest,
-/// which is repeated until no further rack is beyond it.
+/// Divides the ring among the racks by capacity, with 1/replicas as the maximum if there are many racks and the minimum
+/// if there are few. A rack that violates this limit gets exactly 1/replicas, and the other racks divide the rest.
 Shares bounded_shares(const Racks& racks, std::uint32_t replicas) {
     const std::uint64_t bound = weight_one / replicas;
     const bool many = racks.capacity.size() >= replicas, few = racks.capacity.size() <= replicas;
@@ -76,7 +76,7 @@ Shares equal_shares(const Racks& racks) {
     return out;
 }
 
-/// Returns members whose capacities give each rack its share, or none if a share would be over twice the fair one.
+/// Returns the members with capacities adjusted to `shares`, or none if that would more than double a rack's data.
 std::vector<Member> weighed(std::span<const Member> members, const Racks& racks, const Shares& shares) {
     for (const auto& [rack, share] : shares)
         if (share * racks.all > 2 * weight_one * racks.capacity.at(rack) + racks.all) return {};
@@ -86,7 +86,7 @@ std::vector<Member> weighed(std::span<const Member> members, const Racks& racks,
     };
     std::uint64_t most = 1;
     for (const Member& member : members) most = std::max(most, weight_of(member));
-    // Capacities are scaled to this small number, which is divisible by 2, 3, 4 and 5.
+    // The largest capacity is scaled to 120, which is divisible by 2, 3, 4 and 5 and so limits rounding errors.
     constexpr std::uint64_t largest = 120;
     std::vector<Member> out(members.begin(), members.end());
     for (Member& member : out)
@@ -96,7 +96,7 @@ std::vector<Member> weighed(std::span<const Member> members, const Racks& racks,
     return out;
 }
 
-/// Sets each member's capacity to its number of claims, so that a partitioner moves claims only because of racks.
+/// Sets each member's capacity to its number of partitions, so that the partitioner sees the ring as balanced.
 Ring as_owned(const Ring& ring) {
     std::map<NodeId, std::uint32_t> owned;
     for (const Claim& claim : ring.claims) ++owned[claim.owner];
@@ -144,7 +144,7 @@ std::uint32_t crowded_ppm(const PreferenceLists& lists, const Ring* before) {
 
 namespace {
 
-/// Restores the requested members, because a plugin built for an earlier release does not copy their machines.
+/// Calls the partitioner, and copies the members into its ring, because older plugins drop their `machine` field.
 Result<Ring> plan_claims(const Partitioner& partitioner, const PlanRequest& request) {
     Result<Ring> out = partitioner.plan(request);
     if (out) out->members.assign(request.members.begin(), request.members.end());
@@ -170,7 +170,7 @@ Result<Ring> plan_by_racks(const Partitioner& partitioner, const Replicator& rep
         if (members.empty()) continue;
         again.members = members;
         Result<Ring> spread = plan_claims(partitioner, again);
-        // A partitioner that creates claims for each unit of capacity would multiply them by the weights.
+        // Reject the ring of a partitioner that creates more partitions for larger capacities, as hash_ring does.
         if (!spread || spread->claims.size() > 2 * plain->claims.size()) continue;
         const std::uint32_t left = crowded_ppm(*spread, replicator, replication);
         if (left > crowded / 2) continue;

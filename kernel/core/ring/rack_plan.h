@@ -1,9 +1,9 @@
 // Plans rings in which the replicas of a key lie in different racks as far as possible.
 //
-// A partitioner gives nodes claims in proportion to their capacity. If the racks differ in size and the replicator
-// ignores racks, two replicas of a key then share a rack. Such a ring is planned again with a share for each rack. With
-// N replicas and at least N racks, no rack owns more than 1/N of the claims, and with fewer racks none owns less. If
-// that does not help, all racks get equal shares. No node gets more than twice its fair share.
+// A partitioner assigns partitions in proportion to node capacity. If the racks differ in size and the replicator
+// ignores racks, two replicas of a key may share a rack. Such a ring is planned again with a quota for each rack. With
+// N replicas and at least N racks, no rack gets more than 1/N of the partitions, and with fewer racks none gets less.
+// If that does not help, all racks get equally many. No node gets more than twice what its capacity warrants.
 #pragma once
 
 #include "ashlar/partitioner.h"
@@ -12,8 +12,8 @@
 
 namespace ashlar::ring {
 
-/// Returns the share of keys, in millionths, that have two replicas in one rack while another rack of that data centre
-/// has none. Racks that were added since the ring `before` are ignored, because they make nothing worse.
+/// Returns the fraction of keys, in millionths, that have two replicas in one rack while another rack of that data
+/// centre has none. Racks that are not in the ring `before` are ignored, because a new rack makes nothing worse.
 std::uint32_t crowded_ppm(const PreferenceLists& lists, const Ring* before = nullptr);
 /// This overload computes the preference lists itself, unless every data centre has a single rack.
 std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const Replication& replication);

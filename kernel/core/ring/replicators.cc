@@ -9,7 +9,7 @@
 namespace ashlar::ring {
 
 std::vector<std::string> Replicators::described() const {
-    // Other nodes reject a description that is longer than this.
+    // Other nodes reject a description that is longer than this, so a longer one is replaced by its hash.
     constexpr std::size_t longest = 1000;
     std::vector<std::string> out;
     for (const auto& [name, plugin] : loaded_) {
@@ -20,7 +20,7 @@ std::vector<std::string> Replicators::described() const {
 }
 
 bool agree(std::string_view ours, std::string_view theirs) {
-    // Everything after the major version number is ignored.
+    // Extracts the name, the major version and the settings. The rest of the version number is ignored.
     const auto essence = [](std::string_view text) {
         const std::size_t version = std::min(text.find(' '), text.size());
         const std::size_t settings = std::min(text.find(' ', std::min(version + 1, text.size())), text.size());

@@ -1,5 +1,5 @@
-// The replicators that this node has loaded. Once a plan has changed the replicator, the cluster metadata names the one
-// for each ring. Until then, the node uses the one that it was set up with. Any thread may use this, except cache().
+// The replicator plugins that this node has loaded. The node uses its configured replicator until an operator changes
+// the cluster's. From then on the cluster metadata names the replicator. Any thread may use this, except cache().
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ namespace ashlar::ring {
 struct LoadedReplicator {
     const Replicator* replicator = nullptr;
     std::string version;
-    std::string settings;  ///< As in wire::RosterEntry::settings. They must be equal on all nodes.
+    std::string settings;  ///< The plugin's settings as text, which must be equal on all nodes.
 };
 
 class Replicators {
@@ -37,14 +37,14 @@ public:
         const auto found = loaded_.find(name);
         return found == loaded_.end() ? nullptr : found->second.replicator;
     }
-    /// Returns a replicator that must be loaded. A node never serves metadata that names one it lacks.
+    /// Returns the named replicator, which must be loaded. A node never adopts metadata that names a missing one.
     const Replicator& of(const std::string& name) const {
         return kit::existing(find(name), "the ring's replicator is loaded");
     }
     /// Resolves a name from the cluster metadata, where an empty name means the default replicator.
     const std::string& name_of(const std::string& agreed) const { return agreed.empty() ? usual_name_ : agreed; }
     const Loaded& loaded() const { return loaded_; }
-    /// Holds what was computed with these replicators. Copies share it. Event loop only.
+    /// Returns the cache of topologies and preference lists, which copies of this object share. Event loop only.
     RingCache& cache() const { return *cache_; }
     void share_cache(std::shared_ptr<RingCache> cache) { cache_ = std::move(cache); }
     /// Returns the preference lists of a ring from the cache, or computes them at once. Event loop only.

@@ -39,7 +39,7 @@ std::shared_ptr<const Topology> RingCache::topology(const Ring& wanted, const po
     return out;
 }
 
-/// If several entries match, one whose lists are ready is preferred.
+/// Finds the cached lists of a ring. If several entries match, it prefers an entry that is already computed.
 RingCache::Reserved RingCache::find(const std::string& name, const Ring& ring, const Replication& replication) {
     std::erase_if(lists_, [](const Entry& entry) { return entry.lists.expired(); });
     Reserved out;
@@ -58,7 +58,7 @@ std::shared_ptr<const PreferenceLists> RingCache::lists(const std::string& name,
                                                         const std::shared_ptr<const Ring>& ring,
                                                         const Replication& replication) {
     if (Reserved known = find(name, *ring, replication); known.is_ready) return known.lists;
-    // Reserved lists cannot be used, because another thread may be computing them.
+    // Lists from reserve() that are not ready cannot be used, because another thread may be computing them.
     auto lists = std::make_shared<PreferenceLists>(ring, replication);
     lists->compute(replicator);
     lists_.push_back({name, lists, true});

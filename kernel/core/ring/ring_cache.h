@@ -1,4 +1,4 @@
-// Finds the topologies and preference lists that are in use, so that each is computed only once.
+// A cache of the topologies and preference lists that are in use, so that each is computed only once.
 //
 // Entries are identified by their contents, and the cache keeps none of them alive. Several nodes that run in one
 // thread may share a cache, provided that their replicators of the same name place keys alike. Event loop only.
@@ -16,14 +16,14 @@ namespace ashlar::ring {
 
 class RingCache {
 public:
-    /// Returns the topology of a ring without rebalancing, with `epoch` in place of the ring's own.
+    /// Returns the topology of a ring that is not being rebalanced. It has `epoch` instead of the ring's own epoch.
     std::shared_ptr<const Topology> topology(const Ring& ring, Epoch epoch, const std::string& replicator);
-    /// Returns the topology of a rebalancing. `members` is called only if it has to be constructed.
+    /// Returns the topology during a rebalancing. `members` is called only if the topology is not cached.
     std::shared_ptr<const Topology> topology(const Ring& wanted, const port::RingMove& move,
                                              const std::string& replicator,
                                              const std::function<std::vector<Member>()>& members);
 
-    /// Returns the lists, and computes them at once if they are not ready. `name` identifies the replicator.
+    /// Returns a ring's preference lists, and computes them now if necessary. `name` is the replicator's name.
     std::shared_ptr<const PreferenceLists> lists(const std::string& name, const Replicator& replicator,
                                                  const std::shared_ptr<const Ring>& ring,
                                                  const Replication& replication);

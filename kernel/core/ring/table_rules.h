@@ -7,7 +7,7 @@
 namespace ashlar::ring {
 
 inline constexpr std::size_t table_name_max = 48;
-/// This limit keeps the cluster metadata small, and bounds the placements that each ring needs.
+/// This limit keeps the cluster metadata small, and bounds the preference lists that each ring change computes.
 inline constexpr std::size_t tables_max = 1024;
 
 /// Whether the name matches [a-z0-9_-]{1,48}.

@@ -11,7 +11,7 @@
 namespace ashlar::ring {
 namespace {
 
-/// Returns the union of the partition boundaries of all layouts and spans.
+/// Returns the sorted partition boundaries of all rings, together with the boundaries of the moving ranges.
 std::vector<Token> cuts_of(const std::vector<std::shared_ptr<const Ring>>& layouts, const port::RingMove& move) {
     std::vector<Token> out;
     const auto add = [&out](const auto& parts) {
@@ -26,7 +26,7 @@ std::vector<Token> cuts_of(const std::vector<std::shared_ptr<const Ring>>& layou
     return out;
 }
 
-/// Whether every token belongs to exactly one of these claims or spans.
+/// Whether every token belongs to exactly one of these ranges, each of which is given by its first token.
 template <class Part>
 bool covers_all_tokens(const std::vector<Part>& parts) {
     return !parts.empty() && parts.front().first == 0 &&

@@ -1,7 +1,7 @@
-// The ring as requests see it, including any partitions that are moving from a former ring to the wanted one.
+// The ring as requests see it, including any partitions that are moving from an earlier ring to the target ring.
 //
-// Each of these rings is called a *layout*. Without rebalancing, the wanted ring is the only layout. A topology is
-// immutable, and the placements of all tables share it.
+// Each of these rings is called a *layout*. Without rebalancing, the target ring (`wanted`) is the only layout. A
+// topology is immutable, and the placements of all tables share it.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace ashlar::ring {
 
-/// Returns whether two rings have the same members and claims, whatever their epochs.
+/// Returns whether two rings have the same members and partition assignments, whatever their epochs.
 bool same_layout(const Ring& one, const Ring& other);
 
 /// Like Ring::partition_of, but needs no search if the partitions have equal sizes.
@@ -25,32 +25,32 @@ class Topology {
 public:
     /// Creates the topology of a ring without any rebalancing.
     explicit Topology(std::shared_ptr<const Ring> ring, std::string replicator = {});
-    /// `replicator` is the wanted ring's, under its name in the cluster metadata (ring/replicators.h).
+    /// Creates the topology of a rebalancing to `wanted`. `replicator` names that ring's replicator (replicators.h).
     Topology(const Ring& wanted, std::vector<Member> members, port::RingMove move, std::string replicator = {});
 
     /// Returns the ring that currently serves reads. It has the members and the partition boundaries of all layouts,
-    /// and each partition has the owner from the layout that serves its reads. Its epoch is that of the wanted ring.
+    /// and assigns each partition as the layout that serves its reads does. Its epoch is that of the target ring.
     const std::shared_ptr<const Ring>& ring() const { return ring_; }
     /// The first token of each partition of ring().
     const std::shared_ptr<const std::vector<Token>>& cuts() const { return cuts_; }
     bool moves() const { return layouts_.size() > 1; }
-    /// The former rings, oldest first, then the wanted one.
+    /// Returns the rings that partitions are moving from, oldest first, followed by the target ring.
     const std::vector<std::shared_ptr<const Ring>>& layouts() const { return layouts_; }
     const port::RingMove& move() const { return move_; }
     /// Returns the name of the replicator that places keys in a layout.
     const std::string& replicator(std::size_t layout) const {
         return layout < move_.former.size() ? move_.former[layout].replicator : replicator_;
     }
-    /// Returns the state of the move for a token's partition. Without rebalancing, it is settled in the only layout.
+    /// Returns the range around a token and its rebalancing stage. Without rebalancing, the stage is always `settled`.
     const port::RingSpan& span_of(Token token) const;
-    /// Returns the layout to which a span is moving.
+    /// Returns the index of the ring to which a token range is moving.
     std::size_t next_layout(const port::RingSpan& span) const { return move_.next_of(span); }
-    /// Returns the layout whose replicas serve a span's reads.
+    /// Returns the index of the ring whose replicas serve the reads of a token range.
     std::size_t read_layout(const port::RingSpan& span) const {
         return span.stage == port::MoveStage::switched ? next_layout(span) : span.layout;
     }
-    /// Returns the latest epoch in which the replicas or the move stage of any of these tokens changed. A coordinator
-    /// and its replicas must agree on it.
+    /// Returns the latest epoch in which the replicas or the rebalancing stage of any of these tokens changed. Replicas
+    /// reject a request whose coordinator has a different value.
     Epoch term(const TokenRange& tokens) const;
 
 private:

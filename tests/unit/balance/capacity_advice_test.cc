@@ -61,7 +61,7 @@ void expect(const Group& east, State state, const std::string& sentence) {
     EXPECT_EQ(found.sentence, "east: " + sentence);
 }
 
-TEST(CapacityAdvice, AdvisesANodeOnceTheLoadHasStayedHigh) {
+TEST(CapacityAdvice, AdvisesAddingANodeOnceTheLoadHasStayedHigh) {
     Group east(4);
     east.pass(seconds(600));
     expect(east, State::steady, "4 nodes are enough: 40% busy, disks 10% full");
@@ -79,8 +79,8 @@ TEST(CapacityAdvice, AdvisesANodeOnceTheLoadHasStayedHigh) {
     EXPECT_NE(east.advice().sentence.find("n5 is waiting to join: ashlar cluster plan --join n5"), std::string::npos);
 }
 
-/// A new node needs 19 hours to receive its data, and the load must stay high for a tenth of that time.
-TEST(CapacityAdvice, WaitsLongerBeforeAdvisingANodeThatNeedsMuchData) {
+/// Here a new node would need 19 hours to receive its data, so the load must stay high for a tenth of that time.
+TEST(CapacityAdvice, WaitsLongerBeforeScalingUpIfANewNodeWouldNeedMuchData) {
     Group east(4, 2000 * gigabyte);
     east.disk = 10'000 * gigabyte;
     east.all_busy(710);
@@ -91,7 +91,7 @@ TEST(CapacityAdvice, WaitsLongerBeforeAdvisingANodeThatNeedsMuchData) {
     EXPECT_EQ(east.advice().wanted, 5u);
 }
 
-TEST(CapacityAdvice, AShortSpikeAddsNoNode) {
+TEST(CapacityAdvice, AShortLoadSpikeDoesNotTriggerScalingUp) {
     Group east(3);
     east.pass(seconds(600));
     east.all_busy(900);
@@ -147,7 +147,7 @@ TEST(CapacityAdvice, NeverShrinksBelowTheReplicaCountOrTheMinimumSize) {
     EXPECT_EQ(west.advice().state, State::steady) << west.advice().sentence;
 }
 
-TEST(CapacityAdvice, OneHotKeyAddsNoNode) {
+TEST(CapacityAdvice, AnUnevenLoadOrAHotKeyDoesNotTriggerScalingUp) {
     Group east(4);
     east.all_busy(200);
     east.at(2).busy_milli = 950;
@@ -182,7 +182,7 @@ TEST(CapacityAdvice, DoesNotAdviseForceRemovingARunningIncompatibleNode) {
     EXPECT_TRUE(east.advice().down.empty());
 }
 
-TEST(CapacityAdvice, AMoveThatWaitsForADeadNodeNamesIt) {
+TEST(CapacityAdvice, NamesTheDownNodeThatBlocksARebalancing) {
     Group east(5);
     east.group.moves = true;
     east.pass(seconds(60));
@@ -203,12 +203,12 @@ TEST(CapacityAdvice, GivesNoAdviceWhileHalfOfTheNodesAreUnreachable) {
     expect(east, State::blocked, "no advice: only 3 of 6 nodes are reachable");
 }
 
-TEST(CapacityAdvice, LoadFromBeforeAJoinAddsNoFurtherNode) {
+TEST(CapacityAdvice, LoadMeasuredBeforeAJoinDoesNotTriggerFurtherScalingUp) {
     Group east(4);
     east.all_busy(900);
     east.pass(seconds(900));
     ASSERT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
-    // The node joined and received its data before the next sample was taken.
+    // Add a node without advancing the time, as if it had joined and received its data between two load samples.
     east.add();
     expect(east, State::moving, "no advice yet: the ring has just changed");
     EXPECT_EQ(east.advice().have, 5u);
@@ -220,7 +220,7 @@ TEST(CapacityAdvice, LowLoadDuringRebalancingDoesNotCountTowardsScalingDown) {
     east.all_busy(50);
     east.group.moves = true;
     east.pass(seconds(7200));
-    // No sample was taken since.
+    // End the rebalancing without advancing the time, so that all load samples are from before its end.
     east.group.moves = false;
     expect(east, State::moving, "no advice yet: the ring has just changed");
     east.pass(seconds(600));
@@ -229,7 +229,7 @@ TEST(CapacityAdvice, LowLoadDuringRebalancingDoesNotCountTowardsScalingDown) {
     EXPECT_EQ(east.advice().state, State::ample) << east.advice().sentence;
 }
 
-TEST(CapacityAdvice, FullDisksAddANodeAndPreventScalingDown) {
+TEST(CapacityAdvice, FullDisksTriggerScalingUpAndPreventScalingDown) {
     Group east(4, 75 * gigabyte);
     east.all_busy(100);
     east.pass(seconds(7200));
@@ -244,7 +244,7 @@ TEST(CapacityAdvice, FullDisksAddANodeAndPreventScalingDown) {
     EXPECT_EQ(west.advice().state, State::steady) << west.advice().sentence;
 }
 
-TEST(CapacityAdvice, ACoordinatorThatWaitsForReplicasIsNotBlamedAndAddsNoNode) {
+TEST(CapacityAdvice, SlowRequestsOnIdleNodesDoNotTriggerScalingUp) {
     Group east(4);
     east.all_busy(120);
     east.at(4).load_milli = 900;
@@ -319,14 +319,15 @@ TEST(CapacityAdvice, ScalesByTheRequestRateIfATargetIsSet) {
     EXPECT_NE(east.advice().sentence.find("1500 req/s per node"), std::string::npos) << east.advice().sentence;
 }
 
-/// In a large cluster, one more node lowers the load of each node only slightly.
-TEST(CapacityAdvice, ALargeClusterGoesOnGrowingWithItsRequests) {
+/// In a large cluster, one more node lowers the load of each node only slightly, which must not count as "did not
+/// help".
+TEST(CapacityAdvice, ALargeClusterKeepsScalingUpAsItsRequestRateGrows) {
     Group east(14);
     east.all_busy(620);
     east.pass(seconds(900));
     ASSERT_EQ(east.advice().wanted, 15u);
     east.add();
-    // Each request costs 5% more than before.
+    // With these figures, each request costs 5% more CPU time than before the node was added.
     east.requests = 10'300;
     east.all_busy(625);
     east.pass(seconds(900));
@@ -345,14 +346,14 @@ TEST(CapacityAdvice, ARequestTargetAddsNodesEvenIfUtilisationDoesNotFall) {
     east.requests = 3800;
     east.pass(seconds(60));
     east.requests = 4100;
-    // The nodes stay as busy as before, because they all run on one machine.
+    // The test leaves the nodes as busy as before, as if they all ran on one machine.
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
     EXPECT_EQ(east.advice().wanted, 5u);
 }
 
 /// A load that swings by a fifth around the target causes no scaling for a whole day.
-TEST(CapacityAdvice, SwingsAroundTheTargetChangeNothing) {
+TEST(CapacityAdvice, ALoadThatFluctuatesAroundTheTargetTriggersNoScaling) {
     Group east(5, gigabyte);
     east.pass(seconds(600));
     for (int minute = 0; minute < 24 * 60; ++minute) {

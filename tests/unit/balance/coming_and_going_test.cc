@@ -12,7 +12,7 @@ namespace {
 
 using Action = server::RingRequest::Action;
 
-constexpr int year = 365, month = 30;  // days, with one swap each
+constexpr int year = 365, month = 30;  // In days. One node is replaced each day.
 constexpr std::size_t context_most = 1024;
 /// A CRDT operation that adds 1 to the counter at the root (docs/crdt.md).
 constexpr View increment(
@@ -95,7 +95,7 @@ protected:
     int writes_ = 0;
 };
 
-TEST_P(ComingAndGoing, AYearOfReplacementsLeavesAShortCausalContext) {
+TEST_P(ComingAndGoing, TheCausalContextStaysShortAfterAYearOfDailyNodeReplacements) {
     for (int i = 0; i < 40; ++i) ASSERT_TRUE(cluster_.put(1, "kept " + std::to_string(i), "value").ok());
     for (int i = 0; i < 40; ++i) {
         const std::string key = "gone " + std::to_string(i);

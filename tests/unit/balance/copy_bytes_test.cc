@@ -41,7 +41,7 @@ std::vector<MeasuredNode> having(const Ring& ring, std::uint64_t first, std::uin
 
 constexpr std::uint64_t mega = 1'000'000;
 
-TEST(CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
+TEST(CopyBytes, TheSizeOfOneCopyOfATableIsEstimatedFromTheMembersReports) {
     const Ring ring = ring_of(contract::equals(5));
     const std::vector<port::Table> tables = two_tables();
     std::vector<MeasuredNode> measured = having(ring, 900 * mega, 50 * mega);
@@ -54,7 +54,7 @@ TEST(CopyBytes, AreEstimatedFromTheSizesAndSharesOfTheMembers) {
     EXPECT_TRUE(server::copy_bytes({ring, tables, next_nodes}, {}, {}).empty());
 }
 
-TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
+TEST(CopyBytes, TheDataThatAPlanMovesIsWeightedByTableSize) {
     const std::vector<Member> members = contract::equals(4);
     const Ring ring = ring_of(members);
     const Member more = contract::member(9);
@@ -73,7 +73,7 @@ TEST(CopyBytes, WeightEachTableOfAPlanByItsSize) {
     EXPECT_NEAR(share_of_newcomer(0, 0), 400'000, 10'000) << "nothing is known: the mean of both";
 }
 
-TEST(CopyBytes, AreDividedWithoutOverflow) {
+TEST(CopyBytes, AFractionOfAHugeSizeIsComputedWithoutOverflow) {
     EXPECT_EQ(server::part_of(7'000'000'000'000'000, 250'000), 1'750'000'000'000'000u);
     EXPECT_EQ(server::part_of(999, 500'000), 499u);
 }

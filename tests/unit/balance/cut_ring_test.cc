@@ -1,5 +1,5 @@
-// With an order-preserving partitioner and keys that share a prefix, a joining node gets its share of the data, and the
-// plan reports that share.
+// With an order-preserving partitioner and keys that share a prefix, a joining node gets as much data as the other
+// nodes, and the plan reports that amount.
 #include "balance/cut_ring.h"
 
 #include <gtest/gtest.h>
@@ -53,7 +53,7 @@ TEST(CutRing, RecognisesOrderPreservingPartitioners) {
     EXPECT_FALSE(keeps_order(equal_partitions::EqualPartitions(1024)));
 }
 
-TEST(CutRing, EachNodeGetsItsShareOfKeysWithACommonPrefix) {
+TEST(CutRing, KeysWithACommonPrefixAreSpreadEvenlyWhenANodeJoins) {
     for (const std::uint64_t nodes : {3u, 5u}) {
         ledger::Agreed state = state_of(nodes);
         const CutRing cut = cut_by_data(state.ring, keys_that_begin_alike(nodes, "k"));
@@ -76,7 +76,7 @@ TEST(CutRing, EachNodeGetsItsShareOfKeysWithACommonPrefix) {
     }
 }
 
-TEST(CutRing, KeysThatShareOneTokenKeepTheirOwner) {
+TEST(CutRing, KeysThatAllHaveTheSameTokenDoNotMoveWhenANodeJoins) {
     ledger::Agreed state = state_of(3);
     const CutRing cut = cut_by_data(state.ring, keys_that_begin_alike(3, "customer/"));
     const auto holds = [&cut](std::uint64_t bytes) { return std::ranges::count(cut.bytes, bytes); };
@@ -90,7 +90,7 @@ TEST(CutRing, KeysThatShareOneTokenKeepTheirOwner) {
               state.ring.claims[state.ring.partition_of(token)].owner);
 }
 
-TEST(CutRing, AClaimIsSplitAsItsFullestReplicaReports) {
+TEST(CutRing, APartitionIsSplitAsReportedByTheReplicaWithTheMostData) {
     Ring ring;
     ring.members = {node_of(1), node_of(2)};
     ring.claims = {Claim{0, NodeId{1}}, Claim{1000, NodeId{2}}};

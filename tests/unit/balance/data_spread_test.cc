@@ -1,4 +1,5 @@
-// Shares of data are estimated from the tokens if the data is spread evenly, and from the partition sizes otherwise.
+// The fraction of all data in a token range is estimated from the range's width if the data is spread evenly, and from
+// the partition sizes otherwise.
 #include "server/planning/data_spread.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +23,7 @@ Ring ring_of(std::size_t partitions) {
     return out;
 }
 
-TEST(DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
+TEST(DataSpread, IsEstimatedFromTheRangeWidthIfTheDataIsEvenOrSmall) {
     const Ring ring = ring_of(64);
     const TokenRange half{0, ~Token{0} / 2};
     EXPECT_EQ(server::DataSpread().of(half), server::DataSpread::whole / 2);
@@ -36,7 +37,7 @@ TEST(DataSpread, FollowsTheTokensIfTheDataIsEvenOrSmall) {
     EXPECT_EQ(server::DataSpread(ring, {}).of(half), server::DataSpread::whole / 2);
 }
 
-TEST(DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
+TEST(DataSpread, IsEstimatedFromThePartitionSizesIfTheDataIsSkewed) {
     const Ring ring = ring_of(64);
     std::vector<std::uint64_t> sizes(64);
     sizes[3] = 75 * mebibyte;
@@ -53,8 +54,9 @@ TEST(DataSpread, FollowsThePartitionSizesIfTheDataIsSkewed) {
     EXPECT_EQ(percent({third.first, third.first + (third.last - third.first) / 3}), 25u) << "as if even within it";
 }
 
-/// Nodes 1, 2 and 3 own the only partition with data. Node 2 lacks some of it, node 4 has an old copy.
-TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
+/// In this test, nodes 1, 2 and 3 are the replicas of the only partition with data. Node 2 lacks some of that data, and
+/// node 4 has an old copy.
+TEST(ClaimLoads, ThePartitionSizeIsTheLargestThatAnyNodeReports) {
     const datacentre_aware::DatacentreAware replicator;
     const Ring ring = ring_of(8);
     std::vector<MeasuredNode> measured;
@@ -67,8 +69,8 @@ TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
     EXPECT_EQ(bytes, (std::vector<std::uint64_t>{100, 100, 100, 0, 0, 0, 0, 0}));
 }
 
-/// Nobody can report the size of a partition whose only replica is dead.
-TEST(DataSpread, SoleReplicasCountAsLostEvenIfTheirPartitionsLookEmpty) {
+/// No node can report the size of a partition whose only replica is dead, so that partition looks empty.
+TEST(DataSpread, APartitionWhoseOnlyReplicaIsDeadCountsAsLostEvenIfItLooksEmpty) {
     ledger::Agreed state;
     state.ring = ring_of(4);
     port::Table& table = state.tables.emplace_back();

@@ -16,7 +16,7 @@ std::optional<wire::HotKey> hottest(const ring::Separators& separators, const st
     return search.found();
 }
 
-TEST(HotGroups, TheKeysOfAGroupCountAsOne) {
+TEST(HotGroups, RequestsForAllKeysOfAKeyGroupAreCountedTogether) {
     const ring::Separators grouped{{TableId{1}, '/'}};
     const auto of_ann = [](int i) { return kit::text(i % 4 == 0 ? "bob/" : "ann/", i); };
     EXPECT_FALSE(hottest({}, of_ann));
@@ -56,7 +56,7 @@ TEST_F(GroupNoting, EachGroupIsListedOnceWithItsLargestReportedSize) {
     EXPECT_TRUE(notes.hot[0].starts_with("key group 'ann/' in table carts receives 40% of the requests to n1, n2"));
 }
 
-TEST_F(GroupNoting, AHotKeyIsNotAGroupAndRestrictedTablesHideGroupNames) {
+TEST_F(GroupNoting, AHotKeyIsNotListedAsAHotGroupAndRestrictedTablesHideGroupNames) {
     entries[0].hot_key = {TableId{1}, "ann/cart", false, 800, 500};
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 0}};
     agreed.tables[0].named_only = true;

@@ -34,7 +34,7 @@ void serve_until_settled(TestCluster& cluster, std::uint32_t nodes, std::uint32_
     FAIL() << "data still moves: epoch " << cluster.at(1).node->ring().epoch.value;
 }
 
-TEST(Joining, ANodeJoinsWhileClientsAreServed) {
+TEST(Joining, NoRequestFailsAndNoKeyIsLostWhileANodeJoins) {
     ClusterOptions options;
     options.by_claims = true;
     TestCluster cluster(options);

@@ -1,4 +1,5 @@
-// Plans that balance load: how request counts map to claims, and when requests or full disks justify moving data.
+// Plans that balance load: how request counts are attributed to ring positions, and when requests or full disks justify
+// moving data.
 #include "server/planning/load_plan.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +23,8 @@ ledger::Agreed agreed_on(std::uint32_t nodes) {
     return out;
 }
 
-/// Each owner serves `each_minute` requests per partition, and twenty times as many for every 24th partition.
+/// Returns load reports in which each replica serves `each_minute` requests per minute for each partition, and twenty
+/// times as many for every 24th partition.
 std::vector<MeasuredNode> measured(const Ring& ring, std::uint32_t each_minute) {
     std::vector<MeasuredNode> out;
     for (const Member& member : ring.members) {
@@ -40,7 +42,7 @@ server::KeyOwners owners_in(const Ring& ring) {
     return {ring, replicator, Replication{}};
 }
 
-TEST(ClaimLoads, SumTheLoadsOfThePartitionsThatAClaimReplicates) {
+TEST(ClaimLoads, TheLoadOfARingPositionIsTheSumOverThePartitionsThatItReplicates) {
     const Ring ring = agreed_on(6).ring;
     const std::vector<MeasuredNode> counts = measured(ring, 10);
     const server::ClaimLoads found = server::claim_loads(owners_in(ring), counts);
@@ -89,7 +91,7 @@ protected:
     }();
 };
 
-TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondGainsNothing) {
+TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondPlanGainsNothing) {
     const auto counts = measured(state_.ring, 10);
     const server::RingReport first = plan(server::claim_loads(owners_in(state_.ring), counts));
     EXPECT_EQ(first.no_gain, "");
@@ -101,12 +103,12 @@ TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondGainsNothing) {
     EXPECT_NE(second.no_gain, "") << second.load_busiest_now << " " << second.load_busiest_then;
 }
 
-TEST_F(BalancingTest, TooFewRequestsJustifyNoPlan) {
+TEST_F(BalancingTest, ABalancingPlanReportsNoGainIfThereAreTooFewRequests) {
     const server::ClaimLoads loads = server::claim_loads(owners_in(state_.ring), measured(state_.ring, 0));
     EXPECT_NE(plan(loads).no_gain.find("0 requests per minute"), std::string::npos);
 }
 
-TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndALaterJoinDoesNotRefillIt) {
+TEST_F(BalancingTest, DataMovesOffAFullDiskAndALaterJoinDoesNotMoveItBack) {
     disks_[2].size = disks_[2].used * 5 / 4;
     const server::ClaimLoads loads = server::claim_loads(owners_in(state_.ring), measured(state_.ring, 10));
     const server::RingReport first = plan(loads);
@@ -126,7 +128,7 @@ TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndALaterJoinDoesNotRefillIt) {
 }
 
 /// Large partitions are swapped for small ones, so that every node keeps its number of partitions.
-TEST_F(BalancingTest, AFullDiskGivesUpItsLargePartitions) {
+TEST_F(BalancingTest, ANodeWithAFullDiskExchangesItsLargePartitionsForSmallOnes) {
     std::vector<MeasuredNode> counts = measured(state_.ring, 10);
     const NodeId full = disks_[2].node;
     constexpr std::uint64_t large = 10'000'000;

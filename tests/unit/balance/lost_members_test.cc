@@ -1,4 +1,5 @@
-// Force-removing members that never return: after a full restart, in a two-node cluster, and with the only replicas.
+// Force-removing members that never return: after a restart of all nodes, in a two-node cluster, and when those members
+// hold the only replicas.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -61,7 +62,7 @@ protected:
     std::unique_ptr<TestCluster> cluster_;
 };
 
-TEST_F(LostMembers, PlansCanBeginAfterAFullRestartWithAMemberMissing) {
+TEST_F(LostMembers, ARebalancingCanBeginAfterAllNodesRestartWhileOneMemberStaysDown) {
     build(4);
     for (const ledger::Address& noted : cluster_->at(1).ledger->state().addresses)
         EXPECT_EQ(noted.protocol, wire::protocol_max);
@@ -78,7 +79,7 @@ TEST_F(LostMembers, PlansCanBeginAfterAFullRestartWithAMemberMissing) {
     EXPECT_EQ(cluster_->at(1).node->ring().member(NodeId{2})->rack, "r7");
 }
 
-TEST_F(LostMembers, APlanCanBeginAtANodeThatNeverReachedALostMember) {
+TEST_F(LostMembers, ARebalancingCanBeginAtANodeThatHasNoRecordOfADownMember) {
     build(4);
     cluster_->lose({4});
     ledger::State state = cluster_->at(1).ledger->state();
@@ -92,7 +93,7 @@ TEST_F(LostMembers, APlanCanBeginAtANodeThatNeverReachedALostMember) {
     EXPECT_FALSE(cluster_->is_settled(1));
 }
 
-TEST_F(LostMembers, ARecoveryEndsAnEarlierPause) {
+TEST_F(LostMembers, RecoveringFromALostMajorityResumesAPausedRebalancing) {
     build(4);
     cluster_->lose({4});
     server::RingRequest other = plan();
@@ -121,7 +122,7 @@ TEST_F(LostMembers, ForceRemovingTheOnlyReplicaRequiresAllowDataLoss) {
     finish_rebalancing();
 }
 
-TEST_F(LostMembers, HintsForTheOnlyOwnerReachItsSuccessorEvenIfALaterPlanChoosesAnother) {
+TEST_F(LostMembers, HintsForAForceRemovedSoleReplicaReachTheFinalReplicaAfterASecondPlan) {
     build(4, 1);
     cluster_->lose({4});
     constexpr int keys = 200;

@@ -29,7 +29,7 @@ struct Machines {
     server::CapacityRules rules;
 };
 
-TEST(MachineAdvice, AsksForWholeMachines) {
+TEST(MachineAdvice, AdvisesAddingWholeMachines) {
     Machines three(3);
     EXPECT_EQ(three.after_an_hour(500).sentence, "3 machines are enough: 50% busy");
     three.group.waiting = {"machine:m4"};
@@ -40,7 +40,7 @@ TEST(MachineAdvice, AsksForWholeMachines) {
     EXPECT_TRUE(advice.sentence.ends_with("ashlar cluster plan --join machine:m4")) << advice.sentence;
 }
 
-TEST(MachineAdvice, TheRequestTargetStillAppliesPerNode) {
+TEST(MachineAdvice, TheTargetRequestRateAppliesPerNodeAndNotPerMachine) {
     Machines three(3);
     three.rules.requests = 1000;
     EXPECT_EQ(three.after_an_hour(100, 12'000).wanted, 3u);
@@ -49,14 +49,14 @@ TEST(MachineAdvice, TheRequestTargetStillAppliesPerNode) {
     EXPECT_NE(advice.sentence.find("1500 req/s per node"), std::string::npos) << advice.sentence;
 }
 
-TEST(MachineAdvice, RemovesAWholeMachineButKeepsOnePerReplica) {
+TEST(MachineAdvice, AdvisesRemovingAWholeMachineButKeepsAsManyMachinesAsReplicas) {
     const server::CapacityAdvice advice = Machines(4).after_an_hour(50);
     EXPECT_EQ(advice.leave, "machine:m4");
     EXPECT_TRUE(advice.sentence.ends_with("move 4000 MB: ashlar cluster plan --leave machine:m4")) << advice.sentence;
     EXPECT_EQ(Machines(3).after_an_hour(50).state, server::CapacityAdvice::State::steady);
 }
 
-TEST(MachineAdvice, NamesAMachineOnlyWhenAllItsNodesAreDown) {
+TEST(MachineAdvice, AdvisesForceRemovingAMachineOnlyWhenAllItsNodesAreDown) {
     Machines three(3);
     three.group.nodes[4].is_down = true;
     EXPECT_TRUE(three.after_an_hour(500).sentence.ends_with("--dead n5"));

@@ -6,7 +6,7 @@
 namespace ashlar::balance {
 namespace {
 
-TEST(MoveEstimate, FollowsTheSlowestNodeOnceEachHasMadeProgress) {
+TEST(MoveEstimate, TheRemainingTimeIsThatOfTheSlowestNodeOnceAllHaveMadeProgress) {
     const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
     const NodeId fast{1}, slow{2};
     server::MoveEstimate estimate;

@@ -1,4 +1,4 @@
-// The effects of a new ring on a node: which data it must fetch, and when it needs a new actor ID.
+// The effects of a new ring on a node: which data it must fetch, and when it needs a new writer ID for vector clocks.
 #include <gtest/gtest.h>
 
 #include "tables/ownership_change.h"
@@ -27,7 +27,7 @@ tables::OwnershipChange change(std::uint64_t self, const ledger::Agreed& before,
     return tables::ownership_change(FirstMembers(), ring::Seat{NodeId{self}, "dc1"}, before, now);
 }
 
-TEST(OwnershipChange, ANewOwnerLacksTheDataAndNeedsANewActor) {
+TEST(OwnershipChange, ANewReplicaMustFetchTheDataAndNeedsANewWriterId) {
     const ledger::Agreed three = agreed_on({1, 2, 3}, 1);
     const tables::OwnershipChange gained = change(3, three, agreed_on({2, 3}, 2));
     EXPECT_EQ(gained.to_fill, (std::vector{ledger::Gap{{TableId{1}}, {TokenRange{}}}}));
@@ -37,7 +37,7 @@ TEST(OwnershipChange, ANewOwnerLacksTheDataAndNeedsANewActor) {
     EXPECT_FALSE(kept.reads_more);
 }
 
-/// A node that already held a table keeps serving reads of it.
+/// The node must keep serving reads of the other table, whose data it already holds.
 TEST(OwnershipChange, AddingReplicasToOneTableMarksNoOtherTableAsMissing) {
     ledger::Agreed before = agreed_on({1, 2, 3}, 1);
     port::Table other = before.tables.front();
@@ -53,7 +53,7 @@ TEST(OwnershipChange, AddingReplicasToOneTableMarksNoOtherTableAsMissing) {
     EXPECT_TRUE(change(1, before, now).to_fill.empty());
 }
 
-TEST(OwnershipChange, TheNextOwnersAreSentTheDataBeforeTheyAreRead) {
+TEST(OwnershipChange, ANewReplicaFetchesItsDataBeforeReadsSwitchToIt) {
     const ledger::Agreed before = agreed_on({1, 2, 3}, 1);
     ledger::Agreed moving = agreed_on({2, 3}, 2);
     moving.move.former = {port::FormerRing{before.ring, {}}};

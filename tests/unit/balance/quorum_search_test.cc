@@ -1,5 +1,5 @@
-// Tries every order of events of one write and one read while the owners A, B, C of a key become A, B, D: a read that
-// starts after the write was acknowledged must find it. docs/internals/protocols.md, "Moving partitions", has the rule.
+// Tries every order of events of one write and one read while the replicas of a key change from A, B, C to A, B, D. A
+// read that starts after the write was acknowledged must find it. See docs/internals/protocols.md, "Moving partitions".
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -15,7 +15,8 @@ namespace {
 using Nodes = unsigned;  ///< A bit set of the nodes A, B, C and D.
 constexpr Nodes former = 0b0111, next = 0b1011, all_nodes = former | next;
 
-/// Settled on the former ring, joint, switched, settled on the wanted ring.
+/// The stages of a move: the old replicas serve all requests (before), writes need a quorum of both old and new
+/// replicas (joint), reads go to the new replicas (switched), and the new replicas serve all requests (after).
 enum Stage : int { before = 0, joint, switched, after };
 
 /// The complete protocol, or a variant that omits one of its rules.
@@ -30,9 +31,9 @@ struct State {
     std::array<int, 4> stages{};  ///< The stage that each node has stored durably.
     Nodes holds = 0;              ///< The nodes that hold the written version.
     Nodes acknowledged = 0;       ///< The nodes that have acknowledged the write.
-    Nodes compared = 0;           ///< The nodes that responded to the anti-entropy round in the joint stage.
+    Nodes compared = 0;           ///< The nodes that anti-entropy has compared during the handover.
     bool found = false;           ///< One of the compared nodes held the version when it responded.
-    bool proven = false;          ///< The round has ended, and has copied what it found to all nodes.
+    bool proven = false;          ///< The comparison has ended, and has copied what it found to all nodes.
     Nodes without = 0;  ///< The nodes that answered the read without the version, after the write was acknowledged.
     auto key() const { return std::tuple(agreed, stages, holds, acknowledged, compared, found, proven, without); }
 };
@@ -135,12 +136,12 @@ bool misses_anywhere(Numbers numbers, Rule rule) {
     return false;
 }
 
-TEST(QuorumSearch, AReadFindsTheLatestWriteInWhateverOrderThingsHappen) {
+TEST(QuorumSearch, AReadDuringAMoveFindsTheAcknowledgedWriteInEveryOrderOfEvents) {
     for (const Numbers numbers : {Numbers{2, 2}, Numbers{1, 3}, Numbers{3, 1}})
         EXPECT_FALSE(misses_anywhere(numbers, Rule::whole)) << numbers.write << " and " << numbers.read;
 }
 
-TEST(QuorumSearch, EachPartOfTheRuleIsNeeded) {
+TEST(QuorumSearch, OmittingAnyRuleOfTheHandoverLetsAReadMissAWrite) {
     EXPECT_TRUE(misses_anywhere({2, 2}, Rule::one_quorum_of_all));
     EXPECT_TRUE(misses_anywhere({2, 2}, Rule::no_joint_stage));
     EXPECT_TRUE(misses_anywhere({2, 2}, Rule::no_round));

@@ -55,7 +55,7 @@ TEST_F(RacksTest, ReplicasStayInThreeRacksWhileTheClusterGrowsAndShrinks) {
     }
 }
 
-TEST_F(RacksTest, ReplicasAreSpreadInAFirstRingAndOverFourRacks) {
+TEST_F(RacksTest, ReplicasAreInDifferentRacksInANewClusterAndWhileFourRacksGrow) {
     std::vector<Member> members;
     for (std::uint32_t number = 0; number < 4; ++number) members.push_back(in_rack(number, number % 3));
     change_to(contract::sorted(members));
@@ -70,7 +70,7 @@ TEST_F(RacksTest, ReplicasAreSpreadInAFirstRingAndOverFourRacks) {
     }
 }
 
-TEST_F(RacksTest, WeightsForRacksDoNotMultiplyTheVirtualNodes) {
+TEST_F(RacksTest, SpreadingOverRacksDoesNotIncreaseTheNumberOfVirtualNodes) {
     constexpr std::uint32_t tokens = 8, nodes = 5;
     for (std::uint32_t first = 0; first < 200; first += nodes) {
         std::vector<Member> members;
@@ -83,11 +83,11 @@ TEST_F(RacksTest, WeightsForRacksDoNotMultiplyTheVirtualNodes) {
     }
 }
 
-TEST_F(RacksTest, APlanThatPutsReplicasInOneRackIsRefusedWithThePercentages) {
+TEST_F(RacksTest, APlanThatPutsTwoReplicasInOneRackIsRefusedAndReportsTheAffectedPercentage) {
     change_to(contract::sorted({in_rack(0, 0), in_rack(1, 1), in_rack(2, 2)}));
     const std::vector<port::Table> tables(1);
     const Ring three = ring_;
-    // The partitioner alone plans by capacity and ignores racks.
+    // Call the partitioner directly, which ignores racks, to get a ring with two replicas in one rack.
     const std::vector<Member> four = contract::with(members_, in_rack(3, 0));
     PlanRequest request;
     request.members = four;

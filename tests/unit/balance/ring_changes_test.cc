@@ -85,7 +85,7 @@ TEST_F(RingChangesTest, APlanChangesTheRackAndDataCentreOfANode) {
     EXPECT_EQ(moved->datacentre + "/" + moved->rack, "west/r7");
 }
 
-TEST_F(RingChangesTest, AMemberLeavesWithItsDataMovedFirst) {
+TEST_F(RingChangesTest, AllKeysStayReadableAfterAMemberLeaves) {
     server::RingRequest request = plan();
     request.leave = {"node 2"};
     const Answer planned = ask(request);
@@ -99,7 +99,8 @@ TEST_F(RingChangesTest, AMemberLeavesWithItsDataMovedFirst) {
     expect_all_there({1, 3, 4});
 }
 
-/// A cluster of four nodes, of which the last is leaving and has joint partitions.
+/// A cluster of four nodes, of which the last is leaving. Its partitions are in the joint stage, in which writes go to
+/// both their old and their new replicas.
 class Leaving : public testing::Test {
 protected:
     static ClusterOptions options() {
@@ -132,7 +133,7 @@ protected:
     TestCluster cluster{options()};
 };
 
-TEST_F(Leaving, ALeavingMemberDoesNotAcknowledgeHintsForJointPartitions) {
+TEST_F(Leaving, ALeavingMemberDoesNotAcknowledgeHintsForPartitionsThatItIsHandingOver) {
     TestNode& leaver = cluster.at(4);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
     const Bytes entry = cluster.at(1).engine->last_entry;
@@ -155,13 +156,13 @@ TEST_F(Leaving, ALeavingMemberDoesNotAcknowledgeHintsForJointPartitions) {
 
 /// A leaving member serves clients until the end, and still delivers the writes that a replica has missed.
 TEST_F(Leaving, AMemberLeavesOnlyOnceAllReplicasHaveItsWrites) {
-    // The partitions have been compared, but the next step has not been taken yet.
+    // Hold back gossip, so that the replicas are compared but the rebalancing cannot take its next step.
     cluster.hold_back("gossip_delta");
     cluster.run(seconds(2));
     std::vector<std::string> written;
     for (std::uint32_t i = 0; i < 60; ++i) {
         const std::string key = "key " + std::to_string(i);
-        cluster.silence(4, 1 + i % 3);  // a message is lost
+        cluster.silence(4, 1 + i % 3);  // One replica misses this write.
         if (cluster.put(4, key, "value").ok()) written.push_back(key);
         cluster.cut(4, 1 + i % 3, false);
     }
@@ -177,7 +178,7 @@ TEST_F(Leaving, AMemberLeavesOnlyOnceAllReplicasHaveItsWrites) {
     EXPECT_EQ(lacking, 0u) << "of " << written.size();
 }
 
-TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
+TEST_F(RingChangesTest, TheScalingAdviceCountsNodesWhateverTheirCapacity) {
     server::RingRequest request = plan();
     request.capacity = {{"node 1", 3}};
     begin(request);
@@ -192,7 +193,7 @@ TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
     EXPECT_EQ(advice.busy_milli, 600u) << "node 1 does half of the work";
 }
 
-TEST_F(RingChangesTest, TheAutoscalersNoteExpiresButItsStateIsKept) {
+TEST_F(RingChangesTest, TheAutoscalersStatusMessageExpiresButItsSavedStateIsKept) {
     server::RingRequest request, status;
     request.action = Action::note;
     request.note = {{{"", "autoscale gets no nodes"}}, seconds(60), "a memory", 7};
@@ -222,7 +223,7 @@ TEST_F(RingChangesTest, APlanCannotBeCommittedTwiceOrWhenOutdated) {
     finish_rebalancing();
 }
 
-TEST_F(RingChangesTest, ARiskyPlanIsRefusedWithTheOptionThatAllowsIt) {
+TEST_F(RingChangesTest, ARiskyPlanIsRefusedAndTheErrorNamesTheOptionThatAllowsIt) {
     server::RingRequest request = plan();
     request.leave = {"node 2", "node 3"};
     const Answer refused = ask(request);
@@ -237,7 +238,7 @@ TEST_F(RingChangesTest, ARiskyPlanIsRefusedWithTheOptionThatAllowsIt) {
     EXPECT_NE(ask(request).failure->error.detail.find("is up"), std::string::npos);
 }
 
-TEST_F(RingChangesTest, ANodeThatNeverComesBackIsNotWaitedFor) {
+TEST_F(RingChangesTest, ForceRemovingADownNodeCompletesAndKeepsAllKeys) {
     cluster_.lose({4});
     server::RingRequest request = plan();
     request.dead = {"node 4"};
@@ -247,7 +248,7 @@ TEST_F(RingChangesTest, ANodeThatNeverComesBackIsNotWaitedFor) {
     expect_all_there({1, 2, 3});
 }
 
-TEST_F(RingChangesTest, PauseHoldsARebalancingAndCancelRevertsIt) {
+TEST_F(RingChangesTest, PauseHaltsARebalancingAndCancelRevertsIt) {
     const std::uint32_t newcomer = cluster_.add(wire::JoinMode::manual);
     cluster_.run(seconds(3));
     EXPECT_EQ(ask({}).ring->waiting, std::vector<std::string>{"node 5"});
@@ -269,7 +270,7 @@ TEST_F(RingChangesTest, PauseHoldsARebalancingAndCancelRevertsIt) {
     expect_all_there({1, 2, 3, 4});
 }
 
-TEST_F(RingChangesTest, ReplicasOfATableCanBeAddedAndRemoved) {
+TEST_F(RingChangesTest, ChangingATablesReplicaCountAddsAndDropsCopies) {
     const Answer altered = administer({port::AlterTable{"default", {{"replicas", "4"}}}});
     ASSERT_TRUE(altered.table) << altered.value();
     EXPECT_EQ(altered.table->replication.replicas, 4u);

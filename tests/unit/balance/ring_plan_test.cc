@@ -1,4 +1,4 @@
-// What the cluster metadata retains of rings that a later plan has overtaken.
+// Which members the cluster metadata keeps when a new plan supersedes a rebalancing that has not ended.
 #include <gtest/gtest.h>
 
 #include "balance/ring_plan.h"
@@ -28,10 +28,10 @@ void step(ledger::Agreed& state) {
                                        port::MoveStage::settled, state.ring.epoch}};
 }
 
-TEST(RingPlan, ANodeThatAcceptedWritesStaysAMemberUntilTheMoveEnds) {
+TEST(RingPlan, ALeavingNodeThatAcceptedWritesStaysAMemberWhenANewPlanBegins) {
     ledger::Agreed state = moving_to(ring_of(0, {1, 2, 3}));
     step(state);
-    // Node 4 still has hints, or the move would have ended.
+    // The rebalancing has not ended, as if node 4 still had hints to deliver.
     ASSERT_TRUE(begin_move(state, WantedRing{ring_of(0, {1, 2, 3, 5}), {}, {}, 11}, true));
     EXPECT_NE(state.member(NodeId{4}), nullptr);
     EXPECT_EQ(state.members().size(), 5u);

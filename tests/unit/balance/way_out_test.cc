@@ -29,7 +29,7 @@ Member member_of(std::uint64_t node) {
     return Member{NodeId{node}, "dc1", "r" + std::to_string(node), 1};
 }
 
-/// Every node has both replicators, and `usual` is the configured one.
+/// Returns the two replicators that every node has loaded. `usual` names the configured one.
 ring::Replicators replicators(const std::string& usual) {
     static const datacentre_aware::DatacentreAware by_datacentre;
     static const simple::Simple next_nodes;
@@ -145,7 +145,8 @@ private:
         }
         return out;
     }
-    /// A former owner drops its copy of a partition, and a future owner receives one from the live nodes.
+    /// Updates the modelled copies: a former replica drops a partition, and a new replica receives it if a live node
+    /// has it.
     void look_at_copies() {
         lost_ = 0;
         for (auto& [partition, copies] : copies_) {
@@ -166,7 +167,7 @@ private:
 };
 
 /// With two data centres, dc1 consists of the nodes 2 and 4.
-TEST(WayOut, ATableStoredOnlyInALostDataCentreDoesNotBlockTheOthers) {
+TEST(WayOut, ATableStoredOnlyInALostDataCentreDoesNotBlockTheForceRemoval) {
     ModelCluster cluster(2, "datacentre_aware", 2);
     cluster.add_table_in("dc1");
     RingEdit edit;
@@ -206,8 +207,8 @@ struct Change {
     RingEdit edit;
     const char* replicator = "datacentre_aware";  ///< The replicator before the change.
     std::uint32_t centres = 1;
-    /// The minimum number of replicas. With a single one, a key of the dead node could lose the copies that were sent
-    /// ahead when it is assigned to other nodes, and such a plan is rejected.
+    /// The lowest replication factor with which this change is tested. With a single replica, force-removing the dead
+    /// node could discard the copies that were already sent to new replicas, and such a plan is rejected.
     std::uint32_t replicas = 1;
 };
 
@@ -255,8 +256,8 @@ const std::vector<std::pair<const char*, std::function<void(ModelCluster&)>>> me
      }},
 };
 
-TEST(WayOut, ForceRemovingADeadNodeCompletesTheMoveFromAnyStage) {
-    // All scenes take a quarter of an hour under a sanitizer.
+TEST(WayOut, ForceRemovingADeadNodeCompletesARebalancingFromAnyStage) {
+    // Sanitizer builds run only one scenario in 29, because all of them would take a quarter of an hour.
     const std::size_t one_in = std::getenv("ASHLAR_BRIEF") == nullptr ? 1 : 29;
     std::size_t scenes = 0, tried = 0, overtaken = 0;
     for (const Change& change : changes()) {
@@ -278,8 +279,8 @@ TEST(WayOut, ForceRemovingADeadNodeCompletesTheMoveFromAnyStage) {
                         cluster.run();
                         meddle(cluster);
                         cluster.run();
-                        // With a single replica, some data dies with the node, but force-removing the node must lose no
-                        // more.
+                        // With a single replica, some data is lost with the node, but force-removing the node must lose
+                        // no further data.
                         const std::uint32_t lost = cluster.lost();
                         if (steps % 2 == 1) {
                             ASSERT_EQ(lost, 0u);
@@ -310,7 +311,7 @@ TEST(WayOut, ForceRemovingADeadNodeCompletesTheMoveFromAnyStage) {
     EXPECT_GT(overtaken, 100u / one_in) << "some die while their partitions change owners";
 }
 
-TEST(WayOut, CancellingAMoveKeepsTablesThatWereAlteredMeanwhile) {
+TEST(WayOut, CancellingARebalancingKeepsTableChangesMadeInTheMeantime) {
     for (int steps = 0; steps < 5; ++steps) {
         ModelCluster cluster(2);
         const std::set<NodeId> before = cluster.members();
@@ -330,7 +331,7 @@ TEST(WayOut, CancellingAMoveKeepsTablesThatWereAlteredMeanwhile) {
     }
 }
 
-/// Returns the owners of every partition.
+/// Returns the replicas of every partition.
 std::vector<std::set<NodeId>> all_holders(const ModelCluster& cluster) {
     std::vector<std::set<NodeId>> out;
     for (std::uint32_t p = 0; p < partitions; ++p) out.push_back(cluster.holders(p));
@@ -372,7 +373,7 @@ TEST(WayOut, TheReplicatorCanBeChangedAndChangedBack) {
     }
 }
 
-TEST(WayOut, ATableThatTheOtherReplicatorCannotPlaceIsNamed) {
+TEST(WayOut, ChangingTheReplicatorFailsAndNamesATableThatItCouldNotServe) {
     ModelCluster cluster(2, "datacentre_aware", 2);
     RingEdit named, next_nodes;
     named.replication = {{table, Replication{0, {{"dc1", 2}, {"dc2", 1}}}}};

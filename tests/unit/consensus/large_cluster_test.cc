@@ -1,4 +1,4 @@
-// What keeps an epoch cheap in a large cluster, tested on a few nodes whose thresholds are lowered.
+// The optimisations that keep metadata changes cheap in a large cluster, tested on a few nodes with lowered thresholds.
 #include <gtest/gtest.h>
 
 #include "consensus_cluster.h"
@@ -33,7 +33,7 @@ bool carries_state(const wire::Message& message) {
            (promise != nullptr && !promise->value.empty());
 }
 
-TEST(LargeCluster, TheStateReachesEachNodeOnceUnlessItSpeaksAnOlderProtocol) {
+TEST(LargeCluster, NewMetadataIsSentToEachNodeOnceUnlessItsProtocolIsOlder) {
     const NodeId older{12};
     Crowd all(5, [&](TestNode& node) { node.protocol = node.id == older ? 12 : node.protocol; });
     all.seated[4]->ledger_takes = milliseconds(50);
@@ -46,10 +46,10 @@ TEST(LargeCluster, TheStateReachesEachNodeOnceUnlessItSpeaksAnOlderProtocol) {
     for (std::size_t i = 1; i < 5; ++i) EXPECT_EQ(states[all.seated[i]->id], all.seated[i]->id == older ? 2 : 1) << i;
 }
 
-TEST(LargeCluster, ADecisionIsNotAppliedToTheValueOfAnotherBallot) {
+TEST(LargeCluster, AVoterThatHoldsALosingProposalStillLearnsTheDecidedOne) {
     Crowd all(5);
     TestNode& voter = *all.seated[4];
-    // Only one voter gets the first value, and it misses the second.
+    // Drop messages so that only `voter` receives the first proposal, and only `voter` misses the second.
     all.tap = [&](NodeId from, NodeId to, const wire::Message& message, std::size_t) {
         if (std::holds_alternative<wire::Promise>(message)) return from != voter.id;
         return !std::holds_alternative<wire::Accept>(message) || (from == all.seated[0]->id) == (to == voter.id);
@@ -62,7 +62,7 @@ TEST(LargeCluster, ADecisionIsNotAppliedToTheValueOfAnotherBallot) {
     EXPECT_EQ(voter.agreed().tables.at(0).name, "second");
 }
 
-TEST(LargeCluster, OneTurnSendsNoMoreThanItsBudget) {
+TEST(LargeCluster, MetadataIsSentNoFasterThanTheSendBudgetAllows) {
     Crowd all(9, [](TestNode& node) { node.rules.bytes_per_window = 1; });
     std::map<Instant, int> states;
     all.tap = [&](NodeId from, NodeId, const wire::Message& message, std::size_t) {
@@ -93,7 +93,7 @@ TEST(LargeCluster, OneNodeCompletesTheVoteOfADeadProposerAndIsNotSentTheValueAga
     }
 }
 
-TEST(LargeCluster, MembersTakeTurnsAndWaitForAProposalInProgress) {
+TEST(LargeCluster, MembersProposeAfterStaggeredDelaysAndWaitForAProposalInProgress) {
     Crowd all(8);
     const Instant since = all.now.steady;
     const auto ready_after = [&](Duration time) {
@@ -114,7 +114,7 @@ TEST(LargeCluster, MembersTakeTurnsAndWaitForAProposalInProgress) {
     EXPECT_TRUE(all.seated[0]->consensus->has_turn(all.now.steady, since)) << "but not for ever";
 }
 
-TEST(LargeCluster, TheStateIsCompactOnlyIfTheClusterIsLargeAndEveryMemberReadsThat) {
+TEST(LargeCluster, TheCompactFormatIsUsedOnlyInALargeClusterWhoseMembersCanAllReadIt) {
     Crowd small(3);
     ASSERT_TRUE(small.create(0, "t"));
     EXPECT_EQ(ledger::format_of(small.newest()), 1u);
@@ -125,7 +125,7 @@ TEST(LargeCluster, TheStateIsCompactOnlyIfTheClusterIsLargeAndEveryMemberReadsTh
     });
     ASSERT_TRUE(all.create(0, "t"));
     EXPECT_EQ(ledger::format_of(all.newest()), 1u);
-    // The harness has no incarnations, so the new heartbeat must overtake the old one.
+    // These test nodes keep their incarnation across a restart, so the new heartbeat must exceed the old one.
     const std::uint64_t heartbeat = all.seated[2]->gazette.self().heartbeat;
     all.seated[2]->crash();
     all.seated[2]->protocol = wire::protocol_max;

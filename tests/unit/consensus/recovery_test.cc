@@ -1,5 +1,5 @@
-// A minority continues after an operator has force-removed the other voters. tests/sim/lost_majority_test.cc does the
-// same with whole nodes and their data.
+// Recovery from a lost majority: a minority continues after an operator has force-removed the other voters.
+// tests/sim/lost_majority_test.cc tests the same with whole nodes and their data.
 #include <gtest/gtest.h>
 
 #include "consensus_cluster.h"
@@ -7,7 +7,7 @@
 namespace ashlar::test {
 namespace {
 
-/// Five nodes, of which the first two are to survive.
+/// A cluster of five nodes, in which the tests let the first two survive.
 class Five : public ConsensusCluster {
 public:
     explicit Five(std::uint64_t seed = 1, std::uint8_t second_speaks = wire::protocol_max) : ConsensusCluster(seed) {
@@ -24,7 +24,7 @@ public:
         pass(seconds(12));
     }
 
-    /// The outcome is empty until the proposer reports one.
+    /// Makes node `at` propose to force-remove `dead`. `outcome` stays empty until the proposal ends.
     void recover(std::size_t at, const std::vector<NodeId>& dead = {NodeId{12}, NodeId{13}, NodeId{14}}) {
         outcome.reset();
         const auto remove = [dead](ledger::Agreed& state) -> Result<void> {
@@ -46,7 +46,7 @@ public:
     std::optional<Result<void>> outcome;
 };
 
-TEST(Recovery, SkipsEpochsAndTableIdsAndGoesBeforeProposalsThatCannotSucceed) {
+TEST(Recovery, SkipsEpochsAndTableIdsAndRunsBeforeProposalsThatLackAMajority) {
     Five all;
     all.lose_three();
     for (const char* name : {"a", "b"})
@@ -63,7 +63,7 @@ TEST(Recovery, SkipsEpochsAndTableIdsAndGoesBeforeProposalsThatCannotSucceed) {
     EXPECT_EQ(state.tables.at(0).id.value, 1 + consensus::recovery_leap);
 }
 
-TEST(Recovery, GoesBeforeAProposalThatIsStillStoringItsBallot) {
+TEST(Recovery, RunsBeforeAnEarlierProposalThatIsStillWritingItsBallotToDisk) {
     Five all;
     all.lose_three();
     all.seated[0]->propose(add_table("a"), seconds(60), [](const Result<void>&) {});
@@ -85,7 +85,7 @@ TEST(Recovery, NeedsEverySurvivorToConsiderTheRemovedNodesDown) {
     EXPECT_EQ(all.newest().epoch().value, 1u);
 }
 
-TEST(Recovery, NeedsSurvivorsThatReadItsRecord) {
+TEST(Recovery, FailsIfASurvivorRunsAReleaseThatIsTooOld) {
     Five all(1, wire::protocol_of_decisions - 1);
     all.lose_three();
     all.recover(0);
@@ -118,7 +118,7 @@ TEST(Recovery, AnAcceptedRecoveryCompletesAfterACrashEvenIfTheRemovedNodesReturn
     }
 }
 
-TEST(Recovery, TwoOperatorsAtOnceAndALossyNetworkLeaveOneRecovery) {
+TEST(Recovery, TwoConcurrentAttemptsOnALossyNetworkAreRecordedAsOneRecovery) {
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         Five all(seed);
         all.lose_three();

@@ -6,14 +6,14 @@
 namespace ashlar::test {
 namespace {
 
-/// Nodes 1 to 3 own everything. Nodes 2 and 3 were down while "key" was written, and are back, but their hints have not
-/// arrived yet. Node 1 is suspect, so that reads go to nodes 2 and 3 first.
+/// A cluster in which nodes 1 to 3 are the replicas of all keys. Nodes 2 and 3 were down while "key" was written, and
+/// are back, but their hints have not arrived yet. Node 1 is suspect, so that reads go to nodes 2 and 3 first.
 class Returned : public testing::Test {
 protected:
     Returned() {
         cluster_.lose({2, 3});
         EXPECT_TRUE(cluster_.put(4, "key", "value").ok());
-        cluster_.run(seconds(6));  // the write has ended
+        cluster_.run(seconds(6));  // Wait until the write has completed.
         for (const char* way : {"push_hint", "hash_request", "group_request"}) cluster_.hold_back(way);
         for (std::uint32_t node : {2u, 3u}) {
             cluster_.at(node).restart();
@@ -33,7 +33,7 @@ protected:
     TestCluster cluster_{5};
 };
 
-TEST_F(Returned, ReadsSeeTheWriteThoughAQuorumOfOwnersLacksIt) {
+TEST_F(Returned, AReadFindsAWriteAlthoughTwoReplicasAreStillWaitingForItsHints) {
     EXPECT_EQ(asked_for_a_read(), 3u) << "the third owner, too";
     port::Request page;
     page.call = port::Call::scan;
@@ -45,9 +45,9 @@ TEST_F(Returned, ReadsSeeTheWriteThoughAQuorumOfOwnersLacksIt) {
     EXPECT_EQ(asked_for_a_read(), 2u);
 }
 
-TEST_F(Returned, WaitingForHintsMakesNoReadFail) {
+TEST_F(Returned, ReadsUseReplicasThatAwaitHintsIfTheOtherReplicaDoesNotRespond) {
     const Instant before = cluster_.at(4).now.steady;
-    cluster_.silence(1, 4);  // nobody has noticed
+    cluster_.silence(1, 4);  // Node 1 stops responding, but is not marked down.
     EXPECT_TRUE(cluster_.get(4, "key").ok());
     EXPECT_LT((cluster_.at(4).now.steady - before).us, milliseconds(500).us) << "it does not wait for the silent one";
     cluster_.lose({1});
@@ -57,7 +57,7 @@ TEST_F(Returned, WaitingForHintsMakesNoReadFail) {
     EXPECT_TRUE(cluster_.call(4, page).ok());
 }
 
-TEST_F(Returned, TheWaitForHintsTimesOut) {
+TEST_F(Returned, AReplicaStopsWaitingForItsHintsAfterFiveMinutes) {
     cluster_.run(seconds(301));
     const std::uint64_t before = cluster_.said("read_request");
     EXPECT_TRUE(cluster_.get(4, "key").ok());

@@ -1,4 +1,4 @@
-// What delays the delivery of hints: entries and records that cannot be read.
+// Hinted handoff when the stored hints, or the entries that they refer to, cannot be read or updated.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 namespace ashlar::test {
 namespace {
 
-TEST(HintsHeldUp, OneUnreadableEntryDoesNotHoldUpTheOtherHints) {
+TEST(HintsHeldUp, OneUnreadableEntryDoesNotDelayTheOtherHints) {
     TestCluster cluster(3);
     cluster.lose({3});
     for (int i = 0; i < 5; ++i) cluster.put(1, "key-" + std::to_string(i), "value");
@@ -42,7 +42,7 @@ TEST(HintsHeldUp, HintsThatCouldNotBeCountedAtStartupAreStillDelivered) {
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
 }
 
-TEST(HintsHeldUp, AnAcknowledgedHintIsNotResentWhileItsRecordCannotBeClosed) {
+TEST(HintsHeldUp, AnAcknowledgedHintIsNotResentWhileTheDiskCannotRecordItsDelivery) {
     TestCluster cluster(3);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -58,14 +58,14 @@ TEST(HintsHeldUp, AnAcknowledgedHintIsNotResentWhileItsRecordCannotBeClosed) {
     EXPECT_EQ(cluster.said("push_hint"), 1u);
 }
 
-/// A suspect owner is still sent hints. Those it never received must be sent again as soon as it is back.
-TEST(HintsHeldUp, HintsAreResentAsSoonAsTheirOwnerIsNoLongerSuspect) {
+/// Hints are still sent to a suspect replica. Those that it never received must be sent again as soon as it is back.
+TEST(HintsHeldUp, HintsAreResentAsSoonAsTheirReplicaIsNoLongerSuspect) {
     TestCluster cluster(3);
     cluster.isolate(3);
     cluster.tell(3, PeerState::suspect);
     cluster.run(seconds(2));
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
-    cluster.isolate(3);  // its connection breaks
+    cluster.isolate(3);  // Break node 3's new connection too.
     cluster.run(milliseconds(100));
     ASSERT_EQ(owed(cluster, 1, 3), 1u);
     cluster.isolate(3, false);
@@ -75,11 +75,11 @@ TEST(HintsHeldUp, HintsAreResentAsSoonAsTheirOwnerIsNoLongerSuspect) {
     EXPECT_EQ(held(cluster, 3, "key"), "value");
 }
 
-TEST(HintsHeldUp, HintsAreResentAtOnceAfterAnUnnoticedRestartOfTheirOwner) {
+TEST(HintsHeldUp, HintsAreResentAtOnceIfTheirReplicaRestartsWithoutBeingMarkedDown) {
     TestCluster cluster(3);
     cluster.isolate(3);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
-    cluster.isolate(3);  // its connection breaks
+    cluster.isolate(3);  // Break node 3's new connection too.
     cluster.run(milliseconds(100));
     ASSERT_EQ(owed(cluster, 1, 3), 1u);
     cluster.at(3).restart();
@@ -88,7 +88,7 @@ TEST(HintsHeldUp, HintsAreResentAtOnceAfterAnUnnoticedRestartOfTheirOwner) {
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
 }
 
-TEST(HintsHeldUp, UnreadableRecordsAreReportedOnce) {
+TEST(HintsHeldUp, UnreadableHintsAreShownInTheStatusAndLoggedOnce) {
     TestCluster cluster(3);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -110,8 +110,8 @@ TEST(HintsHeldUp, UnreadableRecordsAreReportedOnce) {
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
 }
 
-/// After a restart, the hints are known only from their records, some of which are in a damaged block.
-TEST(HintsHeldUp, ABadBlockOfRecordsIsDiscardedAfterTheOtherHintsAreDelivered) {
+/// The test also runs with a restart, after which the node can count only the hints outside the damaged block.
+TEST(HintsHeldUp, ADamagedBlockOfHintsIsDiscardedAfterTheOtherHintsAreDelivered) {
     for (const bool is_restarted : {false, true}) {
         TestCluster cluster(3);
         cluster.lose({3});
@@ -140,8 +140,8 @@ TEST(HintsHeldUp, ABadBlockOfRecordsIsDiscardedAfterTheOtherHintsAreDelivered) {
     }
 }
 
-/// A small file is a single block, with hint records and the entries they refer to.
-TEST(HintsHeldUp, AHintedEntryInsideABadBlockDoesNotPreventDiscardingIt) {
+/// A small SSTable consists of a single block, which can hold both hints and the entries that they refer to.
+TEST(HintsHeldUp, ADamagedBlockIsDiscardedEvenIfAHintRefersToAnEntryInIt) {
     TestCluster cluster(3);
     cluster.lose({3});
     for (int i = 0; i < 5; ++i) ASSERT_TRUE(cluster.put(1, "key-" + std::to_string(i), "value").ok());
@@ -157,7 +157,7 @@ TEST(HintsHeldUp, AHintedEntryInsideABadBlockDoesNotPreventDiscardingIt) {
     EXPECT_EQ(ill.node->facts().problem, "");
 }
 
-TEST(HintsHeldUp, RecordsInABadBlockAreReportedEvenIfNoHintIsCounted) {
+TEST(HintsHeldUp, HintsInADamagedBlockAreReportedEvenIfNoOtherHintIsPending) {
     TestCluster cluster(3);
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -171,7 +171,7 @@ TEST(HintsHeldUp, RecordsInABadBlockAreReportedEvenIfNoHintIsCounted) {
         << ill.node->facts().problem;
 }
 
-TEST(HintsHeldUp, TheStatusReportsABadBlockAndMissedWritesTogether) {
+TEST(HintsHeldUp, TheStatusReportsADamagedBlockAndMissedWritesTogether) {
     port::Limits limits;
     limits.hint_bytes = 100;
     TestCluster cluster(ClusterOptions{3, 3, "dotted_version_vector", 1, limits});
@@ -184,8 +184,8 @@ TEST(HintsHeldUp, TheStatusReportsABadBlockAndMissedWritesTogether) {
     EXPECT_NE(problem.find("cannot be repaired: it may contain hints"), std::string::npos) << problem;
 }
 
-/// Otherwise every node that ever joined would add to the cost of each turn of the event loop.
-TEST(HintsHeldUp, TheQueuesOfOwnersThatHaveLeftAreRemoved) {
+/// If the queues were kept, every node that ever joined would add to the cost of each iteration of the event loop.
+TEST(HintsHeldUp, TheHintQueuesOfNodesThatHaveLeftAreRemoved) {
     TestNode stage;
     port::Turn turn{stage.now, stage};
     port::Works works;

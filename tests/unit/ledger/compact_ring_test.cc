@@ -1,4 +1,4 @@
-// The cluster metadata in format 1000.
+// The compact encoding of the cluster metadata (format 1000), which large clusters use.
 #include <gtest/gtest.h>
 
 #include "kit/hash.h"
@@ -20,7 +20,7 @@ Agreed compact_state(std::uint64_t nodes, std::uint64_t partitions) {
     return out;
 }
 
-/// Gives every `step`-th claim to the first member.
+/// Returns the metadata with a rebalancing in progress that gives every `step`-th partition to the first member.
 Agreed with_move(Agreed state, std::size_t step) {
     state.move.former = {port::FormerRing{state.ring, {}}};
     state.move.former[0].ring.epoch.value = 1;
@@ -37,7 +37,7 @@ std::size_t round_trip_size(const Agreed& state) {
     return bytes.size();
 }
 
-TEST(CompactRing, AThousandNodesTakeLessThan75KBAndAJoinLittleMore) {
+TEST(CompactRing, TheMetadataOfAThousandNodesTakesUnder75KBAndLittleMoreDuringAJoin) {
     Agreed state = compact_state(1000, 32'768);
     EXPECT_EQ(protocol_of(state), 13);
     EXPECT_LT(round_trip_size(state), 75'000u);
@@ -57,7 +57,7 @@ TEST(CompactRing, RingsOfAnyShapeSurviveARoundTrip) {
     round_trip_size(uneven);
 }
 
-TEST(CompactRing, DamagedBytesAreRejectedOrAreTheOnlyEncodingOfAnotherState) {
+TEST(CompactRing, DamagedBytesAreRejectedUnlessTheyCanonicallyEncodeOtherMetadata) {
     Agreed state = with_move(compact_state(3, 8), 2);
     state.recoveries = {{Epoch{3}, {NodeId{1}}, {NodeId{2}, NodeId{3}}}};
     round_trip_size(state);

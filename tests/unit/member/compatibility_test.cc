@@ -1,4 +1,4 @@
-// Which roster entries are accepted.
+// Which gossip entries a node accepts, and how it treats nodes with incompatible plugins or protocols.
 #include "member/compatibility.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 namespace ashlar::test {
 namespace {
 
-TEST(CompatibilityCheck, NamesBothSidesOfEveryDifference) {
+TEST(CompatibilityCheck, ADifferenceIsDescribedWithTheValuesOfBothNodes) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     EXPECT_EQ(member::difference(ours, theirs), "");
     theirs.parts = "partitioner hash_ring 1.0.0; replicator simple 1.0.0";
@@ -39,7 +39,7 @@ TEST(CompatibilityCheck, NamesBothSidesOfEveryDifference) {
     EXPECT_EQ(member::difference(ours, theirs), "") << "0.4.0";
 }
 
-TEST(CompatibilityCheck, ComparesOnlyPluginsInUseAndOnlyByTheirFormat) {
+TEST(CompatibilityCheck, IgnoresUnusedPluginsAndVersionsThatShareADataFormat) {
     const wire::LoadedFormat usual{kit::resolver_tag("a"), 1};
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     const auto differ = [&](const member::Resolvers& used) {
@@ -67,7 +67,7 @@ TEST(CompatibilityCheck, ComparesOnlyPluginsInUseAndOnlyByTheirFormat) {
     }
 }
 
-TEST(CompatibilityCheck, ANodeWithoutAResolverCannotFoundAClusterButStaysAMember) {
+TEST(CompatibilityCheck, ANodeThatLacksAResolverCannotFormAClusterButCanStayAMember) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.formats = {{kit::resolver_tag("mine"), 1}};
     EXPECT_EQ(member::difference(ours, theirs, {"mine"}), "") << "an older version does not say";
@@ -80,8 +80,9 @@ TEST(CompatibilityCheck, ANodeWithoutAResolverCannotFoundAClusterButStaysAMember
     EXPECT_TRUE(member::lacks_resolver(theirs, "mine"));
 }
 
-/// A restarted node first gossips in the oldest protocol, which cannot carry formats.
-TEST(CompatibilityCheck, ARestartedNodeHasNoFormatsUntilItReportsThem) {
+/// A restarted node first gossips in the oldest protocol, which cannot carry the data formats of its conflict
+/// resolvers.
+TEST(CompatibilityCheck, TheResolverFormatsOfARestartedNodeAreUnknownUntilItReportsThem) {
     member::Roster roster(GossipCluster::entry(1), seconds(1));
     wire::RosterEntry said = GossipCluster::entry(2);
     said.formats = {{kit::resolver_tag("old"), 1}};
@@ -96,7 +97,7 @@ TEST(CompatibilityCheck, ARestartedNodeHasNoFormatsUntilItReportsThem) {
     EXPECT_FALSE(member::lacks_resolver(roster.find(NodeId{2})->entry(), "new"));
 }
 
-TEST(CompatibilityCheck, AnotherMajorVersionOfTheReplicatorExcludesEvenMembers) {
+TEST(CompatibilityCheck, ADifferentMajorVersionOfTheReplicatorIsIncompatibleEvenForMembers) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     theirs.parts = "partitioner equal_partitions 1.0.0; replicator simple 2.0.0";
@@ -104,7 +105,7 @@ TEST(CompatibilityCheck, AnotherMajorVersionOfTheReplicatorExcludesEvenMembers) 
               "replicator is simple 1.0.0 on this node and simple 2.0.0 on the other");
 }
 
-TEST(CompatibilityCheck, DifferentSettingsExcludeOnlyNewNodes) {
+TEST(CompatibilityCheck, DifferentPluginSettingsAreIncompatibleOnlyForJoiningNodes) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     ours.settings = "partitioner.mine.cuts 128; partitioner.mine.salt 7";
@@ -117,7 +118,7 @@ TEST(CompatibilityCheck, DifferentSettingsExcludeOnlyNewNodes) {
     EXPECT_EQ(member::difference(ours, theirs), "") << "an older version does not say";
 }
 
-TEST(CompatibilityCheck, ADifferentReplicatorExcludesOnlyNewNodes) {
+TEST(CompatibilityCheck, ADifferentReplicatorIsIncompatibleOnlyForJoiningNodes) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     theirs.parts = "partitioner equal_partitions 1.0.0; replicator datacentre_aware 1.0.0";
@@ -156,7 +157,7 @@ TEST(CompatibilityCheck, NodesWithDifferentPluginsRefuseEachOtherAndLogWhy) {
         EXPECT_FALSE(cluster.at(4).knows(node));
     }
     const auto here = cluster.at(1).lines_with("is incompatible with cluster");
-    ASSERT_EQ(here.size(), 1u);  // once, however often node 4 tried
+    ASSERT_EQ(here.size(), 1u);  // The refusal is logged once, however often node 4 tried.
     EXPECT_NE(here[0].find("partitioner is equal_partitions 1.0.0 on this node and hash_ring 1.0.0 on the other"),
               std::string::npos);
     EXPECT_NE(here[0].find("n4 (0000000000000004) at n4:7"), std::string::npos);
@@ -167,9 +168,9 @@ TEST(CompatibilityCheck, NodesWithDifferentPluginsRefuseEachOtherAndLogWhy) {
               std::string::npos);
 }
 
-TEST(CompatibilityCheck, ARunningRefusedMemberIsDistinguishedFromADeadOne) {
+TEST(CompatibilityCheck, AnIncompatibleMemberIsListedAsRefusedOnlyWhileItRuns) {
     GossipCluster cluster(26);
-    cluster.seeds = {"n1:7", "n2:7", "n3:7"};  // A restarted node remembers the other members.
+    cluster.seeds = {"n1:7", "n2:7", "n3:7"};  // The seeds stand for the members that a restarted node remembers.
     cluster.move_in_up_to(3);
     cluster.run(seconds(5));
     ASSERT_TRUE(cluster.all_well());
@@ -193,8 +194,9 @@ TEST(CompatibilityCheck, ARunningRefusedMemberIsDistinguishedFromADeadOne) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(30))) << "its plugins agree again";
 }
 
-/// The nodes first gossip in the oldest protocol, which cannot carry formats.
-TEST(CompatibilityCheck, NodesWithOtherFormatsRefuseEachOtherOnBothSides) {
+/// The nodes first gossip in the oldest protocol, which cannot carry resolver formats. Both must still find the
+/// mismatch.
+TEST(CompatibilityCheck, NodesWithDifferentResolverFormatsRefuseEachOther) {
     GossipCluster cluster(27);
     cluster.seeds = {"n1:7", "n2:7", "n3:7"};
     const auto add = [&](std::uint64_t node, std::uint32_t incarnation, std::uint8_t format) {
@@ -219,7 +221,7 @@ TEST(CompatibilityCheck, NodesWithOtherFormatsRefuseEachOtherOnBothSides) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(30)));
 }
 
-TEST(CompatibilityCheck, ANodeThatKeepsChangingItsEntryCannotFloodTheLog) {
+TEST(CompatibilityCheck, ANodeThatKeepsChangingItsGossipEntryCannotFloodTheLog) {
     GossipCluster cluster(25);
     cluster.move_in_up_to(2);
     cluster.run(seconds(5));
@@ -247,7 +249,7 @@ TEST(CompatibilityCheck, ARefusedNodeIsAcceptedOnceItIsCompatible) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(10)));
 }
 
-TEST(CompatibilityCheck, GarbageIsIgnored) {
+TEST(CompatibilityCheck, MalformedGossipAndMessagesFromUnknownNodesAreIgnored) {
     GossipCluster cluster(23);
     cluster.move_in_up_to(2);
     cluster.run(seconds(5));
@@ -270,7 +272,7 @@ TEST(CompatibilityCheck, GarbageIsIgnored) {
         with([](auto& e) { e.accuses.assign(member::accuses_max + 1, NodeId{1}); }),
     };
     for (const wire::RosterEntry& entry : garbage) cluster.inject(50, 1, 1, wire::GossipDelta{{entry}, {}});
-    // Requests and responses of unknown nodes.
+    // Send gossip and probe messages from nodes that node 1 does not know.
     cluster.inject(0, 0, 1, wire::GossipDelta{{GossipCluster::entry(51)}, {}});
     cluster.inject(60, 1, 1, wire::GossipDigest{std::vector<wire::RosterMark>(4000)});
     cluster.inject(60, 1, 1, wire::GossipDelta{{}, std::vector<wire::RosterMark>(4000)});
@@ -282,7 +284,7 @@ TEST(CompatibilityCheck, GarbageIsIgnored) {
     EXPECT_TRUE(cluster.all_well());
 }
 
-TEST(CompatibilityCheck, TheLogHoldsNoControlCharacters) {
+TEST(CompatibilityCheck, ControlCharactersInGossipAreReplacedInTheLog) {
     GossipCluster cluster(24);
     cluster.add_node(1);
     wire::RosterEntry odd = GossipCluster::entry(50);
@@ -297,7 +299,7 @@ TEST(CompatibilityCheck, TheLogHoldsNoControlCharacters) {
     EXPECT_TRUE(cluster.at(1).lines_with("\n").empty());
 }
 
-TEST(CompatibilityCheck, TheRosterIsBounded) {
+TEST(CompatibilityCheck, TheMembershipListLimitsNodesKnownOnlyThroughOthers) {
     GossipCluster cluster(25);
     cluster.move_in_up_to(2);
     cluster.run(seconds(5));

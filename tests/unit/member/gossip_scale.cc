@@ -1,4 +1,4 @@
-// Runs gossip alone among many nodes in virtual time, prints what it measured, and exits with 1 if a target is missed.
+// Simulates gossip among many nodes in virtual time, prints measurements, and exits with 1 if one misses its limit.
 //
 //   gossip_scale [DETECTOR [NODES [IDLE_SECONDS [OLDER_PERCENT [SEED]]]]]
 //

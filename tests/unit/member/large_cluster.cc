@@ -85,7 +85,7 @@ LargeCluster::Idle LargeCluster::idle(Duration time) {
     }
     const auto length = static_cast<std::uint64_t>(time.us / 1'000'000);
     for (std::uint64_t second = 0; second < length; ++second) {
-        // The statistics of a real node change all the time.
+        // Change a statistic in each gossip entry every second, as a real node does.
         for (std::uint64_t node : running_) ++nodes.at(node).members.self().requests;
         nodes.run(seconds(1));
     }

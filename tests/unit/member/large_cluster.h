@@ -10,17 +10,17 @@
 
 namespace ashlar::test {
 
-/// Nodes whose entries are as long as those of a cluster that has served clients for a month.
+/// A simulated cluster whose gossip entries are as large as those of nodes that have served clients for a month.
 class LargeCluster {
 public:
-    /// `detector` is a plugin's name. Of every hundred nodes, `older_percent` speak protocol 12.
+    /// `detector` names the failure detector plugin. `older_percent` percent of the nodes use the older protocol 12.
     LargeCluster(std::uint64_t nodes, const std::string& detector, std::uint64_t older_percent, std::uint64_t seed);
 
     /// Runs until every running node finds all running nodes alive, and returns how long that took.
     std::optional<Duration> await_all_alive();
 
     struct Idle {
-        std::uint64_t state_changes = 0;  ///< The state changes seen by all nodes. Each suspicion causes at least one.
+        std::uint64_t state_changes = 0;  ///< How often any node changed its view of a peer, as a suspicion does.
         std::uint64_t mean_bytes = 0;     ///< The bytes that an average node sends per second.
         std::uint64_t most_bytes = 0;     ///< The bytes that the busiest node sends per second.
         std::uint64_t mean_messages = 0;

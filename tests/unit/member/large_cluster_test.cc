@@ -1,4 +1,4 @@
-// Gossip in large clusters, where heartbeats travel without their entries.
+// Gossip in large clusters, where heartbeats travel in the digest, without the nodes' full entries.
 #include "large_cluster.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 
 class AHundredNodes : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(AHundredNodes, SuspectNoLiveNodeAndFindTheDead) {
+TEST_P(AHundredNodes, SuspectNoLiveNodeAndMarkKilledNodesDown) {
     const bool is_timed = std::string(GetParam()) == "heartbeat";
     LargeCluster cluster(100, GetParam(), 0, 1);
     ASSERT_TRUE(cluster.await_all_alive());
@@ -28,7 +28,7 @@ TEST_P(AHundredNodes, SuspectNoLiveNodeAndFindTheDead) {
 INSTANTIATE_TEST_SUITE_P(Each, AHundredNodes, ::testing::Values("heartbeat", "phi_accrual", "swim"),
                          [](const auto& one) { return std::string(one.param); });
 
-TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndFindTheDead) {
+TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndMarkKilledNodesDown) {
     LargeCluster cluster(100, "heartbeat", 50, 2);
     ASSERT_TRUE(cluster.await_all_alive());
     EXPECT_EQ(cluster.idle(seconds(10)).state_changes, 0u);
@@ -38,7 +38,8 @@ TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndFindTheDead) {
     EXPECT_EQ(cluster.live_marked_down(), 0);
 }
 
-/// Twenty nodes that count as a large cluster: entries are refreshed every 20 rounds, and a suspect has four accusers.
+/// Twenty nodes that use the gossip protocol for large clusters. Each node republishes its full entry every 20 rounds,
+/// and four nodes report each suspect.
 class Large : public ::testing::Test {
 protected:
     static constexpr std::uint64_t count = 20;
@@ -65,7 +66,7 @@ protected:
     GossipCluster cluster{5};
 };
 
-TEST_F(Large, NewsSpreadsAtOnceAndStatisticsWithTheNextRefresh) {
+TEST_F(Large, UrgentChangesSpreadAtOnceAndStatisticsWithThePeriodicRefresh) {
     for (std::uint64_t lease : {1000u, 2000u, 3000u}) {
         cluster.at(7).members.self().counters = lease;
         EXPECT_TRUE(all_see(7, seconds(5), [=](TestNode& node) { return entry_at(node, 7).counters == lease; }));
@@ -74,7 +75,7 @@ TEST_F(Large, NewsSpreadsAtOnceAndStatisticsWithTheNextRefresh) {
     EXPECT_TRUE(all_see(7, seconds(26), [](TestNode& node) { return entry_at(node, 7).load_milli == 700; }));
 }
 
-TEST_F(Large, TheAgeOfAnEntryCoversTheTimeSinceItWasWritten) {
+TEST_F(Large, TheEstimatedAgeOfAGossipEntryIsCloseToOrAboveItsRealAge) {
     Duration oldest{0};
     for (int second = 0; second < 30; ++second) {
         cluster.run(seconds(1));
@@ -87,7 +88,7 @@ TEST_F(Large, TheAgeOfAnEntryCoversTheTimeSinceItWasWritten) {
     EXPECT_GT(oldest, seconds(15));
 }
 
-TEST_F(Large, OnlyTheNearestLiveNodesAccuse) {
+TEST_F(Large, OnlyTheNearestLiveNodesReportAFailedNode) {
     for (std::uint64_t node : {9u, 10u}) cluster.kill(node);
     ASSERT_TRUE(all_find(10, PeerState::down, seconds(15)));
     for (std::uint64_t node = 1; node <= count; ++node) {
@@ -97,13 +98,13 @@ TEST_F(Large, OnlyTheNearestLiveNodesAccuse) {
     }
 }
 
-TEST_F(Large, TheLastTwoNodesFindAllOthersDown) {
+TEST_F(Large, TwoSurvivingNodesMarkAllOtherNodesDown) {
     for (std::uint64_t node = 3; node <= count; ++node) cluster.kill(node);
     for (std::uint64_t node = 3; node <= count; ++node) EXPECT_TRUE(all_find(node, PeerState::down, seconds(20)));
     EXPECT_EQ(cluster.at(1).meter.value("member_marked_down"), 18);
 }
 
-TEST_F(Large, OldAndImpossibleMarksReviveNoDeadNode) {
+TEST_F(Large, OldOrImplausibleHeartbeatsDoNotMakeADeadNodeLookAlive) {
     cluster.kill(5);
     ASSERT_TRUE(all_find(5, PeerState::down, seconds(15)));
     const std::uint64_t last = cluster.at(1).members.heartbeat(NodeId{5});
@@ -121,7 +122,7 @@ TEST_F(Large, OldAndImpossibleMarksReviveNoDeadNode) {
     EXPECT_EQ(cluster.at(1).members.heartbeat(NodeId{5}), last);
 }
 
-TEST_F(Large, ANodeOvertakesAFalseHeartbeatInAMark) {
+TEST_F(Large, ANodeRaisesItsHeartbeatAboveAFalselyReportedOneAndStaysAlive) {
     const std::uint64_t high = cluster.at(5).members.self().heartbeat + 500;
     cluster.inject(2, 1, 1, wire::GossipDelta{{}, {}, {{NodeId{5}, high, 1}}});
     cluster.run(seconds(30));
@@ -130,7 +131,7 @@ TEST_F(Large, ANodeOvertakesAFalseHeartbeatInAMark) {
     EXPECT_EQ(cluster.at(1).meter.value("member_marked_down"), 0);
 }
 
-TEST_F(Large, ARestartInTheSameIncarnationSpreadsItsNewAddress) {
+TEST_F(Large, ANodeThatRestartsWithTheSameIncarnationSpreadsItsNewAddress) {
     cluster.run(seconds(40));
     wire::RosterEntry self = GossipCluster::entry(3);
     self.link_at = "n3:66";
@@ -141,7 +142,7 @@ TEST_F(Large, ARestartInTheSameIncarnationSpreadsItsNewAddress) {
     EXPECT_EQ(cluster.at(3).meter.value("member_duplicate_names"), 0);
 }
 
-TEST_F(Large, ANewcomerDoesNotTrustTheLastHeartbeatOfADeadNode) {
+TEST_F(Large, ANewNodeDoesNotTakeTheLastHeartbeatOfADeadNodeAsASignOfLife) {
     cluster.kill(5);
     ASSERT_TRUE(all_find(5, PeerState::down, seconds(15)));
     TestNode& newcomer = cluster.add_node(count + 1);
@@ -150,7 +151,7 @@ TEST_F(Large, ANewcomerDoesNotTrustTheLastHeartbeatOfADeadNode) {
     EXPECT_EQ(newcomer.state(6), PeerState::alive);
 }
 
-TEST_F(Large, TheHalvesOfAHealedNetworkMeetAgain) {
+TEST_F(Large, NodesSeeEachOtherAliveAgainAfterANetworkPartitionHeals) {
     for (std::uint64_t a = 1; a <= 12; ++a)
         for (std::uint64_t b = 13; b <= count; ++b) cluster.cut_both(a, b);
     cluster.run(seconds(25));
@@ -160,7 +161,7 @@ TEST_F(Large, TheHalvesOfAHealedNetworkMeetAgain) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(10)));
 }
 
-TEST_F(Large, LossAndAPauseMarkNoLiveNodeDown) {
+TEST_F(Large, WithMessageLossOnlyAPausedNodeIsMarkedDown) {
     cluster.loss_percent = 20;
     cluster.pause(4, seconds(30));
     cluster.run(seconds(90));
@@ -168,7 +169,7 @@ TEST_F(Large, LossAndAPauseMarkNoLiveNodeDown) {
         EXPECT_EQ(cluster.at(node).meter.value("member_marked_down"), node == 4 ? 0 : 1) << node;
 }
 
-TEST_F(Large, TheWarningAboutAClockEndsSoonAfterItIsCorrected) {
+TEST_F(Large, TheClockSkewWarningEndsSoonAfterTheClockIsCorrected) {
     cluster.clocks[3] = seconds(90);
     cluster.run(seconds(30));
     EXPECT_NE(cluster.at(4).members.clock_problem().find("n3 ("), std::string::npos);
@@ -176,7 +177,7 @@ TEST_F(Large, TheWarningAboutAClockEndsSoonAfterItIsCorrected) {
     EXPECT_TRUE(all_see(0, seconds(40), [](TestNode& node) { return node.members.clock_problem().empty(); }));
 }
 
-TEST_F(Large, AnOlderNodeThatJoinsGetsEveryHeartbeatInAnEntry) {
+TEST_F(Large, ANodeWithAnOlderProtocolJoinsAndSuspectsNoPeer) {
     wire::RosterEntry older = GossipCluster::entry(count + 1);
     older.protocol_max = 12;
     TestNode& joined = cluster.add_node(older);

@@ -8,7 +8,7 @@ namespace {
 
 constexpr TableId table{1};
 
-/// Rounds run every second.
+/// Returns options with which replicas are compared every second.
 ClusterOptions quick(std::uint32_t nodes = 3) {
     ClusterOptions cast{nodes};
     cast.limits.convergence_target = seconds(3);
@@ -81,14 +81,14 @@ void expect_equal(TestCluster& cluster, std::size_t keys, std::uint32_t nodes = 
     for (std::uint32_t node = 2; node <= nodes; ++node) EXPECT_TRUE(held(cluster, node) == first) << "node " << node;
 }
 
-/// Returns the node's convergence age.
+/// Returns the longest time for which any of the node's partitions has not been verified in sync.
 Duration age(TestCluster& cluster, std::uint32_t node) {
     for (const member::MemberStatus& standing : cluster.at(node).node->facts().standings)
         if (standing.entry->node == NodeId{node}) return standing.entry->convergence_age;
     return Duration{-1};
 }
 
-TEST(AntiEntropy, EntriesOfOneReplicaReachAllReplicas) {
+TEST(AntiEntropy, EntriesStoredOnOnlyOneReplicaReachAllReplicas) {
     TestCluster cluster(quick());
     for (int i = 0; i < 30; ++i) {
         const auto node = static_cast<std::uint32_t>(i % 3 + 1);
@@ -98,7 +98,7 @@ TEST(AntiEntropy, EntriesOfOneReplicaReachAllReplicas) {
     expect_equal(cluster, 30);
 }
 
-TEST(AntiEntropy, VersionsOfOneKeyAreJoinedOnAllReplicas) {
+TEST(AntiEntropy, ConcurrentVersionsOfOneKeyBecomeSiblingsOnAllReplicas) {
     TestCluster cluster(quick());
     for (std::uint32_t node : {1u, 2u, 3u})
         plant(cluster, node, "key", entry_of(cluster.at(node), "of each", node, 100));
@@ -107,7 +107,7 @@ TEST(AntiEntropy, VersionsOfOneKeyAreJoinedOnAllReplicas) {
     EXPECT_EQ(cluster.get(1, "key", one).value(), "(3 siblings)");
 }
 
-TEST(AntiEntropy, ConvergenceAgeStaysBelowTheTarget) {
+TEST(AntiEntropy, ReplicasAreVerifiedInSyncWithinTheConvergenceTarget) {
     TestCluster cluster(quick());
     for (int i = 0; i < 20; ++i) cluster.put(1, key_of(i), "value");
     cluster.run(seconds(20));
@@ -131,12 +131,12 @@ TEST(AntiEntropy, EqualReplicasExchangeHashesAndWriteNothing) {
     EXPECT_EQ(cluster.said("push_entries"), given);
     EXPECT_GT(cluster.said("group_request"), asked);
     EXPECT_EQ(cluster.said("hash_request"), rounds) << "no partition is compared by itself";
-    // A request, a response and a result for two other nodes, thirty times.
+    // The limit allows 150 bytes for each comparison with each of the two other nodes, once a second for 30 seconds.
     EXPECT_LT(cluster.repair_bytes() - bytes, 30u * 2 * 150);
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(cluster.at(node).engine->stats().applied, applied[node - 1]);
 }
 
-/// Creates another table with the same owners.
+/// Creates another table with the same replicas.
 TableId add_table(TestCluster& cluster, const std::string& name) {
     port::AdminRequest request{new_table(name)};
     request.deadline = cluster.at(1).now.steady + seconds(10);
@@ -165,8 +165,8 @@ TEST(AntiEntropy, AnIdleClusterSendsNoMoreMessagesWithManyTablesThanWithOne) {
     EXPECT_EQ(idle(), one_table);
 }
 
-/// The hash of an entry does not depend on its table.
-TEST(AntiEntropy, TheSameEntryInDifferentTablesIsADifference) {
+/// The hash of an entry does not depend on its table, so a combined hash of all tables could miss this difference.
+TEST(AntiEntropy, ReplicasThatHoldTheSameEntryInDifferentTablesAreRepaired) {
     TestCluster cluster(quick());
     const TableId other = add_table(cluster, "other");
     const Bytes entry = entry_of(cluster.at(1), "value", 1, 100);
@@ -184,8 +184,8 @@ TEST(AntiEntropy, TheSameEntryInDifferentTablesIsADifference) {
                 << "node " << node << ", table " << id.value;
 }
 
-/// A partition that is written constantly gets its own rounds, and causes no rounds of other partitions.
-TEST(AntiEntropy, AHotKeyCostsARoundOfItsOwnPartitionAlone) {
+/// A partition that is written constantly is compared on its own, and the other partitions stay in their group.
+TEST(AntiEntropy, OnlyThePartitionOfAHotKeyIsComparedIndividually) {
     TestCluster cluster(quick());
     for (int i = 0; i < 50; ++i) cluster.put(1, key_of(i), "value");
     cluster.run(seconds(5));
@@ -214,11 +214,12 @@ TEST(AntiEntropy, TrafficIsProportionalToTheDifferenceAndNotToTheData) {
     cluster.run(seconds(5));
     expect_equal(cluster, keys + 1);
     const auto differing = cluster.repair_bytes() - before - idle;
-    // The limit allows for one bucket's token list and the entry, twice each, which is far below the 10 MB of data.
+    // The limit allows for the token hashes of one Merkle leaf and the entry, twice each, which is far below the 10 MB
+    // of data.
     EXPECT_LT(differing, idle + 2 * (24u * 2000 + 1000));
 }
 
-TEST(AntiEntropy, AnEmptyReplicaFetchesItsShareOnce) {
+TEST(AntiEntropy, AnEmptyReplicaReceivesItsDataOnlyOnce) {
     TestCluster cluster(quick());
     constexpr int keys = 10'000;
     const Bytes value(200, 'x');
@@ -239,11 +240,11 @@ TEST(AntiEntropy, AnEmptyReplicaAsksTheOthersForHashesOnlyOnce) {
     const std::uint32_t back = cluster.come_home_empty(3);
     cluster.run(seconds(3));
     EXPECT_EQ(held(cluster, back).size(), 1000u);
-    // Each partition is compared with both other nodes, and once more by its first owner in the new ring.
+    // Each partition is compared with both other nodes, and once more by its first replica in the new ring.
     EXPECT_LE(cluster.said("hash_request") - asked, 4 * cluster.at(1).node->ring().claims.size());
 }
 
-TEST(AntiEntropy, WritesGoOnWhileReplicasAreCompared) {
+TEST(AntiEntropy, WritesSucceedAndReplicasConvergeWhileComparisonsRun) {
     TestCluster cluster(quick());
     for (int i = 0; i < 300; ++i) {
         const auto node = static_cast<std::uint32_t>(i % 3 + 1);
@@ -257,9 +258,9 @@ TEST(AntiEntropy, WritesGoOnWhileReplicasAreCompared) {
     EXPECT_LT(age(cluster, 1), seconds(4));
 }
 
-TEST(AntiEntropy, AnOwnerThatIsDownKeepsTheAgeRisingAndIsHealedOnItsReturn) {
+TEST(AntiEntropy, ADownReplicaIsReportedAsUnverifiedAndIsRepairedWhenItReturns) {
     ClusterOptions cast = quick();
-    cast.limits.hint_bytes = 0;  // all hints are dropped
+    cast.limits.hint_bytes = 0;  // All hints are dropped.
     TestCluster cluster(cast);
     cluster.lose({3});
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, key_of(i), "value").ok());
@@ -272,21 +273,21 @@ TEST(AntiEntropy, AnOwnerThatIsDownKeepsTheAgeRisingAndIsHealedOnItsReturn) {
     cluster.bring_back(3);
     expect_equal(cluster, 21);
     EXPECT_LT(age(cluster, 1), seconds(4));
-    // The marks of the dropped hints are gone.
+    // After the repair, the node no longer reports the writes that node 3 had missed.
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
     EXPECT_EQ(cluster.at(1).node->facts().hints.size(), 0u);
 }
 
-/// Rounds run every 8 hours, a third of the target.
+/// Returns options with which replicas are compared only every 8 hours, a third of the convergence target.
 ClusterOptions rare() {
     ClusterOptions cast;
     cast.limits.convergence_target = seconds(24 * 3600);
-    cast.limits.hint_bytes = 0;  // all hints are dropped
+    cast.limits.hint_bytes = 0;  // All hints are dropped.
     cast.limits.background_backoff_p99 = milliseconds(1);
     return cast;
 }
 
-/// A put that takes longer than clients should wait.
+/// Makes a put that exceeds the latency limit, so that background work is throttled.
 void put_slowly(TestCluster& cluster, View key) {
     const port::Ticket ticket = cluster.at(1).send(TestNode::put_request(key, "value"));
     cluster.at(1).pass(milliseconds(10));
@@ -294,7 +295,7 @@ void put_slowly(TestCluster& cluster, View key) {
     ASSERT_TRUE(cluster.at(1).take(ticket)->ok());
 }
 
-TEST(AntiEntropy, MissedWritesAreRepairedWhenTheOwnerReturnsWhateverTheTarget) {
+TEST(AntiEntropy, MissedWritesAreRepairedAsSoonAsTheReplicaReturnsEvenOnABusyNode) {
     TestCluster cluster(rare());
     cluster.lose({3});
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, key_of(i), "value").ok());
@@ -313,8 +314,8 @@ TEST(AntiEntropy, MissedWritesAreRepairedWhenTheOwnerReturnsWhateverTheTarget) {
     EXPECT_EQ(cluster.at(1).node->facts().hints.size(), 0u);
 }
 
-/// The owner is not marked down, so no change of its state shows when it answers again.
-TEST(AntiEntropy, MissedWritesAreRepairedSoonAfterTheOwnerRespondsAgain) {
+/// Here the unreachable replica is considered alive, so no failure detector event signals that it responds again.
+TEST(AntiEntropy, MissedWritesAreRepairedSoonAfterAnUnresponsiveReplicaRespondsAgain) {
     TestCluster cluster(rare());
     cluster.lose({3});
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, key_of(i), "value").ok());
@@ -325,8 +326,9 @@ TEST(AntiEntropy, MissedWritesAreRepairedSoonAfterTheOwnerRespondsAgain) {
     expect_equal(cluster, 20);
 }
 
-/// Node 1 cannot verify anything with its own rounds, because it considers node 3 down.
-TEST(AntiEntropy, AnotherOwnersRoundClearsOnlyEarlierMarksOfMissedWrites) {
+/// Node 1 considers node 3 down, so only the comparisons that node 2 reports can show that the missed write was
+/// repaired.
+TEST(AntiEntropy, AnotherReplicasComparisonClearsOnlyWritesMissedBeforeItBegan) {
     TestCluster cluster(rare());
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
@@ -353,9 +355,9 @@ TEST(AntiEntropy, AnotherOwnersRoundClearsOnlyEarlierMarksOfMissedWrites) {
     EXPECT_EQ(round(seconds(1)), 0u);
 }
 
-TEST(AntiEntropy, ANonOwnerDropsItsMarkOfMissedWritesAfterTheConvergenceTarget) {
+TEST(AntiEntropy, ANodeThatIsNotAReplicaForgetsMissedWritesAfterTheConvergenceTarget) {
     ClusterOptions cast = quick(4);
-    cast.limits.hint_bytes = 100;  // room for one hint
+    cast.limits.hint_bytes = 100;  // This leaves room for one hint.
     TestCluster cluster(cast);
     std::vector<std::uint32_t> owners;
     const auto explained = cluster.explain(1, "key");
@@ -375,7 +377,7 @@ TEST(AntiEntropy, ANonOwnerDropsItsMarkOfMissedWritesAfterTheConvergenceTarget) 
     for (std::uint32_t owner : owners) EXPECT_TRUE(held(cluster, owner).contains("key")) << owner;
 }
 
-TEST(AntiEntropy, AnInterruptedRoundFetchesNothingTwice) {
+TEST(AntiEntropy, AnInterruptedRepairFetchesNoEntryTwice) {
     TestCluster cluster(quick());
     for (int i = 0; i < 500; ++i)
         plant(cluster, 3, key_of(i), entry_of(cluster.at(3), Bytes(100, 'x'), 3, 100 + static_cast<std::uint64_t>(i)));
@@ -392,8 +394,9 @@ TEST(AntiEntropy, AnInterruptedRoundFetchesNothingTwice) {
     EXPECT_EQ(fetched(), before) << "nothing is fetched twice";
 }
 
-/// By the time of its visit, the third owner has nothing new, and the second owner has already been visited.
-TEST(AntiEntropy, AHintThatArrivesDuringARoundReachesAllReplicasInThatRound) {
+/// The first replica receives the third replica's version as a hint, after its exchange with the second and before that
+/// with the third. It must still pass that version on to the second replica.
+TEST(AntiEntropy, AHintThatArrivesDuringAComparisonReachesAllReplicasInThatComparison) {
     TestCluster cluster(quick());
     ASSERT_TRUE(cluster.put(1, "key", "of all", all).ok());
     cluster.run(seconds(3));
@@ -426,7 +429,7 @@ TEST(AntiEntropy, LostRequestsAreRetried) {
     expect_equal(cluster, 1);
 }
 
-/// Node 3 can send, but receives nothing over the background transport.
+/// In this test, node 3 can send, but receives nothing over the background transport.
 TEST(AntiEntropy, AnUnresponsiveReplicaDoesNotDelayTheOthers) {
     TestCluster cluster(quick());
     for (std::uint32_t other : {1u, 2u}) cluster.silence(other, 3);
@@ -442,15 +445,15 @@ TEST(AntiEntropy, AnUnresponsiveReplicaDoesNotDelayTheOthers) {
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
 }
 
-/// All nodes are up, and the second owner reaches the others.
-TEST(AntiEntropy, AnotherOwnerTakesOverIfTheRoundsOfTheFirstFail) {
+/// In this test all nodes are up. The first replica cannot reach the third, but the second reaches both.
+TEST(AntiEntropy, AnotherReplicaTakesOverIfTheComparisonsOfTheFirstKeepFailing) {
     TestCluster cluster(quick());
     cluster.silence(1, 3);
     cluster.run(seconds(90));
     EXPECT_LT(age(cluster, 2), seconds(10));
 }
 
-TEST(AntiEntropy, ComparisonsStayAsFrequentWhileTheFirstOwnerIsDown) {
+TEST(AntiEntropy, ComparisonsStayAsFrequentWhileTheFirstReplicaIsDown) {
     TestCluster cluster(quick());
     const auto rounds = [&cluster] {
         return cluster.at(2).node->facts().convergence.rounds + cluster.at(3).node->facts().convergence.rounds;
@@ -471,10 +474,10 @@ TEST(AntiEntropy, TheStatusNamesAClosedRepairWindowAsTheCauseOfADelay) {
     cluster.run(seconds(10));
     const std::string problem = cluster.at(1).node->facts().problem;
     EXPECT_NE(problem.find("repair.window is closed until 01:05 UTC"), std::string::npos) << problem;
-    for (auto node : {1u, 2u, 3u}) cluster.at(node).now.wall.us += 4 * 3'600'000'000;  // 02:13
+    for (auto node : {1u, 2u, 3u}) cluster.at(node).now.wall.us += 4 * 3'600'000'000;  // It is now 02:13.
     cluster.run(seconds(2));
     EXPECT_NE(cluster.at(1).node->facts().problem, "");
-    for (auto node : {1u, 2u, 3u}) cluster.at(node).now.wall.us += 23 * 3'600'000'000;  // 01:13
+    for (auto node : {1u, 2u, 3u}) cluster.at(node).now.wall.us += 23 * 3'600'000'000;  // It is now 01:13.
     cluster.run(seconds(5));
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
 }
@@ -493,7 +496,7 @@ TEST(AntiEntropy, LargeEntriesAreRepairedAndOversizedOnesPreventConvergence) {
     EXPECT_GT(age(cluster, 1), seconds(9));
 }
 
-TEST(AntiEntropy, AnotherEpochAndAnUnknownTableAreRefused) {
+TEST(AntiEntropy, AHashRequestWithAnotherEpochOrAnUnknownTableIsRefused) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);
     const auto answer_to = [&](Epoch epoch, TableId id) {

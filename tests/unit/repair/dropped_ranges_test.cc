@@ -1,4 +1,5 @@
-// A node never drops data that it owns or still has to deliver, and a purge permit stays within its proofs.
+// A node never drops data of which it is a replica or which it still has to deliver, and purges tombstones only as far
+// as anti-entropy has verified.
 #include <gtest/gtest.h>
 
 #include "repair/foreign_ranges.h"
@@ -21,7 +22,7 @@ private:
     bool are_delivered_;
 };
 
-TEST(DropRangeDeathTest, StopsAtAnOwnedPartitionAndAtUndeliveredHints) {
+TEST(DropRangeDeathTest, AbortsIfTheNodeIsAReplicaOfTheRangeOrHasUndeliveredHints) {
     TestNode node;
     node.settle();
     tables::Catalogue catalogue(*node.replicator, {}, ring::Seat{NodeId{1}, "dc1"});
@@ -42,8 +43,8 @@ TEST(DropRangeDeathTest, StopsAtAnOwnedPartitionAndAtUndeliveredHints) {
     EXPECT_DEATH(drop(owned.id, true), "drops no partition that it owns");
 }
 
-/// One of the four nodes does not own the first partition, but owns others.
-TEST(DropRange, ARequestThatSpansForeignAndOwnedPartitionsDropsNothing) {
+/// One of the four nodes is not a replica of the first partition, but is a replica of other partitions in the range.
+TEST(DropRange, AHashRequestThatSpansOwnAndOtherNodesPartitionsDropsNoData) {
     ClusterOptions options;
     options.nodes = 4;
     options.by_claims = true;
@@ -69,14 +70,14 @@ TEST(DropRange, ARequestThatSpansForeignAndOwnedPartitionsDropsNothing) {
     }
 }
 
-TEST(PermitLimit, CoversAProofOnlyAfterTheGracePeriod) {
+TEST(PermitLimit, AVerifiedRangeRaisesThePurgeCutoffOnlyAfterTheGracePeriod) {
     repair::PurgeProofs proofs(seconds(8));
     const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
     for (std::int64_t second = 1; second <= 40; ++second) {
         proofs.prove(TokenRange{}, WallTime{second}, at(second));
         const std::int64_t limit = proofs.permit_limit(at(second)).us;
         EXPECT_LE(proofs.permit(TokenRange{}, at(second)).us, limit) << second;
-        // The log groups the proofs of a quarter of the grace period.
+        // The limit may be up to 2 seconds early, because it is tracked in quarters of the grace period.
         EXPECT_LE(limit, second <= 8 ? 0 : second - 8 + 2) << second;
     }
 }

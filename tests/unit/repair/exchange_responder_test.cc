@@ -28,7 +28,7 @@ void ask(TestNode& node, const wire::Sender& from, TableId table) {
     node.settle();
 }
 
-TEST(ExchangeResponder, AnswersANewcomerAsSoonAsItsAddressIsKnown) {
+TEST(ExchangeResponder, AnswersANewNodeAsSoonAsGossipBringsItsAddress) {
     TestCluster cluster(3);
     TestNode& node = cluster.at(1);
     const wire::Sender newcomer{NodeId{9}, 1};

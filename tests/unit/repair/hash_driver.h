@@ -54,7 +54,7 @@ public:
     /// From now on, scans proceed in small steps with pauses, as on a busy node.
     void throttle() { pace_.pump(now_.steady, 0, base::BackgroundPace::pressure_most + 1); }
 
-    /// Each piece of work takes this long from now on.
+    /// Makes each piece of background work take this long from now on.
     void slow_down(Duration time) { work_time_ = time; }
     port::Works& works() { return works_; }
 
@@ -86,7 +86,7 @@ public:
     std::size_t works_run = 0;
 };
 
-/// Computes the hash of a range by its definition. It shares no code with the trees except hash_of().
+/// Computes the hash of a range by a plain scan, as a reference. It shares no code with the trees except hash_of().
 inline Delta plain_hash_of(StorageEngine& engine, const Joiner& joiner, TableId table, const TokenRange& tokens,
                            const Keep& keep) {
     ScanRange range;

@@ -46,7 +46,7 @@ public:
     explicit HashedStore(StoreOptions given) : options(std::move(given)) { restart(); }
 
     static Bytes key_at(Token token) { return kit::text("key ", token); }
-    /// A blind write, which adds a sibling.
+    /// Writes a value without a causal context, which adds a sibling.
     void put(Token token, View value, WallTime expires = {}) {
         Change change;
         change.value = value;
@@ -61,7 +61,7 @@ public:
         change.wall = wall;
         write(token, change, true);
     }
-    /// Without `tracks`, the write makes its bucket stale, as it does when a batch is full.
+    /// Stores an entry. Unless `tracks` is set, the write bypasses the tree and makes its leaf stale.
     void apply(const EntryKey& key, View entry) {
         const Write writes[] = {Write{key, entry}};
         if (!tracks) trees->forest.tree(key.table).mark(key.token);

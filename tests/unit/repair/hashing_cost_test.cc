@@ -6,7 +6,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// An LSM engine without a cache, whose keys are all in SSTables and whose tree is known.
+/// An LSM engine without a cache, whose keys are all in SSTables and whose Merkle tree is up to date.
 class StoreOnDisk {
 public:
     static constexpr std::uint64_t changes = 1000, block_bytes = 4096;
@@ -15,7 +15,7 @@ public:
         store.disk.set_page_cache(sim::FaultyDisk::PageCache::empty);
         std::vector<Token> tokens;
         for (std::uint64_t i = 0; i < keys; ++i) tokens.push_back(token_of(i));
-        // Sorted keys need little compaction.
+        // Write the keys in sorted order, so that the engine needs little compaction.
         std::ranges::sort(tokens);
         for (const Token token : tokens) store.put(token, value);
         const Bytes entry = store.held({tokens.back(), summed_table, HashedStore::key_at(tokens.back())});
@@ -59,7 +59,8 @@ private:
     std::vector<TokenRange> partitions_;
 };
 
-/// Rescanning the written buckets would read all data, and so eight times as much from the larger store.
+/// Checks that `measure` reads about as much from a small store as from one eight times as large. Rescanning the
+/// written Merkle leaves would read all data, and fail this check.
 void expect_cost_independent_of_size(const std::function<std::uint64_t(StoreOnDisk&)>& measure) {
     StoreOnDisk small(16'000), large(128'000);
     const std::uint64_t of_small = measure(small), of_large = measure(large);
@@ -69,7 +70,7 @@ void expect_cost_independent_of_size(const std::function<std::uint64_t(StoreOnDi
     EXPECT_NEAR(static_cast<double>(of_large) / static_cast<double>(of_small), 1.0, 0.15);
 }
 
-TEST(HashingCost, ScatteredWritesReadAsMuchFromALargeStoreAsFromASmallOne) {
+TEST(HashingCost, HashingScatteredWritesReadsNoMoreFromALargeStoreThanFromASmallOne) {
     expect_cost_independent_of_size([](StoreOnDisk& on) {
         return on.bytes_read_for([&on] {
             for (const Token token : on.scattered()) {
@@ -80,7 +81,7 @@ TEST(HashingCost, ScatteredWritesReadAsMuchFromALargeStoreAsFromASmallOne) {
     });
 }
 
-TEST(HashingCost, ScatteredExpiriesReadNothingBeyondTheirWrites) {
+TEST(HashingCost, ExpiringValuesUpdateTheHashesWithoutDiskReads) {
     expect_cost_independent_of_size([](StoreOnDisk& on) {
         const std::uint64_t bytes = on.bytes_read_for([&on] {
             std::int64_t expires = 2'000;
@@ -95,7 +96,7 @@ TEST(HashingCost, ScatteredExpiriesReadNothingBeyondTheirWrites) {
     });
 }
 
-TEST(HashingCost, ScatteredPurgesReadNothingBeyondTheirRemoves) {
+TEST(HashingCost, PurgingTombstonesUpdatesTheHashesWithoutDiskReads) {
     expect_cost_independent_of_size([](StoreOnDisk& on) {
         const std::uint32_t keys = on.store.sum(whole_circle).keys;
         const std::uint64_t bytes = on.bytes_read_for([&on] {

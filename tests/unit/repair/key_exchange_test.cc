@@ -15,7 +15,8 @@ protected:
         out.limits.convergence_target = seconds(3);
         out.limits.group_keys_warn = 1000;
         out.older = std::move(older);
-        // An older member cannot read group_by, although its keys can share tokens under the `ordered` partitioner.
+        // An older member cannot read the setting group_by, so tests with such a member give the keys one token
+        // directly.
         if (out.older.empty()) out.group_by = "/";
         return out;
     }
@@ -59,7 +60,7 @@ protected:
     std::optional<TestCluster> cluster;
 };
 
-TEST_F(GroupRepair, OneMissedWriteInTwentyThousandMovesAtMost64KB) {
+TEST_F(GroupRepair, RepairingOneKeyInAGroupOfTwentyThousandTransfersAtMost64KB) {
     for (const std::uint32_t lacking : {1u, 2u}) {
         begin();
         plant(lacking, 1, 20'000);
@@ -85,14 +86,14 @@ TEST_F(GroupRepair, AGroupInWhichMostKeysDifferIsRepaired) {
     heal(4000);
 }
 
-TEST_F(GroupRepair, AnOlderPeerExchangesTheWholeToken) {
+TEST_F(GroupRepair, APeerWithAnOlderReleaseExchangesTheWholeKeyGroup) {
     begin({2});
     plant(1, 1, 2000);
     plant(2, 0, 2000);
     EXPECT_GT(heal(2000), 2'000'000u);
 }
 
-TEST_F(GroupRepair, APeerThatWasDowngradedUnnoticedExchangesTheWholeToken) {
+TEST_F(GroupRepair, APeerThatWasDowngradedSinceItsLastGossipExchangesTheWholeKeyGroup) {
     begin();
     cluster->change([](std::uint32_t, wire::Message& message) {
         if (auto* ask = std::get_if<wire::HashRequest>(&message)) ask->slice_bits = 0;
@@ -102,7 +103,7 @@ TEST_F(GroupRepair, APeerThatWasDowngradedUnnoticedExchangesTheWholeToken) {
     heal(2000);
 }
 
-TEST_F(GroupRepair, ALargeGroupIsGossipedToAllMembers) {
+TEST_F(GroupRepair, TheNameAndSizeOfALargeKeyGroupAreGossipedToAllMembers) {
     begin();
     for (const std::uint32_t node : {1u, 2u}) plant(node, 0, 999);
     heal(999);

@@ -1,4 +1,5 @@
-// The order of comparisons and the convergence age, for groups and for partitions that were set apart.
+// The order of anti-entropy comparisons and the time since the last verification, for groups of partitions and for
+// partitions that are compared on their own.
 #include "repair/scheduler/partition_schedule.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@ Instant after(std::int64_t s) {
     return start + seconds(s);
 }
 
-/// Builds partitions that begin at these tokens. Those with the same owners form one group, which spans all tables.
+/// Builds partitions that begin at these tokens. Those with the same replicas form one group, which spans all tables.
 PartitionGroups groups_of(const std::vector<std::pair<Token, std::vector<NodeId>>>& partitions,
                           const std::vector<TableId>& tables = {table, other_table}) {
     PartitionGroups out;
@@ -58,7 +59,7 @@ Next alone(Token first) {
     return Next{PartitionGroups::none, {table, first}};
 }
 
-TEST(PartitionSchedule, TheGroupVerifiedLongestAgoIsNext) {
+TEST(PartitionSchedule, TheGroupThatWasVerifiedLongestAgoIsComparedNext) {
     PartitionSchedule schedule = two();
     EXPECT_FALSE(schedule.next(after(19), interval, false, always));
     schedule.proven(0, after(10), Epoch{1}, {}, after(10));
@@ -68,7 +69,7 @@ TEST(PartitionSchedule, TheGroupVerifiedLongestAgoIsNext) {
     EXPECT_EQ(schedule.oldest(after(60)), seconds(50));
 }
 
-TEST(PartitionSchedule, AQuietScheduleHasNoEntriesHoweverManyTablesThereAre) {
+TEST(PartitionSchedule, NoPartitionIsScheduledIndividuallyWhileAHundredTablesAreInSync) {
     std::vector<TableId> tables;
     for (std::uint32_t id = 1; id <= 100; ++id) tables.push_back(TableId{id});
     PartitionSchedule schedule;
@@ -84,7 +85,7 @@ TEST(PartitionSchedule, AQuietScheduleHasNoEntriesHoweverManyTablesThereAre) {
 TEST(PartitionSchedule, ADifferingPartitionIsDueAtOnceAndLaterRejoinsItsGroup) {
     PartitionSchedule schedule = two();
     GroupCells differing;
-    differing.add(table, 1);  // [200, ...)
+    differing.add(table, 1);  // This is the partition that begins at token 200.
     schedule.set_apart(0, differing, true);
     schedule.proven(0, after(10), Epoch{1}, differing, after(10));
     ASSERT_EQ(schedule.apart().size(), 1u);
@@ -99,7 +100,7 @@ TEST(PartitionSchedule, ADifferingPartitionIsDueAtOnceAndLaterRejoinsItsGroup) {
 }
 
 /// A comparison that left a partition out says nothing about that partition.
-TEST(PartitionSchedule, APartitionLeftOutOfAComparisonKeepsItsAge) {
+TEST(PartitionSchedule, APartitionLeftOutOfAComparisonKeepsItsLastVerificationTime) {
     PartitionSchedule schedule = two();
     GroupCells written;
     written.add(other_table, 0);
@@ -110,7 +111,7 @@ TEST(PartitionSchedule, APartitionLeftOutOfAComparisonKeepsItsAge) {
     EXPECT_FALSE(schedule.state_of({other_table, 0})->proven);
 }
 
-TEST(PartitionSchedule, PriorityRepairsGoFirstAndAlsoRunOutsideTheWindow) {
+TEST(PartitionSchedule, PriorityRepairsGoFirstAndAlsoRunOutsideTheRepairWindow) {
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {150, 150}, after(1));
     EXPECT_EQ(schedule.next(after(1), interval, true, always), alone(100));
@@ -121,14 +122,14 @@ TEST(PartitionSchedule, PriorityRepairsGoFirstAndAlsoRunOutsideTheWindow) {
     EXPECT_EQ(schedule.next(after(31), interval, true, always), group(1));
 }
 
-TEST(PartitionSchedule, VerifyingTheGroupDoesNotEndAPriorityRepair) {
+TEST(PartitionSchedule, VerifyingAGroupDoesNotCancelThePriorityRepairOfOneOfItsPartitions) {
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {0, 0}, after(1));
     schedule.proven(0, after(5), Epoch{1}, {}, after(5));
     EXPECT_EQ(schedule.next(after(6), interval, true, always), alone(0));
 }
 
-TEST(PartitionSchedule, APriorityRepairThatOtherOwnersKeepVerifyingIsNotStarved) {
+TEST(PartitionSchedule, APriorityRepairIsNotStarvedWhileOtherReplicasKeepVerifyingItsPartition) {
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {0, 199}, after(1));
     int begun = 0;
@@ -177,8 +178,8 @@ TEST(PartitionSchedule, RunningAndPostponedComparisonsAreSkipped) {
     EXPECT_FALSE(schedule.next(after(50), interval, false, [](const Comparison&) { return false; }));
 }
 
-/// With a target of one day the interval is 8 hours.
-TEST(PartitionSchedule, APriorityRepairIsTriedAgainInSecondsThenInMinutes) {
+/// The interval of 8 hours is that of a convergence target of one day.
+TEST(PartitionSchedule, AFailedPriorityRepairIsRetriedWithABackoffFromSecondsToMinutes) {
     constexpr Duration hours = seconds(8 * 3600);
     PartitionSchedule schedule = two();
     PartitionState& state = *schedule.set_apart(Place{table, 0});
@@ -196,7 +197,7 @@ TEST(PartitionSchedule, APriorityRepairIsTriedAgainInSecondsThenInMinutes) {
     EXPECT_LT(tries, 25);
 }
 
-TEST(PartitionSchedule, APriorityRepairWaitsForAnOwnerThatIsDownAndNoLonger) {
+TEST(PartitionSchedule, APriorityRepairThatFailedOnADownReplicaIsRetriedWhenThatReplicaReturns) {
     constexpr Duration hours = seconds(8 * 3600);
     PartitionSchedule schedule = two();
     schedule.prioritise(table, {0, 0}, after(1));
@@ -211,7 +212,7 @@ TEST(PartitionSchedule, APriorityRepairWaitsForAnOwnerThatIsDownAndNoLonger) {
     EXPECT_FALSE(schedule.next(after(1000), hours, false, always));
 }
 
-TEST(PartitionSchedule, ARingChangeKeepsTheStateOfUnchangedPartitions) {
+TEST(PartitionSchedule, ARingChangeKeepsTheVerificationTimesOfUnchangedPartitions) {
     PartitionSchedule schedule = two();
     schedule.proven(0, after(10), Epoch{1}, {}, after(10));
     schedule.proven(1, after(15), Epoch{1}, {}, after(15));
@@ -226,7 +227,7 @@ TEST(PartitionSchedule, ARingChangeKeepsTheStateOfUnchangedPartitions) {
     EXPECT_FALSE(schedule.state_of({table, 250}));
 }
 
-TEST(PartitionSchedule, ANewOwnerMakesAPartitionUnverified) {
+TEST(PartitionSchedule, ANewReplicaMakesAPartitionUnverified) {
     PartitionSchedule schedule = two();
     schedule.proven(1, after(10), Epoch{1}, {}, after(10));
     schedule.set_apart(Place{table, 100});

@@ -1,4 +1,5 @@
-// Random writes, clocks and permits over every bundled engine and resolver. Each hash must be that of a plain scan.
+// Random writes, clock changes and tombstone purges over every bundled engine and resolver. Each hash from the Merkle
+// tree must equal that of a plain scan.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -50,7 +51,7 @@ private:
         if (has_tiny_queues_) store_.trees->forest.tree(summed_table).limit_transitions(1 + random_.below(3));
         if (is_throttled_) store_.trees->throttle();
     }
-    /// Whole seconds, so that many transitions have the same time.
+    /// Returns a random duration in whole seconds, so that many expiries and purges have the same time.
     Duration up_to(std::uint64_t most) { return seconds(static_cast<std::int64_t>(random_.below(most + 1))); }
 
     void write(std::uint64_t number) {
@@ -58,13 +59,13 @@ private:
         const Bytes name = kit::text("key-", number);
         const EntryKey key{kit::hash64(kit::text(number / 3)), summed_table, name};
         const Bytes held = store_.held(key);
-        // One step of a throttled scan reads 128 KiB.
+        // Some values are large, so that a throttled scan, which reads 128 KiB per step, needs several steps.
         const Bytes value = kit::text(++counter_, Bytes(is_throttled_ && random_.one_in(8) ? 40'000 : 200, 'v'));
         Change change;
         change.remove = random_.one_in(4);
         if (!change.remove) change.value = value;
         if (!change.remove && random_.one_in(3)) change.expires = now_ + up_to(60);
-        // Repair and hints also bring writes that are old enough to have expired or to be purged.
+        // Backdate some writes, because repair and hints also bring writes that have already expired or can be purged.
         change.wall = random_.one_in(10) ? WallTime{now_.us - up_to(90).us} : now_;
         if (change.expires.us != 0) change.expires.us -= now_.us - change.wall.us;
         const Bytes entry =
@@ -84,7 +85,8 @@ private:
         entry.writer = 1;
         return kit::write_serial(entry);
     }
-    /// A touch, a blind write or an overwrite. Some writes leave a request record.
+    /// Returns the entry after a random TTL extension, blind write or overwrite. Some writes also record a request ID
+    /// for deduplication.
     Bytes entry_after(const Bytes& held, Change change, std::uint64_t number) {
         const bool is_crdt = store_.options.resolver == "crdt";
         if (!is_crdt && random_.one_in(8)) return kit::with_expiry(kit::without_records(held), now_, now_ + up_to(90));
@@ -106,7 +108,8 @@ private:
         return entry ? *entry : Bytes();
     }
 
-    /// Requests never go back before the clock and the permit with which the engine has rewritten entries.
+    /// Moves the clock and one partition's purge cutoff, sometimes backwards, but never before the values that the
+    /// engine has already used for compaction.
     void move_clock() {
         if (random_.one_in(25)) {
             now_ = std::max(engine_keep_.now, WallTime{now_.us - up_to(10).us});
@@ -149,7 +152,8 @@ private:
         request.pieces = {random_.one_in(2) ? some_range() : partitions_[random_.below(partitions_.size())]};
         return request;
     }
-    /// A range that changes during the request has no single right answer. The next request checks it.
+    /// Whether the range changed during the request. It then has no single right hash, and only the next request checks
+    /// it.
     bool has_changed(const TokenRange& range) const {
         const auto overlaps = [&range](const TokenRange& one) {
             return one.first <= range.last && range.first <= one.last;
@@ -184,7 +188,7 @@ private:
             ASSERT_EQ(told.tombstones, tombstones_in(request.pieces[i], keep)) << "range " << i;
         }
     }
-    /// The size that a quota counts, measured as the quota module does it.
+    /// Measures the size of a range as the quota module does, and checks it against a plain scan.
     void measure() {
         ASSERT_TRUE(store_.trees->ask({summed_table, Keep{now_, WallTime{0}}, false, {}}));
         const TokenRange range = random_.one_in(4) ? some_range() : partitions_[random_.below(partitions_.size())];
@@ -193,7 +197,7 @@ private:
         const auto scanned = store_.trees->ask({summed_table, Keep{now_, WallTime{0}}, false, size.unknown});
         ASSERT_TRUE(scanned);
         for (const Content& piece : scanned->pieces) size.bytes += piece.bytes;
-        // After the clock was set back a little, values stay expired.
+        // The size may be lower than that at `now_`, because values stay expired after the clock is set back a little.
         ASSERT_LE(size.bytes, bytes_in(range, now_));
         ASSERT_GE(size.bytes, bytes_in(range, latest_));
     }
@@ -209,7 +213,7 @@ private:
                 sum += cursor->key().key.size() + bytes;
         return sum;
     }
-    /// The keys that count in a hash, but show no value to a reader.
+    /// Counts the keys that are included in the hash, but show no value to a reader.
     std::uint32_t tombstones_in(const TokenRange& tokens, const Keep& keep) {
         const tables::DeduplicatingResolver resolver(*store_.resolver);
         ScanRange range;
@@ -232,7 +236,7 @@ private:
     std::vector<TokenRange> partitions_;
     WallTime now_{seconds(1000).us};
     WallTime latest_ = now_;             ///< The latest time that the clock has shown.
-    std::array<WallTime, 4> permits_{};  ///< The purge permit of each partition.
+    std::array<WallTime, 4> permits_{};  ///< The tombstone purge cutoff of each partition.
     Keep engine_keep_{WallTime{0}, WallTime{0}};
     std::uint64_t counter_ = 0;
     std::vector<Token> written_;       ///< The tokens written since the last request began.
@@ -242,7 +246,7 @@ private:
 class RandomHashing : public testing::TestWithParam<std::tuple<std::string, std::string>> {};
 
 /// ASHLAR_DEEP=1 runs more seeds.
-TEST_P(RandomHashing, GivesTheHashesOfAPlainScanAndMostlyNeedsNone) {
+TEST_P(RandomHashing, TheTreeMatchesAPlainScanAndAnswersMostRequestsWithoutScanning) {
     const auto& [engine, resolver] = GetParam();
     const std::uint64_t seeds = std::getenv("ASHLAR_DEEP") != nullptr ? 100 : 8;
     std::size_t answers = 0, answers_without_scan = 0, writes = 0;

@@ -29,7 +29,8 @@ TEST(RepairJob, AJobContinuesAcrossAChangeOfTheEpoch) {
     }
 }
 
-/// Compares a table, and sends `end` while the first partition is in progress, so that the job ends early.
+/// Starts a dry-run repair job, and makes the admin call `end` while its first partition is being compared, so that the
+/// job ends early.
 server::AdminJob ended_by(TestCluster& cluster, port::AdminCall end) {
     TestNode& stage = cluster.at(1);
     const port::Ticket made = stage.ask(in_time(stage, new_table("extra")));
@@ -64,7 +65,7 @@ TEST(RepairJob, AJobReportsThatItsTableWasDropped) {
     EXPECT_NE(job.repair.problem.find("the table has been dropped"), std::string::npos) << job.repair.problem;
 }
 
-/// Many partitions share a round, but the report counts each of them.
+/// Many partitions are compared together, but the report counts each of them.
 TEST(RepairJob, ADryRunOfManyTablesSendsFewRequestsAndCountsEachPartition) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);

@@ -1,4 +1,4 @@
-// Saved Merkle trees: whenever the power fails, a start restores only correct buckets, and most of them.
+// Saved Merkle trees: whenever the power fails, a restart restores most of the leaves (buckets), and only correct ones.
 #include <gtest/gtest.h>
 
 #include "hashed_store.h"
@@ -63,7 +63,7 @@ protected:
                      store_.host.log()};
 };
 
-TEST_F(SavedTreesTest, ACrashCostsOnlyTheBucketsWrittenSinceTheLastSave) {
+TEST_F(SavedTreesTest, ACrashLosesOnlyTheBucketsWrittenSinceTheLastSave) {
     ASSERT_EQ(buckets(), 64u);
     EXPECT_EQ(restored_after_crash(), 64u);
     store_.put(0, "changed");
@@ -74,7 +74,7 @@ TEST_F(SavedTreesTest, ACrashCostsOnlyTheBucketsWrittenSinceTheLastSave) {
     EXPECT_EQ(restored_after_crash(), 64u) << "a bucket with a tombstone is saved too";
 }
 
-TEST_F(SavedTreesTest, OnlyTheFirstWriteToASavedBucketCostsAMark) {
+TEST_F(SavedTreesTest, OnlyTheFirstWriteToASavedBucketAlsoWritesADirtyMark) {
     const Sequence before = store_.engine->applied();
     store_.put(0, "first");
     const Sequence first = store_.engine->applied();
@@ -91,7 +91,7 @@ TEST_F(SavedTreesTest, AnIdleNodeWritesNothing) {
     EXPECT_EQ(store_.engine->applied(), applied);
 }
 
-TEST_F(SavedTreesTest, NothingIsSavedBeforeItsWritesAreSynced) {
+TEST_F(SavedTreesTest, AHashIsNotSavedBeforeTheWritesThatItCoversAreSynced) {
     store_.put(0, "not synced");
     const std::uint64_t calls = files_.calls();
     store_.trees->pass(limits_.tree_save_interval);
@@ -101,7 +101,7 @@ TEST_F(SavedTreesTest, NothingIsSavedBeforeItsWritesAreSynced) {
     EXPECT_EQ(restored_after_crash(), 64u);
 }
 
-TEST_F(SavedTreesTest, EveryRestoredBucketIsCorrectWhateverCameBefore) {
+TEST_F(SavedTreesTest, EveryRestoredBucketIsCorrectAfterRandomWritesFaultsAndCrashes) {
     sim::SeededRandom random(7);
     std::size_t restored = 0;
     for (std::uint64_t step = 1; step <= 300; ++step) {
@@ -144,7 +144,7 @@ TEST_F(SavedTreesTest, TheFileDoesNotGrowWithTheNumberOfSaves) {
     EXPECT_EQ(restored_after_crash(), 64u);
 }
 
-TEST_F(SavedTreesTest, AFileThatDoesNotFitTheEngineOrTheNodeIsRemoved) {
+TEST_F(SavedTreesTest, AFileFromAnotherNodeRunOrEngineIsRemoved) {
     const auto expect_removed = [&](const ledger::State& state, StorageEngine& engine, View reason) {
         const auto disk = files_.crash(1);
         TreeFile file(*disk);
@@ -160,7 +160,7 @@ TEST_F(SavedTreesTest, AFileThatDoesNotFitTheEngineOrTheNodeIsRemoved) {
     for (const ledger::State& state : {restarted, converted}) expect_removed(state, *store_.engine, "the last run");
 }
 
-TEST_F(SavedTreesTest, ANewIncarnationSavesAllBucketsAgain) {
+TEST_F(SavedTreesTest, AllBucketsAreSavedAgainWhenTheNodesIncarnationChanges) {
     ++state_.starts;
     save();
     EXPECT_EQ(restored_after_crash(), 64u);
@@ -193,7 +193,7 @@ TEST_F(SavedTreesTest, ADamagedFileIsUsedUpToTheDamage) {
     }
 }
 
-TEST_F(SavedTreesTest, ABlockThatMayHoldMarksIsDiscardedOnlyOnceTheWholeFileIsInvalid) {
+TEST_F(SavedTreesTest, ADamagedBlockThatMayHoldDirtyMarksIsDiscardedOnlyAfterAllSavedBucketsAreInvalidated) {
     WriteTrackingEngine tracked(*store_.engine, store_.trees->forest, true);
     const BadBlock block{"no such file", 0, {0, 5}, {}};
     for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(tracked.give_up(block).error().code, Code::overloaded);
@@ -204,7 +204,7 @@ TEST_F(SavedTreesTest, ABlockThatMayHoldMarksIsDiscardedOnlyOnceTheWholeFileIsIn
     EXPECT_EQ(restored_after_crash(), 64u);
 }
 
-TEST_F(SavedTreesTest, TheMarksOfADroppedTableArePurgedAfterTheNextStart) {
+TEST_F(SavedTreesTest, TheDirtyMarksOfADroppedTableArePurgedAfterTheNextStart) {
     store_.put(0, "changed");
     const auto count_marks = [this] {
         int marks = 0;

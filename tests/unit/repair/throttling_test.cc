@@ -31,7 +31,7 @@ private:
 
 class ThrottledMaintenance : public testing::Test {
 protected:
-    /// Returns the bytes of maintenance in one second. A slice takes a millisecond.
+    /// Runs for one second, and returns the bytes of maintenance work done. Each slice of work takes a millisecond.
     std::uint64_t one_second(bool has_clients) {
         engine_.bytes = 0;
         const port::Turn turn{stage_.now, stage_};
@@ -59,7 +59,7 @@ protected:
     std::uint64_t served_ = 0;
 };
 
-TEST_F(ThrottledMaintenance, RunsInSmallSlicesAtItsMinimumRateUnderTheHighestPressure) {
+TEST_F(ThrottledMaintenance, RunsInSmallSlicesAtItsMinimumRateWhileClientsAreSlowedTheMost) {
     const std::uint64_t bytes = one_second(true);
     EXPECT_EQ(engine_.last_budget, base::BackgroundPace::step_bytes);
     EXPECT_GT(bytes, 6u << 20);
@@ -88,7 +88,7 @@ TEST_F(ThrottledMaintenance, IsNotThrottledIfTheEngineDoesNotReportItsBacklog) {
     EXPECT_EQ(one_second(true), 1000 * limits_.maintain_slice_bytes);
 }
 
-/// Node 2 misses 16 MB, and every repair response reports this pressure. Returns how long the repair takes.
+/// Returns how long it takes to repair 16 MB that node 2 has missed, if every repair response reports this client load.
 Duration time_to_repair(std::uint32_t pressure_milli) {
     ClusterOptions options{2, 2};
     options.limits.convergence_target = seconds(3);

@@ -1,4 +1,4 @@
-// A tombstone may be purged only once all owners are verified to hold it and no member can supply an older version.
+// A tombstone may be purged only once all replicas are verified to hold it and no member can supply an older version.
 #include <gtest/gtest.h>
 
 #include "tables/hybrid_clock.h"
@@ -9,7 +9,8 @@ namespace {
 
 constexpr TableId first_table{1};
 
-/// Rounds run every second, and a permit follows two grace periods after a delete.
+/// Returns options with which replicas are compared every second, and a tombstone may be purged two grace periods after
+/// its delete.
 ClusterOptions prompt(std::uint32_t nodes = 3) {
     ClusterOptions cast{nodes};
     cast.limits.convergence_target = seconds(3);
@@ -35,7 +36,7 @@ bool holds_anything(TestCluster& cluster, std::uint32_t node, View key) {
     return cluster.at(node).engine->get(EntryKey{kit::hash64(key), first_table, key})->state == Found::State::present;
 }
 
-TEST(SafeDeletes, ATombstoneMayBePurgedOnceAllOwnersAreVerifiedToHoldIt) {
+TEST(SafeDeletes, ATombstoneMayBePurgedOnceAllReplicasAreVerifiedToHoldIt) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -44,7 +45,7 @@ TEST(SafeDeletes, ATombstoneMayBePurgedOnceAllOwnersAreVerifiedToHoldIt) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_FALSE(may_forget(cluster, node, "key", written)) << node;
     cluster.run(seconds(6));
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
-    // An owner that still holds the tombstone and one that has purged it count as equal: nothing is sent.
+    // A replica that still holds the tombstone and one that has purged it count as equal: nothing is sent.
     const auto given = cluster.said("push_entries"), fetched = cluster.said("fetch_request");
     Retirement whole;
     whole.table = first_table;
@@ -59,7 +60,7 @@ TEST(SafeDeletes, ATombstoneMayBePurgedOnceAllOwnersAreVerifiedToHoldIt) {
     EXPECT_FALSE(holds_anything(cluster, 2, "key"));
 }
 
-TEST(SafeDeletes, ATombstoneFromAClockThatIsHoursSlowIsNotCoveredByEarlierPermits) {
+TEST(SafeDeletes, ATombstoneWrittenWithAClockHoursBehindIsNotPurgeableAtOnce) {
     TestCluster cluster(prompt());
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
     cluster.run(seconds(9));
@@ -82,13 +83,13 @@ TEST(SafeDeletes, CreatingTablesDoesNotDelayAPurge) {
         port::AdminRequest request{new_table("extra-" + std::to_string(i))};
         request.deadline = cluster.at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster.at(1).ask(request);
-        cluster.run(milliseconds(1'500));  // more often than a proof needs to become valid
+        cluster.run(milliseconds(1'500));  // Tables are created more often than once per grace period.
         ASSERT_TRUE(cluster.at(1).take(ticket)->table);
     }
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-TEST(SafeDeletes, EveryOwnerReportsTheWaitingTombstones) {
+TEST(SafeDeletes, EveryReplicaReportsTheTombstonesThatAwaitPurging) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -100,8 +101,9 @@ TEST(SafeDeletes, EveryOwnerReportsTheWaitingTombstones) {
         EXPECT_EQ(cluster.at(node).node->facts().convergence.waiting_tombstones, 0u) << node;
 }
 
-/// By then the tombstones wait only for the grace period. The node that led the rounds meanwhile no longer does.
-TEST(SafeDeletes, NoNodeReportsWaitingForAnOwnerThatIsBack) {
+/// Once node 1 is back, the tombstones wait only for the grace period. Node 2, which ran the comparisons meanwhile,
+/// must not keep reporting its old result.
+TEST(SafeDeletes, AReplicaThatIsBackIsNoLongerReportedAsDelayingThePurge) {
     ClusterOptions cast = prompt();
     cast.limits.tombstone_grace = seconds(600);
     TestCluster cluster(cast);
@@ -119,10 +121,10 @@ TEST(SafeDeletes, NoNodeReportsWaitingForAnOwnerThatIsBack) {
     }
 }
 
-TEST(SafeDeletes, APurgePermitFromANonOwnerIsIgnored) {
+TEST(SafeDeletes, APurgeCutoffFromANodeThatIsNotAReplicaIsIgnored) {
     for (const std::uint32_t liar : {4u, 2u}) {
         ClusterOptions cast = prompt(4);
-        cast.limits.convergence_target = seconds(3600);  // no rounds of the nodes themselves
+        cast.limits.convergence_target = seconds(3600);  // The nodes start no comparisons themselves.
         TestCluster cluster(cast);
         cluster.put(1, "key", "value", Consistency{Level::all, 0});
         ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -137,8 +139,8 @@ TEST(SafeDeletes, APurgePermitFromANonOwnerIsIgnored) {
     }
 }
 
-/// The other owners must keep the tombstone while an unreachable owner still holds the deleted value.
-TEST(SafeDeletes, ADeletedValueDoesNotReappearAfterALongOutageOfAnOwner) {
+/// The other replicas must keep the tombstone while an unreachable replica still holds the deleted value.
+TEST(SafeDeletes, ADeletedValueDoesNotReappearAfterALongOutageOfAReplica) {
     ClusterOptions cast = prompt();
     cast.limits.hint_bytes = 0;
     TestCluster cluster(cast);
@@ -155,8 +157,8 @@ TEST(SafeDeletes, ADeletedValueDoesNotReappearAfterALongOutageOfAnOwner) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-/// A fallback node may hold an older copy.
-TEST(SafeDeletes, ANonOwnerThatIsDownBlocksThePurge) {
+/// A member that is not a replica may have served as a fallback node, and so may hold an older copy.
+TEST(SafeDeletes, ADownMemberBlocksThePurgeEvenIfItIsNotAReplica) {
     TestCluster cluster(prompt(4));
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     cluster.lose({4});
@@ -169,13 +171,13 @@ TEST(SafeDeletes, ANonOwnerThatIsDownBlocksThePurge) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
 }
 
-TEST(SafeDeletes, ARepairJobPermitsNoPurgeWhileANonOwnerIsDown) {
+TEST(SafeDeletes, ARepairJobAllowsNoPurgeWhileAMemberThatIsNotAReplicaIsDown) {
     TestCluster cluster(prompt(4));
     cluster.put(1, "key", "value", all);
     cluster.lose({4});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
     const WallTime written = cluster.at(1).now.wall;
-    // A proof would cover the tombstone after one grace period, and take effect after another.
+    // Run repair jobs for more than two grace periods, after which a successful comparison would allow the purge.
     for (int job = 0; job < 3; ++job) {
         cluster.run(seconds(3));
         (void)cluster.at(1).ask(port::AdminRequest{server::Repair{"default"}, cluster.at(1).now.steady + seconds(10)});
@@ -224,8 +226,9 @@ TEST(SafeDeletes, AKeyThatIsWrittenAgainAfterItsDeleteSurvivesThePurge) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(held(cluster, node, "key"), "new") << node;
 }
 
-/// A node reports its clock in a proof, and the clock is set back: later writes must not be older than the permit.
-TEST(SafeDeletes, AClockThatIsSetBackDatesNoWriteBeforeThePermit) {
+/// The nodes agree on a purge cutoff, and then their clocks are set back. Later writes must not be older than that
+/// cutoff.
+TEST(SafeDeletes, NewWritesAreNotDatedBeforeThePurgeCutoffAfterTheClocksAreSetBack) {
     TestCluster cluster(prompt());
     cluster.put(1, "key", "value", Consistency{Level::all, 0});
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
@@ -241,21 +244,22 @@ TEST(SafeDeletes, AClockThatIsSetBackDatesNoWriteBeforeThePermit) {
     EXPECT_GE(read.item.versions.front().wall, permit);
 }
 
-/// Nodes 1 to 3 own everything, and the rounds leave nodes 4 and 5 to the survey.
+/// Returns options for five nodes, of which 1 to 3 are the replicas of all keys. Nodes 4 and 5 are checked for old data
+/// by a cluster-wide survey, instead of in each comparison.
 ClusterOptions surveyed() {
     ClusterOptions options = prompt(5);
     options.limits.survey_from = 2;
     return options;
 }
 
-/// Returns the time of the tombstone.
+/// Writes and removes "key", and returns the time of the tombstone.
 WallTime put_and_remove(TestCluster& cluster) {
     cluster.put(1, "key", "value", all);
     EXPECT_TRUE(remove(cluster, 1, "key").ok());
     return cluster.at(1).now.wall;
 }
 
-TEST(SurveyedDeletes, ArePurgedWithFewerRequestsThanIfEachRoundAskedAllMembers) {
+TEST(SurveyedDeletes, TombstonesArePurgedWithFewerRequestsThanIfEachComparisonAskedAllMembers) {
     std::uint64_t requests[2] = {};
     for (const bool surveys : {false, true}) {
         TestCluster cluster(surveys ? surveyed() : prompt(5));
@@ -271,15 +275,15 @@ TEST(SurveyedDeletes, ArePurgedWithFewerRequestsThanIfEachRoundAskedAllMembers) 
     EXPECT_LT(requests[true], requests[false]);
 }
 
-TEST(SurveyedDeletes, NoSurveyRunsWithoutTombstones) {
+TEST(SurveyedDeletes, MembersAreNotSurveyedWhileThereAreNoTombstones) {
     TestCluster cluster(surveyed());
     cluster.put(1, "key", "value", all);
     cluster.run(seconds(10));
     EXPECT_EQ(cluster.said("clear_request"), 0u);
 }
 
-/// The member's clock is ahead, so the time at which it was last found clear looks later than the tombstone.
-TEST(SurveyedDeletes, AMemberThatIsDownBlocksThePurgeWhateverItsClockShowed) {
+/// Node 5's clock is ahead, so its last response to a survey appears to be later than the tombstone.
+TEST(SurveyedDeletes, ADownMemberBlocksThePurgeEvenIfItsClockWasAhead) {
     TestCluster cluster(surveyed());
     cluster.at(5).now.wall = cluster.at(5).now.wall + seconds(50);
     ASSERT_TRUE(remove(cluster, 1, "earlier key").ok());
@@ -310,7 +314,7 @@ TEST(SurveyedDeletes, AMemberWithHintsBlocksThePurge) {
     EXPECT_TRUE(may_forget(cluster, 1, "key", written));
 }
 
-TEST(SurveyedDeletes, ALeftoverCopyIsDroppedBeforeThePurge) {
+TEST(SurveyedDeletes, ACopyOnANodeThatIsNotAReplicaIsDroppedBeforeThePurge) {
     TestCluster cluster(surveyed());
     cluster.run(seconds(5));
     cluster.put(1, "key", "value", all);
@@ -330,7 +334,7 @@ TEST(SurveyedDeletes, ALeftoverCopyIsDroppedBeforeThePurge) {
     EXPECT_TRUE(may_forget(cluster, 1, "key", written));
 }
 
-TEST(SurveyedDeletes, TheSlowestClockLimitsThePermit) {
+TEST(SurveyedDeletes, AMemberWithASlowClockDelaysThePurge) {
     TestCluster cluster(surveyed());
     cluster.at(5).now.wall = cluster.at(5).now.wall + seconds(-20);
     const WallTime written = put_and_remove(cluster);
@@ -341,7 +345,7 @@ TEST(SurveyedDeletes, TheSlowestClockLimitsThePermit) {
     EXPECT_TRUE(may_forget(cluster, 1, "key", written));
 }
 
-TEST(SurveyedDeletes, AMemberAtAnotherEpochIsNotClear) {
+TEST(SurveyedDeletes, AMemberAtAnotherEpochBlocksThePurge) {
     TestCluster cluster(surveyed());
     cluster.change([](std::uint32_t, wire::Message& message) {
         if (auto* request = std::get_if<wire::ClearRequest>(&message)) --request->epoch.value;
@@ -352,7 +356,7 @@ TEST(SurveyedDeletes, AMemberAtAnotherEpochIsNotClear) {
     EXPECT_FALSE(may_forget(cluster, 1, "key", written));
 }
 
-TEST(SurveyedDeletes, WithAnOlderMemberEachRoundAsksAllMembers) {
+TEST(SurveyedDeletes, TombstonesArePurgedWithoutASurveyIfAMemberRunsAnOlderRelease) {
     ClusterOptions options = surveyed();
     options.older = {5};
     TestCluster cluster(options);

@@ -27,7 +27,7 @@ protected:
             ASSERT_TRUE(cluster->call(1, put).ok());
         }
     }
-    /// The engine of node 2 drops a key without the node's knowledge.
+    /// Makes the engine of node 2 drop a key without the node's knowledge.
     void drop(int key, TableId table = first_table) {
         const Token token = kit::hash64(name_of(key));
         ASSERT_TRUE(holds(key, table));
@@ -54,7 +54,7 @@ protected:
     std::optional<TestCluster> cluster;
 };
 
-TEST_F(Verification, FindsLostKeysAndHasThemRepaired) {
+TEST_F(Verification, FindsKeysThatTheEngineHasLostAndAntiEntropyRestoresThem) {
     options.limits.verify_interval = seconds(20);
     begin();
     put_keys(300);
@@ -68,7 +68,7 @@ TEST_F(Verification, FindsLostKeysAndHasThemRepaired) {
     EXPECT_GT(reported_losses(), 0u);
 }
 
-TEST_F(Verification, CoversAllTables) {
+TEST_F(Verification, FindsLostKeysInEveryTable) {
     options.limits.verify_interval = seconds(15);
     begin();
     std::vector<TableId> tables{first_table};
@@ -90,7 +90,7 @@ TEST_F(Verification, CoversAllTables) {
         for (int key = 0; key < 20; ++key) EXPECT_TRUE(holds(key, table)) << table.value << ", " << key;
 }
 
-TEST_F(Verification, SpreadsAPassOverItsInterval) {
+TEST_F(Verification, ReadsAllKeysEvenlyOverTheVerifyInterval) {
     options.limits.verify_interval = seconds(20);
     begin();
     put_keys(1000);
@@ -99,7 +99,7 @@ TEST_F(Verification, SpreadsAPassOverItsInterval) {
     EXPECT_NEAR(static_cast<double>(growth("verified_keys", seconds(20))), 1000, 60);
 }
 
-TEST_F(Verification, KeepsToItsBudget) {
+TEST_F(Verification, StaysWithinItsLimitOfBytesPerSecond) {
     constexpr std::int64_t budget = 200'000;
     options.limits.verify_interval = seconds(1);
     options.limits.verify_bytes_per_second = budget;
@@ -126,7 +126,8 @@ TEST_F(Verification, RunsOnlyWithinTheRepairWindow) {
     EXPECT_GT(growth("verified_keys", seconds(8)), 0);
 }
 
-/// An engine may purge with a permit that it has kept over a restart, while the trees still count the tombstones.
+/// After a restart, an engine may still purge tombstones up to an earlier cutoff, while the Merkle trees still count
+/// them.
 TEST_F(Verification, ReportsNoLossForExpiredOrPurgedKeys) {
     options.limits.verify_interval = seconds(10);
     begin();

@@ -8,14 +8,14 @@ namespace {
 
 constexpr TokenRange lower_half{0, (Token{1} << 63) - 1}, upper_half{Token{1} << 63, ~Token{0}};
 
-/// Writes 256 keys with evenly spread tokens, and lets the tree learn them.
+/// Writes 256 keys with evenly spread tokens, and builds the Merkle tree over them.
 void fill_and_hash(HashedStore& store, View value = "value") {
     for (Token token = 0; token < 256; ++token) store.put(token << 56, value);
     store.maintain();
     store.expect_true(whole_circle);
 }
 
-TEST(WriteTracking, ABatchIsLookedUpWhenItIsLargeOrOld) {
+TEST(WriteTracking, PendingWritesAreAppliedToTheTreeWhenTheBatchIsFullOrOld) {
     HashedStore store;
     fill_and_hash(store);
     store.put(0, "changed");
@@ -56,7 +56,7 @@ TEST(WriteTracking, AWriteBeyondTheByteLimitOfABatchMakesOnlyItsBucketStale) {
     EXPECT_EQ(store.expect_true(upper_half), 1);
 }
 
-TEST(WriteTracking, AnOverflowDuringAScanKeepsItsBucketStale) {
+TEST(WriteTracking, AWriteThatOverflowsTheBatchDuringAScanKeepsItsBucketStale) {
     HashedStore store(StoreOptions{.full = 100, .waiting_most = 1});
     store.trees->meanwhile = [&store] {
         store.put(1, "tracked");
@@ -73,7 +73,7 @@ TEST(WriteTracking, WritesBetweenTheStepsOfAThrottledScanNeedNoSecondScan) {
     store.trees->throttle();
     Token step = 0;
     store.trees->meanwhile = [&] {
-        // One key lies behind the scan, and the other one ahead of it.
+        // Write one key that the scan has passed, and one that it has yet to reach.
         store.put(step << 56, "changed");
         store.put((255 - step++) << 56, "changed");
     };
@@ -84,7 +84,7 @@ TEST(WriteTracking, WritesBetweenTheStepsOfAThrottledScanNeedNoSecondScan) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, AFailedLookupMakesItsBucketStale) {
+TEST(WriteTracking, AFailedReadOfAWrittenKeyMakesItsBucketStale) {
     HashedStore store(
         StoreOptions{.engine = "lsm", .settings = {{"memtable_bytes", "64KiB"}, {"block_cache_bytes", "0"}}});
     fill_and_hash(store, Bytes(1000, 'v'));
@@ -116,7 +116,7 @@ TEST(WriteTracking, SeveralThreadsShareABatchOnlyWhileLookupsAreSlow) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, TheBucketsOfWaitingWritesAreSavedAsStale) {
+TEST(WriteTracking, ABucketWithPendingWritesIsScannedAgainAfterARestart) {
     HashedStore store;
     fill_and_hash(store);
     store.put(upper_half.first, "tracked");
@@ -152,7 +152,7 @@ TEST(WriteTracking, ABulkLoadIsNotTrackedKeyByKey) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, AResponderAdoptsTheFinerSplitOfItsPeer) {
+TEST(WriteTracking, ABucketIsSplitWhenAPeerRequestsTheHashOfAPartOfIt) {
     HashedStore store(1000);
     fill_and_hash(store);
     ASSERT_EQ(store.trees->forest.buckets(), 1u);
@@ -164,7 +164,7 @@ TEST(WriteTracking, AResponderAdoptsTheFinerSplitOfItsPeer) {
     EXPECT_EQ(store.expect_true(quarter), 0);
 }
 
-TEST(WriteTracking, BucketsBecomeKnownHoweverLargeTheyAreConfigured) {
+TEST(WriteTracking, HashesAreCachedEvenIfTheConfiguredBucketSizeExceedsOneScan) {
     HashedStore store(2'000'000);
     for (std::size_t i = 0; i < RangeHashes::tokens_max + 1; ++i) store.put(kit::hash64(kit::text(i)), "v");
     store.expect_true(whole_circle);
@@ -172,8 +172,8 @@ TEST(WriteTracking, BucketsBecomeKnownHoweverLargeTheyAreConfigured) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-/// The engine purges a tombstone with a permit that the node has forgotten.
-TEST(WriteTracking, AComparisonByTokenCorrectsWhatTheEngineChangedByItself) {
+/// In this test, the engine purges a tombstone without the Merkle tree's knowledge.
+TEST(WriteTracking, APerTokenHashRequestCorrectsTheTreeAfterAnUntrackedPurge) {
     for (const TokenRange& range : {whole_circle, lower_half}) {
         HashedStore store(100);
         store.put(1, "value");
@@ -187,7 +187,7 @@ TEST(WriteTracking, AComparisonByTokenCorrectsWhatTheEngineChangedByItself) {
     }
 }
 
-TEST(WriteTracking, ALargeGroupIsMeasuredAgainWhenSomeOfItHasExpired) {
+TEST(WriteTracking, ALargeKeyGroupIsScannedAgainWhenEnoughOfItsKeysHaveExpired) {
     HashedStore store;
     store.trees->forest.watch({summed_table}, 100);
     for (std::int64_t i = 0; i < 160; ++i) {
@@ -203,7 +203,7 @@ TEST(WriteTracking, ALargeGroupIsMeasuredAgainWhenSomeOfItHasExpired) {
     EXPECT_EQ(store.expect_true(whole_circle), 1);
 }
 
-TEST(WriteTracking, TheMemoryEnginePurgesAlthoughABatchAlwaysHoldsASnapshot) {
+TEST(WriteTracking, TheMemoryEnginePurgesTombstonesAlthoughWriteTrackingAlwaysHoldsASnapshot) {
     HashedStore store;
     fill_and_hash(store);
     const Bytes name = HashedStore::key_at(0);

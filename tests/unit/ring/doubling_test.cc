@@ -1,4 +1,4 @@
-// Doubling the number of partitions keeps every key where it is, and later plans stay close to the minimum.
+// Doubling the number of partitions moves no key, and later ring changes move little more data than necessary.
 #include "server/planning/doubling.h"
 
 #include <gtest/gtest.h>
@@ -75,7 +75,7 @@ std::uint64_t received(const server::RingReport& report) {
     return sum;
 }
 
-TEST(Doubling, MovesNothingAndAJoinThenMovesLittleMoreThanItsFairShare) {
+TEST(Doubling, MovesNoDataAndALaterJoinMovesLittleMoreThanNecessary) {
     for (const Shape shape :
          {Shape{3, 16, 32}, Shape{4, 64, 512}, Shape{6, 256, 512}, Shape{30, 256, 1024}, Shape{12, 128, 256, 1, 3},
           Shape{16, 128, 512, 1, 8}, Shape{12, 256, 512, 2, 3}, Shape{20, 256, 512, 1, 1, 4}}) {
@@ -88,20 +88,21 @@ TEST(Doubling, MovesNothingAndAJoinThenMovesLittleMoreThanItsFairShare) {
         const std::uint64_t fair =
             3'000'000u * shape.nodes_per_machine / (shape.nodes / shape.datacentres + shape.nodes_per_machine);
         EXPECT_LE(received(joined) * 10, fair * 12);
-        // With as many racks as replicas, each rack holds one copy, which the new node shares only with its own rack.
+        // With as many racks as replicas, each rack holds one copy of the data, so the new node takes data only from
+        // its own rack.
         const std::uint64_t due = shape.racks == 3 ? 1'000'000u / (shape.nodes / shape.datacentres / 3 + 1) : fair;
         EXPECT_GE(received(joined) * 10, due * 7);
     }
 }
 
-TEST(Doubling, LetsAClusterGrowMoreEvenly) {
+TEST(Doubling, SpreadsDataMoreEvenlyWhenTheClusterGrows) {
     Doubled coarse({16, 128, 128}), fine({16, 128, 1024});
     fine.apply(fine.doubling(1024).value());
     EXPECT_GE(coarse.join(24).busiest_then, 1240u);
     EXPECT_LE(fine.join(24).busiest_then, 1150u);
 }
 
-TEST(Doubling, NodesStillLeaveAndChangeTheirCapacity) {
+TEST(Doubling, LaterRemovalsAndCapacityChangesMoveLittleDataAndStayBalanced) {
     Doubled cluster({10, 256, 1024});
     cluster.apply(cluster.doubling(1024).value());
     EXPECT_EQ(received(cluster.apply(RingEdit{})), 0u);
@@ -120,7 +121,7 @@ TEST(Doubling, NodesStillLeaveAndChangeTheirCapacity) {
     }
 }
 
-TEST(Doubling, RefusesWhatIsNotAPowerOfTwoAboveThePresentNumber) {
+TEST(Doubling, RejectsAnInvalidPartitionCountAndASecondDoublingInProgress) {
     Doubled cluster({3, 16, 32});
     for (const std::uint32_t partitions : {1u, 8u, 16u, 48u, 131'072u, ~0u})
         EXPECT_EQ(cluster.doubling(partitions).error().code, Code::invalid_request) << partitions;
@@ -128,7 +129,7 @@ TEST(Doubling, RefusesWhatIsNotAPowerOfTwoAboveThePresentNumber) {
     EXPECT_EQ(cluster.doubling(64).error().code, Code::conflict);
 }
 
-TEST(Doubling, RefusesAPartitionerThatWouldNotKeepThePartitions) {
+TEST(Doubling, IsUnsupportedWithTheHashRingPartitioner) {
     const Doubled cluster({3, 16, 32});
     EXPECT_EQ(server::plan_doubling(cluster.state, 32, hash_ring::HashRing(8), simple::Simple()).error().code,
               Code::unsupported);

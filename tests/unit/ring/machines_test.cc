@@ -1,4 +1,4 @@
-// With every replicator and any racks, replicas are on different machines and the nodes hold equal shares.
+// With every replicator and any racks, replicas are on different machines and the nodes hold equal amounts of data.
 #include "ring/machines.h"
 
 #include <gtest/gtest.h>
@@ -21,7 +21,7 @@ namespace {
 const simple::Simple next_nodes;
 const datacentre_aware::DatacentreAware by_racks;
 
-/// Machine i has nodes[i] nodes, and is in rack i % racks.
+/// Returns the members of a cluster in which machine i has nodes[i] nodes and is in rack i % racks.
 std::vector<Member> on_machines(const std::vector<std::uint32_t>& nodes, std::uint32_t racks = 1) {
     std::vector<Member> out;
     for (std::uint32_t machine = 0; machine < nodes.size(); ++machine) {
@@ -73,7 +73,7 @@ TEST(Machines, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks
             EXPECT_EQ(ring.members, members);
             EXPECT_EQ(fewest(ring, *replicator, &Member::machine), 3u);
             EXPECT_EQ(fewest(ring, *replicator, &Member::machine, 4), std::min(machines, 4u));
-            // `simple` ignores racks, so a few of its keys miss a rack even without machines (decision 28).
+            // The replicator `simple` ignores racks, so only `datacentre_aware` must use all racks for every key.
             if (replicator == &by_racks) {
                 EXPECT_EQ(fewest(ring, *replicator, &Member::rack), racks);
             }
@@ -86,7 +86,7 @@ TEST(Machines, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks
     }
 }
 
-TEST(Machines, ReplicasStayApartWhileMachinesJoinOneByOne) {
+TEST(Machines, ReplicasStayOnDifferentMachinesWhileMachinesJoinOneByOne) {
     std::vector<std::uint32_t> nodes{4, 4, 4};
     Ring ring = planned(on_machines(nodes), next_nodes);
     while (nodes.size() < 8) {
@@ -153,7 +153,7 @@ TEST(Machines, APlanThatLeavesFewerMachinesThanReplicasIsRefusedUnlessAllowed) {
     EXPECT_EQ(server::survival(two.with(next_nodes), "dc1").machines, 0u);
 }
 
-TEST(Machines, OneNameInTwoRacksIsRefused) {
+TEST(Machines, AMachineWithNodesInTwoRacksIsRejected) {
     std::vector<Member> members = on_machines({2, 2});
     EXPECT_TRUE(balance::check_machine_places(members, {"m0", "m1"}));
     std::ranges::find(members, port::machine_number("m1"), &Member::machine)->rack = "elsewhere";
@@ -161,12 +161,12 @@ TEST(Machines, OneNameInTwoRacksIsRefused) {
     EXPECT_FALSE(balance::check_machine_places(members, {"m0", "m1"}));
 }
 
-TEST(Machines, TheNumberOfAMachineNameNeverChanges) {
+TEST(Machines, AMachineNameAlwaysHashesToTheSameNumber) {
     EXPECT_EQ(port::machine_number(""), 0u);
     EXPECT_EQ(port::machine_number("shop-1"), 1242573263u);
 }
 
-TEST(Machines, TheMetadataNeedsFormat800OnlyWhileItHasMachines) {
+TEST(Machines, TheMetadataUsesANewerFormatOnlyWhileMembersNameTheirMachines) {
     ledger::Agreed state;
     state.ring = planned(contract::equals(3), next_nodes);
     EXPECT_EQ(ledger::format_of(state), 1u);

@@ -17,7 +17,7 @@ EntryKey key_of(Token token, View key = "key") {
     return {token, TableId{1}, key};
 }
 
-TEST(PartitionLoads, CountByPartitionWithEqualAndUnequalPartitions) {
+TEST(PartitionLoads, RequestsAreCountedPerPartitionWithEqualAndUnequalPartitions) {
     constexpr Token quarter = Token{1} << 62;
     for (const auto& cuts :
          {std::vector<Token>{0, quarter, 2 * quarter, 3 * quarter}, {0, quarter, 2 * quarter, 7 * (quarter / 2)}}) {
@@ -33,7 +33,7 @@ TEST(PartitionLoads, CountByPartitionWithEqualAndUnequalPartitions) {
     }
 }
 
-TEST(PartitionLoads, TheRateIsCorrectAtAnyTimeDespiteTheHalving) {
+TEST(PartitionLoads, TheRequestRateStaysCorrectWhenOldCountsAreHalved) {
     PartitionLoads loads;
     for (std::int64_t second = 1; second < 400; ++second) {
         const Instant now{seconds(second).us};
@@ -45,7 +45,7 @@ TEST(PartitionLoads, TheRateIsCorrectAtAnyTimeDespiteTheHalving) {
     }
 }
 
-TEST(PartitionLoads, ASplitPartitionDividesItsCounts) {
+TEST(PartitionLoads, TheCountsOfASplitPartitionAreDividedAmongItsParts) {
     PartitionLoads loads;
     loads.follow(std::make_shared<const Ring>(cut_at({0, 100})));
     for (int i = 0; i < 8; ++i) loads.read(key_of(5));
@@ -57,7 +57,8 @@ TEST(PartitionLoads, ASplitPartitionDividesItsCounts) {
     EXPECT_EQ(loads.loads()[0].reads, 8u) << "one that cannot be shared is lost";
 }
 
-/// Returns the hot key that is found if `others` in ten of a partition's requests are for other keys.
+/// Returns the detected hot key of a partition in which `others` out of ten requests go to random keys, and the rest go
+/// to a single key.
 wire::HotKey found_among(int others, int each_second) {
     PartitionLoads loads;
     loads.follow(std::make_shared<const Ring>(cut_at({0, 1000, 2000, 3000, 4000})));
@@ -71,7 +72,7 @@ wire::HotKey found_among(int others, int each_second) {
     return loads.hot_key();
 }
 
-TEST(PartitionLoads, FindTheKeyThatGetsMostRequests) {
+TEST(PartitionLoads, AKeyWithMostOfTheRequestsIsReportedAsHot) {
     for (const int each_second : {50, 500, 5000}) {
         const wire::HotKey hot = found_among(2, each_second);
         EXPECT_EQ(hot.table.value, 1u);

@@ -1,4 +1,5 @@
-// Short preference lists must begin exactly like the complete ones that nodes of release 0.9 compute.
+// Preference lists are truncated after the fallback nodes. They must begin exactly like those of release 0.9, which
+// listed every member.
 #include "ring/preference_lists.h"
 
 #include <gtest/gtest.h>
@@ -19,7 +20,7 @@ namespace {
 
 using Members = std::vector<const Member*>;
 
-/// Sorts members so that their groups take turns.
+/// Interleaves members by group: first one member of each group, then a second member of each, and so on.
 template <class Group>
 Members in_turns(const Members& members, Group group_of) {
     std::map<decltype(group_of(*members.front())), std::size_t> met;
@@ -103,7 +104,8 @@ Walk released_list(const Replicator& replicator, const Ring& ring, Token token, 
     return walk;
 }
 
-/// Data centres, racks and machines have very unequal sizes, and some members have no capacity or no claim.
+/// Returns a random ring whose data centres, racks and machines have very unequal sizes. Some members have no capacity
+/// or no partition.
 Ring random_ring(std::mt19937_64& random) {
     const auto skewed = [&random](std::uint64_t count) { return std::min(random() % count, random() % count); };
     const std::uint64_t nodes = 1 + random() % 150, datacentres = 1 + skewed(5), racks = 1 + skewed(30);
@@ -131,7 +133,7 @@ std::vector<NodeId> beginning_of(const Walk& walk) {
     return {walk.nodes.begin(), walk.nodes.begin() + static_cast<std::ptrdiff_t>(length)};
 }
 
-TEST(PreferenceLists, BeginLikeTheCompleteListsOfTheLastRelease) {
+TEST(PreferenceLists, BeginWithTheSameNodesAsTheUntruncatedListsOfOlderReleases) {
     const simple::Simple next_nodes;
     const datacentre_aware::DatacentreAware by_datacentres;
     for (std::uint64_t seed = 0; seed < 240; ++seed) {
@@ -155,7 +157,7 @@ TEST(PreferenceLists, BeginLikeTheCompleteListsOfTheLastRelease) {
     }
 }
 
-TEST(PreferenceLists, KnowWhichPartitionsANodeOwns) {
+TEST(PreferenceLists, ListThePartitionsOfWhichANodeIsAReplica) {
     std::mt19937_64 random(5);
     const Ring ring = random_ring(random);
     const auto lists = PreferenceLists::of(simple::Simple(), ring, {});
@@ -168,7 +170,7 @@ TEST(PreferenceLists, KnowWhichPartitionsANodeOwns) {
     EXPECT_TRUE(lists->owned_by(NodeId{2}).empty());
 }
 
-TEST(RingCache, SharesListsOnlyWhileEverythingThatPlacesKeysIsTheSame) {
+TEST(RingCache, ReusesListsOnlyForTheSameMembersPartitionsReplicatorAndReplication) {
     std::mt19937_64 random(5);
     const Ring ring = random_ring(random);
     const CompleteLists replicator(false);

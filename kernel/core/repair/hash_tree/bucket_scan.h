@@ -1,8 +1,8 @@
 // Scans a range of a table and hashes it token by token, to fill a Merkle tree.
 //
 // A scan reads the disk, so it runs on a worker thread, over a snapshot. Entries that may be purged count as absent. A
-// scan ends early, between two tokens, once it has found `most` of them. It fails if the snapshot or the joiner fails,
-// because a hash must never leave out a block that cannot be read.
+// scan ends early, between two tokens, once it has found `most` tokens. It fails if an entry cannot be read or decoded,
+// because a hash must never leave out data.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +15,14 @@
 
 namespace ashlar::repair {
 
-/// The size of a token, counting only keys that have a value. The default exceeds the size of any real token.
+/// The number and size of the live keys that share one token. The defaults exceed any real size.
 struct TokenSize {
     std::uint32_t keys = ~std::uint32_t{0};
     std::uint64_t bytes = ~std::uint64_t{0};
 };
 struct LargeToken {
     Token token = 0;
-    Bytes key;  ///< one of its keys
+    Bytes key;  ///< One of the keys that have this token.
     TokenSize size;
 };
 struct TokenTransition {
@@ -31,16 +31,16 @@ struct TokenTransition {
 };
 
 struct ScannedBucket {
-    std::vector<TokenContent> tokens;  ///< sorted, and without the tokens that hold nothing
-    Token through = 0;                 ///< the scan is complete up to here
+    std::vector<TokenContent> tokens;  ///< Sorted by token, and without the tokens that hold nothing.
+    Token through = 0;                 ///< The scan is complete up to and including this token.
     /// The latest expiry and the latest purge that the scan has applied, including those that removed an entry
     /// altogether.
     WallTime expired = before_all, purged = before_all;
-    /// The future transitions, sorted by token. If there were too many to list, TokenContent has the time of the next
-    /// one.
+    /// The future expiries and purges, sorted by token. If there were too many to list, each TokenContent still has the
+    /// time of its next one.
     std::vector<TokenTransition> transitions = {};
     bool lists_all_transitions = false;
-    std::vector<LargeToken> large = {};  ///< the tokens that reach `large_from` in keys or bytes
+    std::vector<LargeToken> large = {};  ///< The tokens that reach `large_from` in keys or bytes.
 };
 
 class BucketScan {
@@ -51,7 +51,7 @@ public:
     /// Reads about `budget_bytes` further. Returns true when the scan is complete. Every step needs the same snapshot.
     Result<bool> step(const Snapshot& snapshot, const Joiner& joiner, std::uint64_t budget_bytes);
     const ScannedBucket& found() const { return found_; }
-    /// The bytes read so far, with a fixed charge for each entry.
+    /// Returns the bytes read so far, plus a fixed amount per entry that stands for its CPU time.
     std::uint64_t bytes() const { return bytes_; }
 
 private:

@@ -1,19 +1,19 @@
 // The Merkle tree of one table, which remembers the hashes of token ranges so that they need not be read again.
 //
-// Buckets divide the token space at fixed boundaries. A bucket is either the whole space, or a quarter of a bucket that
-// had too many keys or keys of several partitions, so the tree knows the hash of each partition. The boundaries do not
-// depend on ownership, and after a ring change only buckets that now span partitions are scanned. Replicas may have
-// split their buckets differently, because they compare ranges, whose hashes do not depend on the buckets.
+// The leaves are called *buckets*. A bucket is either the whole token space, or a quarter of a bucket that had too many
+// keys or keys of several partitions, so the tree knows the hash of each partition. The boundaries do not depend on the
+// replicas, and after a ring change only buckets that now span partitions are scanned. Replicas may have split their
+// buckets differently, because they compare ranges, whose hashes do not depend on the buckets.
 //
-// A bucket is either known or stale. A scan makes it known (begin(), then learn()), and from then on its hash follows
-// the writes (update()) and the passage of time (advance()). It becomes stale again when it has to be split, when
-// something has changed in a way that was not tracked (mark()), or after a number of writes that is about as large as
-// the bucket. The last rule costs about one read entry per write. It keeps bulk loads from being tracked key by key.
+// A bucket's hash is either *known* or *stale*. A scan makes it known (begin(), then learn()), and from then on it is
+// updated for writes (update()) and for expiries and purges (advance()). It becomes stale again when the bucket has to
+// be split, after an untracked change (mark()), or after about as many writes as the bucket has keys. The last rule
+// costs about one scanned entry per write, and keeps bulk loads from being tracked key by key.
 //
 // A bucket takes 96 bytes, and the inner nodes add a third to that. No operation can fail. Event loop only.
 //
 // Source: G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007, section 4.7 (Merkle trees
-// per key range); the fixed borders and the commutative hash are ours, for rings that change.
+// per key range). Unlike Dynamo's, these trees have fixed boundaries and a commutative hash, to survive ring changes.
 #pragma once
 
 #include <cstddef>
@@ -36,9 +36,9 @@ public:
     /// are merged again. `full` must be at least 4.
     explicit BucketTree(std::uint32_t full = 2000) : full_(full), nodes_(1) {}
 
-    /// A bucket with this many keys may hold a large key group. It is scanned more often, which measures the group.
+    /// Buckets with at least this many keys may hold a large key group, and are scanned more often to measure it.
     void watch_from(std::uint32_t keys) { watched_ = keys; }
-    /// Sets how many expiries, and how many purges, a bucket remembers. The capacity must be at least 1.
+    /// Sets how many future expiries, and how many future purges, each bucket queues. It must be at least 1.
     void limit_transitions(std::size_t capacity) { capacity_ = capacity; }
 
     /// The first tokens of all partitions, ascending.
@@ -48,18 +48,18 @@ public:
     /// Whether these tokens belong to several partitions.
     bool is_divided(const TokenRange& tokens) const;
 
-    /// Counts a write to this token against its bucket, which becomes stale if a scan is the cheaper way to hash it.
+    /// Counts a write to the token's bucket. After enough writes the bucket becomes stale, since a rescan is cheaper.
     void count_write(Token token);
-    /// Whether the bucket of this token is not stale, and so needs an update() for each entry that changes.
+    /// Whether the hash of the token's bucket is valid, and so needs an update() for each entry that changes.
     bool follows(Token token) const { return nodes_[bucket_with(token).node].fresh; }
     /// Replaces one entry in the hash of its bucket, unless the bucket is stale.
     void update(Token token, const EntryTimeline& before, const EntryTimeline& after);
-    /// Includes the expiries and purges that are due in a range. Until then, the affected buckets are not known as of
-    /// `keep`. Afterwards they are not known as of an earlier time.
+    /// Updates the hashes in a range for the expiries and purges that are due as of `keep`. A bucket can be queried for
+    /// that time only after this call, and can then no longer be queried for a time before those changes.
     void advance(const TokenRange& range, const Keep& keep) { advance(Place{0, whole_circle}, range, keep); }
-    /// An entry of this token has changed, and no update() will follow.
+    /// Makes the token's bucket stale, because one of its entries has changed and no update() will follow.
     void mark(Token token);
-    /// Anything in this range may have changed.
+    /// Makes all buckets that overlap the range stale.
     void mark_range(const TokenRange& range);
 
     /// The longest prefix of a range that a single tree node covers.
@@ -69,17 +69,17 @@ public:
         Content content;
     };
     Step first_of(const TokenRange& range, const Keep& keep) const;
-    /// Advances a range, and returns whether no scan is needed to answer for it.
+    /// Applies the due expiries and purges in a range, and returns whether its hash is then known without a scan.
     bool knows(TokenRange range, const Keep& keep);
     /// The whole bucket that holds a token.
     Step bucket_of(Token token, const Keep& keep) const;
 
-    /// Notes that a scan of these tokens is beginning, and returns the number to pass to learn().
+    /// Notes that a scan of these tokens is beginning, and returns a scan ID to pass to learn().
     std::uint32_t begin(const TokenRange& tokens);
-    /// Stores the result of a scan. The buckets within the tokens become known, unless they were marked during the
-    /// scan, in which case the result still shows whether they must be split. A scan that ends before its bucket does
-    /// is useful only if it found more than `full` keys. With `finer`, any bucket that is not nearly empty is split,
-    /// because another replica is asking for its parts.
+    /// Stores the result of a scan. The buckets within the tokens get valid hashes, unless mark() was called for them
+    /// during the scan, in which case the result only shows whether they must be split. A scan that ends before its
+    /// bucket does is useful only if it found more than `full` keys. With `finer`, any bucket that is not nearly empty
+    /// is split, because another replica is asking for parts of it.
     void learn(const TokenRange& tokens, std::uint32_t begun, const ScannedBucket& found, bool finer = false);
 
     /// Splits a range along bucket boundaries into at most `most` ranges, where `most` is at least 4. A range within
@@ -89,33 +89,33 @@ public:
     /// Estimates the number of keys in a range. A stale bucket counts with the keys that it had when it was last known.
     std::uint64_t keys_about(const TokenRange& range) const { return keys_about(Place{0, whole_circle}, range); }
 
-    /// What the entries of some ranges count towards a quota.
+    /// The size of the entries in some ranges, as a table's storage quota counts it.
     struct Size {
         std::uint64_t bytes = 0;
         WallTime expires = no_moment;     ///< Without writes, `bytes` does not change before this time.
         std::vector<TokenRange> unknown;  ///< These parts are not included, and must be scanned.
     };
-    /// Adds the size of a range as of `now`. Unlike a hash, a size does not depend on purge permits.
+    /// Adds the size of a range as of `now` to `size`. Unlike a hash, a size is not affected by purging tombstones.
     void add_size(const TokenRange& range, WallTime now, Size& size);
-    /// Sums the sizes of all writes to the table, whatever they replace. This bounds its growth between two sizes.
+    /// Adds a write to the total bytes written, which bounds how much the table has grown since it was last measured.
     void note_written(std::uint64_t bytes) { written_bytes_ += bytes; }
     std::uint64_t written_bytes() const { return written_bytes_; }
 
     std::size_t buckets() const { return buckets_; }
     std::uint32_t full() const { return full_; }
 
-    /// A known bucket, as it is saved (tree_saver.h).
+    /// A bucket with a valid hash, in the form in which it is saved to disk (tree_saver.h).
     struct Bucket {
         TokenRange tokens;
         Content content;
     };
-    /// Appends, in order, the known buckets that have changed since this function last returned them. It visits at most
-    /// `most` changed buckets, decrements `most` for each, and returns whether none are left.
+    /// Appends, in order, the buckets with valid hashes that have changed since they were last returned. It visits at
+    /// most `most` changed buckets, decrements `most` for each, and returns whether none are left.
     bool take_changed(std::size_t& most, std::vector<Bucket>& out) {
         return take_changed(Place{0, whole_circle}, most, out);
     }
     void note_all_changed();
-    /// Fills a new tree with buckets that do not overlap. They count as unchanged.
+    /// Fills a new tree with saved buckets, which must not overlap. take_changed() does not return them.
     void restore(std::span<const Bucket> buckets);
 
 private:
@@ -124,7 +124,7 @@ private:
         /// The bucket's future expiries and purges, if it has had any since its scan.
         std::unique_ptr<TransitionQueue> transitions;
         std::uint32_t quarters = 0;     ///< The index of the first of four children, or 0 for a bucket.
-        std::uint32_t scan = 0;         ///< The newest scan of the bucket since its last mark, or 0.
+        std::uint32_t scan = 0;         ///< The ID of the latest scan since the bucket was invalidated, or 0.
         std::uint32_t writes_left = 0;  ///< The bucket becomes stale after this many more writes.
         bool fresh = false;
         bool has_changed = true;  ///< This bucket, or one below this node, is yet to be seen by take_changed().

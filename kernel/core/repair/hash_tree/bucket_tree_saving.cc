@@ -9,8 +9,8 @@ bool BucketTree::take_changed(const Place& place, std::size_t& most, std::vector
     if (most == 0) return false;
     if (node.quarters == 0) {
         --most;
-        // A bucket that may hold a large key group is not saved, so that a scan after the next start finds the group's
-        // name (large_tokens.h).
+        // A bucket that may hold a large key group is not saved. It is therefore scanned after the next start, which
+        // finds the group's name again (large_tokens.h).
         if (node.fresh && node.content.keys <= full_ && node.content.keys < watched_)
             out.push_back({place.tokens, node.content});
     }

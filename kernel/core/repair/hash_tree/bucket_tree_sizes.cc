@@ -6,10 +6,10 @@
 namespace ashlar::repair {
 namespace {
 
-/// Comparisons ask for hashes as of the time at which they began, and a bucket that has been advanced beyond that time
-/// must be scanned for them. More recent expiries therefore stay in their queues.
+/// Expiries are applied to the hashes only after this delay. Comparisons ask for hashes as of the time at which they
+/// began, and would have to rescan a bucket that already includes later expiries.
 constexpr Duration advance_delay = seconds(30);
-/// A bucket that includes expiries from further ahead was advanced by a wrong clock.
+/// If a bucket includes expiries more than this far in the future, the clock was wrong, and its size is not trusted.
 constexpr Duration expired_lead_most = seconds(60);
 
 }  // namespace

@@ -1,19 +1,19 @@
-// How the known buckets of a BucketTree follow writes, expiries and purges.
+// How a BucketTree keeps the hashes of its buckets up to date through writes, expiries and purges.
 #include "kit/hash.h"
 #include "repair/hash_tree/bucket_tree.h"
 
 namespace ashlar::repair {
 namespace {
 
-/// Even the scan of an empty bucket costs as much as tracking this many writes.
+/// A bucket tracks at least this many writes before it becomes stale, because even an empty scan costs that much.
 constexpr std::uint32_t writes_allowed_least = 16;
 /// A large key group is measured again when about one in this many of its keys has been written or has expired.
 constexpr std::uint32_t watched_part = 16;
 
 }  // namespace
 
-/// Between 0.5 and 2.5 writes per key. The number varies so that evenly written buckets do not all become stale at
-/// once.
+/// Returns how many writes a bucket tracks before it becomes stale, which is between 0.5 and 2.5 per key. The number
+/// varies so that evenly written buckets do not all become stale at once.
 std::uint32_t BucketTree::writes_allowed(const Place& bucket) const {
     const std::uint32_t keys = nodes_[bucket.node].content.keys;
     if (keys >= watched_) return keys / watched_part;
@@ -52,7 +52,7 @@ void BucketTree::update(Token token, const EntryTimeline& before, const EntryTim
         outdate(token);
         return;
     }
-    // The inner nodes may keep a transition time that is too early. advance() corrects it when that time has come.
+    // An inner node may be left with too early a time for its next expiry or purge. advance() corrects that later.
     Content change = bucket.content;
     change += Delta{} - was.totals();
     for (Place at{0, whole_circle}; at.node != place.node; at = quarter_with(at, token)) {

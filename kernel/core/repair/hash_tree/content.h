@@ -15,15 +15,15 @@ namespace ashlar::repair {
 
 inline constexpr TokenRange whole_circle{0, ~Token{0}};
 inline constexpr WallTime no_moment{std::numeric_limits<std::int64_t>::max()};
-/// Earlier than every clock reading and every purge permit.
+/// A time that is earlier than every clock reading and every cutoff for purging tombstones.
 inline constexpr WallTime before_all{-1};
 
 inline bool overlap(const TokenRange& a, const TokenRange& b) {
     return a.first <= b.last && b.first <= a.last;
 }
 
-/// The clock reading and purge permit with which a tree is queried. A value cannot be purged before it has expired, so
-/// a permit never counts beyond the clock.
+/// Returns the current time and the tombstone purge cutoff (`permit`) for which a hash is computed. The cutoff is
+/// capped at the current time, because a value cannot be purged before it has expired.
 inline Keep hashing_keep(WallTime now, WallTime permit) {
     return {now, std::min(permit, now)};
 }
@@ -51,22 +51,22 @@ struct Transition {
     bool is_due(const Keep& keep) const { return kind == Kind::expiry ? at <= keep.now : at < keep.forget_before; }
 };
 
-/// The hash and the size of a set of entries, and the clock readings and purge permits for which they are valid.
+/// The hash and the size of a set of entries, and the range of times and purge cutoffs for which they are valid.
 struct Content {
     SetHash sum;
     std::uint32_t keys = 0;
     std::uint32_t tombstones = 0;    ///< Keys that have only tombstones.
     WallTime expires = no_moment;    ///< A lower bound on the time of the next expiry.
     WallTime forgotten = no_moment;  ///< A lower bound on the time of the next purge.
-    WallTime expired = before_all;   ///< The latest expiry that is included.
-    WallTime purged = before_all;    ///< The latest purge that is included.
-    std::uint64_t bytes = 0;         ///< What the entries count towards a quota (tables/table_usage.h).
+    WallTime expired = before_all;   ///< The time of the latest expiry that the hash reflects.
+    WallTime purged = before_all;    ///< The time of the latest purge that the hash reflects.
+    std::uint64_t bytes = 0;         ///< The size that counts towards a quota (tables/table_usage.h).
 
     bool has_due_transitions(const Keep& keep) const { return expires <= keep.now || forgotten < keep.forget_before; }
     bool holds(const Keep& keep) const {
         return !has_due_transitions(keep) && expired <= keep.now && purged < keep.forget_before;
     }
-    /// Whether the content is valid for every clock reading and purge permit.
+    /// Whether the hash is valid at all times, because none of its entries expires or is purged.
     bool is_timeless() const {
         return expires == no_moment && forgotten == no_moment && expired == before_all && purged == before_all;
     }
@@ -90,7 +90,7 @@ struct Content {
         purged = std::max(purged, other.purged);
         return *this;
     }
-    /// Includes a transition that is due.
+    /// Applies an expiry or a purge whose time has come.
     void include(const Transition& transition) {
         *this += transition.delta;
         latest(transition.kind) = std::max(latest(transition.kind), transition.at);

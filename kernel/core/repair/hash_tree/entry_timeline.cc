@@ -9,13 +9,13 @@
 namespace ashlar::repair {
 namespace {
 
-/// Returns the content of an entry that Joiner::settle has compacted as of `now`.
+/// Returns the hash, size and next expiry or purge of an entry that has been compacted as of `now`.
 Content content_of(View key, View settled, WallTime now) {
     Content content;
     if (settled.empty()) return content;
     content.sum = hash_of(key, settled);
     content.keys = 1;
-    // The value of a serial table keeps its bytes when it expires, and waits for its purge as a tombstone does.
+    // In a serial table, an expired value stays stored, but counts as a tombstone until it is purged.
     if (const auto serial = kit::tag_of(settled) == kit::serial_head.tag ? kit::open_serial(settled) : std::nullopt) {
         if (serial->is_over(now)) {
             content.forgotten = serial->last_time();
@@ -44,8 +44,8 @@ Content content_of(View key, View settled, WallTime now) {
     return content;
 }
 
-/// Whether a stored entry has a value that no resolver may drop at time 0. Negative times can come only from a faulty
-/// peer, and are left to the resolver.
+/// Whether a stored entry has a value that is still live at time 0, and so must count in the hash. Values with negative
+/// times, which only a faulty peer can send, are ignored.
 bool has_value_at_time_zero(View entry) {
     if (kit::tag_of(entry) == kit::serial_head.tag) return false;
     kit::EntryWalk walk(kit::without_records(entry));
@@ -60,7 +60,7 @@ Result<EntryTimeline> timeline_of(const Joiner& joiner, TableId table, View key,
     Keep keep{WallTime{0}, WallTime{0}};
     auto settled = joiner.settle(table, entry, keep);
     if (!settled) return settled.error();
-    // Replicas with equal hashes count as in sync, so a hash that omits data would permit purges and moves.
+    // Replicas with equal hashes count as in sync, so a hash that omits data could let that data be purged or dropped.
     if (settled->empty())
         kit::invariant(!has_value_at_time_zero(entry), "every stored value counts in the hash of its range");
     else

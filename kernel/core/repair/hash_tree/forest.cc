@@ -8,7 +8,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// The memory for the transitions of all buckets. It is exceeded only if each bucket is down to its minimum.
+/// The memory for the queued expiries and purges of all buckets, unless the minimum per bucket adds up to more.
 constexpr std::size_t transition_memory_bytes = 64 << 20;
 
 }  // namespace
@@ -99,7 +99,7 @@ std::vector<SavedBucket> HashTrees::take_changed(std::size_t most, bool& has_mor
         for (const BucketTree::Bucket& bucket : changed) out.push_back({table, bucket.tokens, bucket.content});
     }
     if (out.empty()) return out;
-    // A bucket that is left out here counts as changed again once the write has reached it.
+    // Leave out buckets that have pending writes. They are reported as changed again once those writes are applied.
     std::vector<bool> lacks_write(out.size());
     const auto end_of = [](const SavedBucket& bucket) { return std::pair(bucket.table, bucket.tokens.last); };
     for (const WrittenKeys* batch : {&waiting_, updating_.get()}) {

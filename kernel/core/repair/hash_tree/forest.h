@@ -1,9 +1,9 @@
 // The Merkle trees of all tables of this node, and the writes that they do not include yet.
 //
-// A table gets its tree at the first request, with every bucket stale, unless a start has restored it. Writes to a
-// table without a tree are not tracked, and the node's own records (tables/hint_record.h) never have one. A write that
-// does not fit into the batch makes its bucket stale instead. RangeHashes moves the batches into the trees. Event loop
-// only.
+// A table gets its tree when its hashes are first requested, unless the tree was loaded from disk. Writes to a table
+// without a tree are not tracked, and internal records such as hints have no tree. Written keys are collected in a
+// batch, which RangeHashes applies to the trees. A write that does not fit into the batch makes its leaf (bucket) stale
+// instead. Event loop only.
 #pragma once
 
 #include <algorithm>
@@ -22,14 +22,14 @@ namespace ashlar::repair {
 
 class HashTrees {
 public:
-    /// A bucket that one scan cannot read to its end would never become known, so it must be split.
+    /// The upper limit on the keys per bucket. A bucket must be small enough for one scan to read all of it.
     static constexpr std::uint32_t full_most = 16'000;
 
     /// A bucket with more than `full` keys is split (BucketTree). A batch holds at most `waiting_most` writes.
     explicit HashTrees(std::uint32_t full = 2000, std::size_t waiting_most = 32'768)
         : full_(std::min(full, full_most)), waiting_most_(waiting_most) {}
 
-    /// Call this before the engine applies the writes. It does no harm if the engine then rejects them.
+    /// Notes the keys of these writes. Call it before the engine applies them. It is harmless if they are rejected.
     void track(std::span<const Write> batch, StorageEngine& engine);
     /// Marks a range as stale, for example after a block was discarded. Table {0} stands for all tables.
     void mark_range(TableId table, const TokenRange& tokens);
@@ -40,8 +40,8 @@ public:
     bool is_current(TableId table) const {
         return !waiting_.touches(table) && (updating_ == nullptr || !updating_->touches(table));
     }
-    /// Takes the waiting writes, and returns those of their keys that lie in known buckets. Only one update may be in
-    /// progress, and no scan may end before it does.
+    /// Takes the batch of pending writes, and returns those of its keys whose buckets have valid hashes. Only one
+    /// update may be in progress, and no scan may deliver its result before end_update().
     std::shared_ptr<const WrittenKeys> begin_update();
     /// Applies the changes of the keys that begin_update() returned.
     void end_update(const std::vector<std::optional<WrittenKeys::Change>>& changes);
@@ -51,12 +51,12 @@ public:
     BucketTree& tree(TableId table);
     /// Passes the first tokens of all partitions, in ascending order, to every tree (BucketTree::divide).
     void divide(BucketTree::Partitions partitions);
-    /// Names the tables with key groups, and the number of keys from which a group may be large.
+    /// Sets the tables that have key groups, and the number of keys from which a bucket may hold a large group.
     void watch(std::set<TableId> tables, std::uint32_t keys);
     /// Removes the tree of a dropped table.
     void forget(TableId table) { trees_.erase(table); }
     std::size_t buckets() const;
-    /// Divides the memory for expiries and purges among the present buckets. Call it from time to time.
+    /// Divides the memory for queued expiries and purges among the existing buckets. Call it from time to time.
     void share_transition_memory();
 
     std::uint32_t full() const { return full_; }
@@ -68,7 +68,7 @@ public:
     /// Returns buckets that have changed since this function last returned them, and that include all writes so far. It
     /// visits at most `most` changed buckets, and sets `has_more` if there are others.
     std::vector<SavedBucket> take_changed(std::size_t most, bool& has_more);
-    /// Makes take_changed() return every known bucket again.
+    /// Makes take_changed() return every bucket that has a valid hash again.
     void note_all_changed();
     /// Invalidates everything that was saved, so that all buckets are saved again.
     void save_again();

@@ -28,7 +28,7 @@ struct SliceRequest {
     Token token = 0;
     Keep keep;
     wire::KeySlices within;
-    std::uint8_t bits = 0;  ///< The number of bits of the slices that are hashed.
+    std::uint8_t bits = 0;  ///< The number of hash bits that identify each resulting slice.
 };
 
 /// Hashes the slices of a token, treating entries as BucketScan does. It reads the disk, so run it on the read queue.

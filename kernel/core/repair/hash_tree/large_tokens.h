@@ -1,7 +1,7 @@
 // Remembers the tokens in which scans have found very many keys or bytes, which reveal oversized key groups.
 //
-// The bucket of such a token is scanned again whenever a small share of its keys has been written (BucketTree), so the
-// sizes are nearly current. Event loop only.
+// The Merkle leaf of such a token is scanned again whenever a small fraction of its keys has been written (BucketTree),
+// so the sizes are nearly current. Event loop only.
 #pragma once
 
 #include <map>
@@ -18,8 +18,8 @@ class LargeTokens {
 public:
     /// Replaces the known large tokens in a range with those that a complete scan of it has found.
     void learn(TableId table, const TokenRange& tokens, const std::vector<LargeToken>& found);
-    /// Returns the key groups of this node that exceed `from` the most. It also forgets tokens that are not in a
-    /// grouped table or that this node no longer serves.
+    /// Returns this node's largest key groups, ranked by how far they exceed the threshold `from`. It also forgets
+    /// tokens whose table has no key groups, or that this node no longer serves.
     std::vector<wire::LargeGroup> groups(tables::Catalogue& catalogue, const TokenSize& from);
 
 private:

@@ -9,16 +9,16 @@
 namespace ashlar::repair {
 namespace {
 
-/// The cost of a scan that finds nothing, in tokens.
+/// The fixed cost of a scan, expressed as the number of tokens that could be read in the same time.
 constexpr std::size_t scan_cost = 8;
 /// Hashing this many bytes disturbs clients about as much as sending one byte to another node does.
 constexpr std::uint64_t scanned_bytes_per_cost = 8;
-/// Data that moves is also hashed, which must not hold up a rebalancing with a guaranteed rate.
+/// Scans may always run at this multiple of the guaranteed rebalancing rate, because moved data is hashed too.
 constexpr std::uint64_t scanned_bytes_per_moved_byte = 4;
 
-/// At high write rates, larger batches save wake-ups and repeated lookups of the same key.
+/// The minimum pause between batches. At high write rates, larger batches save wake-ups and repeated lookups.
 constexpr Duration batch_pause = milliseconds(4);
-/// Fewer lookups are not worth waking another thread.
+/// Each thread gets at least this many lookups, because fewer are not worth waking it.
 constexpr std::size_t lookups_per_thread_least = 4;
 
 static_assert(HashTrees::full_most < RangeHashes::tokens_max);
@@ -154,12 +154,12 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
                 next_piece(front);
                 continue;
             }
-            // Each partition in the bucket has its own purge permit, so this scan applies none.
+            // The partitions in this bucket may have different tombstone purge cutoffs, so this scan uses no cutoff.
             if (front.wide && tree.is_divided(bucket.tokens)) {
                 next = Scan{bucket.tokens, Keep{keep.now, WallTime{0}}, true};
                 return false;
             }
-            // Only a scan of the whole bucket makes it and its parts known. A scan of a part serves this report alone.
+            // Only a scan of the whole bucket updates the tree. A scan of a part serves only this request.
             const bool whole = front.wide && pays(front.request.table, bucket.tokens);
             next = Scan{whole ? bucket.tokens : step.tokens, keep, false, bucket.known};
             return false;
@@ -170,7 +170,7 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
     return true;
 }
 
-/// The next batch of written keys must begin at the snapshot that the scan reads, so the waiting writes go first.
+/// Starts a scan, and first applies the pending writes, so that later writes are tracked from the scan's snapshot.
 void RangeHashes::begin_scan(const port::Turn& turn, const Scan& next) {
     const TableId table = waiting_.front().request.table;
     ++waiting_.front().report.scans;
@@ -220,7 +220,7 @@ void RangeHashes::end_scan() {
         tree.advance(done.tokens, done.keep);
         const BucketTree::Step known = tree.first_of(done.tokens, done.keep);
         if (known.known && known.tokens == done.tokens) front.report.expected = known.content;
-        // Tokens are requested when hashes differ. The cache may be the cause, if the engine has purged an entry since.
+        // Per-token hashes are requested after a mismatch, which cached hashes may have caused, so discard those.
         recent_.forget(table, done.tokens);
     }
     tree.learn(done.tokens, ended->begun, found, done.finer);
@@ -257,7 +257,7 @@ void RangeHashes::remember(TableId table, const Scan& done, const ScannedBucket&
 void RangeHashes::scanned(Waiting& front, const Scan& done, const ScannedBucket& found) {
     if (done.divides) {
         front.is_advanced = false;
-        // If the bucket was marked during the scan, only the requested part is scanned next.
+        // If the bucket was invalidated during the scan and is still unsplit, scan only the requested part next.
         const BucketTree::Step now = forest_.tree(front.request.table).bucket_of(done.tokens.first, done.keep);
         front.wide = now.known || now.tokens != done.tokens;
         return;
@@ -269,7 +269,7 @@ void RangeHashes::scanned(Waiting& front, const Scan& done, const ScannedBucket&
         return;
     }
     if (found.through < front.left.first) {
-        // The bucket holds more than one scan returns. Unless it has been split, another scan would end there, too.
+        // The scan hit its limit before the requested range. Scan a whole bucket again only if this one has been split.
         front.wide = forest_.tree(front.request.table).bucket_of(front.left.first, done.keep).tokens != done.tokens;
         return;
     }

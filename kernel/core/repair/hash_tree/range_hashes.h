@@ -6,9 +6,9 @@
 // batch ended, so its result stays valid while the bucket is being written. While the node has clients, scans are
 // throttled (base/background_pace.h).
 //
-// If a stale bucket is larger than the requested range, only the requested part is scanned, until such parts have cost
-// as much as the whole bucket. A bucket with keys of several partitions is scanned whole, which splits it. If a scan
-// fails, so does the request, because an incomplete hash would prove something false. Event loop only.
+// If a stale leaf (bucket) is larger than the requested range, only the requested part is scanned, until such parts
+// have cost as much as the whole bucket. A bucket with keys of several partitions is scanned whole, which splits it. If
+// a scan fails, so does the request, because an incomplete hash could hide a difference. Event loop only.
 #pragma once
 
 #include <deque>
@@ -29,13 +29,13 @@
 
 namespace ashlar::repair {
 
-/// Requests the content of each range as of `keep`, or the content of each token in a single range.
+/// Requests the hash of each range in `pieces` at the time in `keep`, or the hash of each token in a single range.
 struct HashRequest {
     TableId table;
     Keep keep;
-    bool by_token = false;  ///< The range is scanned even if the tree knows it.
+    bool by_token = false;  ///< Requests a hash per token, which always needs a scan.
     std::vector<TokenRange> pieces;
-    std::vector<WallTime> permits{};  ///< If not empty, each range uses its own permit instead of keep.forget_before.
+    std::vector<WallTime> permits{};           ///< If not empty, a tombstone purge cutoff per range, overriding `keep`.
     std::size_t scans_most = ~std::size_t{0};  ///< Ranges that need more scans than this are reported as unknown.
 };
 struct HashReport {
@@ -53,8 +53,8 @@ class RangeHashes {
 public:
     static constexpr std::size_t tokens_max = 16'384;
     static constexpr std::size_t waiting_max = 256;
-    /// Written keys are looked up when there are this many, or after this time. The replicas reach that number at the
-    /// same moment, so a batch must be short enough not to delay requests.
+    /// Written keys are looked up and hashed once there are batch_keys of them, or after batch_delay. All replicas fill
+    /// their batches at the same moment, so a batch must be small enough not to delay client requests.
     static constexpr std::size_t batch_keys = 12;
     static constexpr Duration batch_delay = milliseconds(500);
 
@@ -86,15 +86,15 @@ private:
         TokenRange left;           ///< The part of that range that has yet to be hashed.
         bool wide = true;          ///< A stale bucket may be scanned whole, though only a part is requested.
         bool is_current = false;   ///< The tree includes the writes from before the request.
-        bool is_advanced = false;  ///< The tree includes the transitions that are due in this range.
+        bool is_advanced = false;  ///< The tree includes the expiries and purges that are due in this range.
         Keep keep() const;
     };
-    /// What to read next for the first request.
+    /// The range that must be scanned next for the oldest waiting request.
     struct Scan {
         TokenRange tokens;
         Keep keep;
         bool divides = false;  ///< The bucket spans several partitions, and is scanned only to split it.
-        bool finer = false;    ///< A known bucket of which only a part is requested.
+        bool finer = false;    ///< Only a part of a valid bucket is requested, so the scan splits it.
     };
     struct RunningScan {
         Scan wanted;
@@ -106,7 +106,7 @@ private:
     void go_on(const port::Turn& turn);
     std::uint32_t pressure_milli() const { return hurries_ ? 0 : pace_.pressure_milli(); }
     Instant scan_due() const { return hurries_ ? Instant{0} : scan_at_; }
-    /// Moves the waiting writes into the trees, as of a snapshot that was taken just now.
+    /// Applies the pending writes to the trees, reading their new entries from a snapshot that was taken just now.
     void update_trees(const port::Turn& turn, std::shared_ptr<const Snapshot> now);
     /// Adds the hashes that the tree knows to the report. Returns false if `next` must be scanned first.
     bool advance(Waiting& front, Scan& next);
@@ -116,7 +116,7 @@ private:
     /// Whether to scan a stale bucket whole, though only a part is requested.
     bool pays(TableId table, const TokenRange& bucket) const;
     void account(const Waiting& front, const TokenRange& tokens, const ScannedBucket& found);
-    /// Caches the tokens of a bucket that this scan has made known.
+    /// Caches the per-token hashes of a bucket that has just been scanned completely.
     void remember(TableId table, const Scan& done, const ScannedBucket& found);
     void scanned(Waiting& front, const Scan& done, const ScannedBucket& found);
     /// Notes that the current range has been hashed up to `last`.
@@ -146,8 +146,8 @@ private:
     std::unique_ptr<RunningScan> scan_;
     base::Throttle throttle_;
     Instant scan_at_{0};               ///< The next step of a scan must wait until then.
-    Instant update_at_ = port::never;  ///< When the waiting writes have waited long enough.
-    Instant full_batch_at_{0};         ///< Until then a full batch keeps growing.
+    Instant update_at_ = port::never;  ///< When the pending writes are applied, even if they are few.
+    Instant full_batch_at_{0};         ///< No batch is applied for being full before this time.
     bool working_ = false;
     bool hurries_ = false;
     bool stopped_ = false;

@@ -9,15 +9,15 @@ namespace ashlar::repair {
 namespace {
 
 constexpr Sequence after_all_writes = ~Sequence{0};
-/// Keeps a batch far below what any engine accepts.
+/// Dirty marks are written in batches of this size, which is far below the batch limit of any engine.
 constexpr std::size_t marks_per_batch = 256;
 
-/// A mark has the form of a hint, so that earlier releases can still compact the engine after a downgrade.
+/// Returns a dirty mark's key, which is encoded like a hint's so that older releases can compact it after a downgrade.
 Bytes key_of(const DirtyMark& mark) {
     return tables::encode_hint_key({NodeId{mark.tokens.last}, EntryKey{mark.tokens.first, mark.table, {}}});
 }
 
-/// Removes the marks from the list as it writes them.
+/// Writes dirty marks to the engine, or with `are_obsolete` makes them purgeable, and removes them from the list.
 Result<void> write_marks(std::vector<DirtyMark>& marks, bool are_obsolete, StorageEngine& engine) {
     while (!marks.empty()) {
         const std::size_t count = std::min(marks.size(), marks_per_batch);
@@ -79,7 +79,7 @@ void SavedBuckets::invalidate_file() {
     owed_.assign({DirtyMark{TableId{}, whole_circle}});
 }
 
-/// A saved bucket inside the new one needs no dirty mark yet, because every later mark of the new bucket overlaps it.
+/// A smaller saved bucket inside the new one needs no dirty mark, because the new one's marks will also cover it.
 bool SavedBuckets::make_way(const SavedBucket& bucket) {
     const auto at = first_overlapping(bucket.table, bucket.tokens);
     if (!overlaps(at, bucket.table, bucket.tokens)) return buckets_.size() < buckets_most;

@@ -27,7 +27,7 @@ struct SavedBucket {
 struct DirtyMark {
     TableId table;  ///< {0} stands for all tables.
     TokenRange tokens;
-    Sequence sequence = 0;  ///< The buckets that were saved before this write are invalid.
+    Sequence sequence = 0;  ///< The mark's sequence number. Buckets saved before it are invalid.
 };
 
 /// Calls `visit` for each dirty mark in the engine. It blocks.
@@ -39,21 +39,21 @@ public:
     /// Further buckets are not saved, which bounds the size of the file.
     static constexpr std::size_t buckets_most = 2 << 20;
 
-    /// Invalidates the buckets that the batch touches, and writes all marks that are still owed. The batch may be
-    /// applied only if this succeeds.
+    /// Invalidates the saved buckets that the batch touches, and writes all pending dirty marks to the engine. The
+    /// batch may be applied only if this succeeds.
     Result<void> prepare(std::span<const Write> batch, StorageEngine& engine);
     /// Invalidates the buckets in a range of one table, or of all tables if `table` is {0}.
     void invalidate(TableId table, const TokenRange& tokens);
-    /// Also invalidates the buckets in the file that this object does not know.
+    /// Invalidates every bucket in the file, including those that this object has not loaded.
     void invalidate_file();
-    /// Lets the engine purge a mark that is no longer needed.
+    /// Lets the engine purge a dirty mark that is no longer needed.
     void discard(const DirtyMark& mark) { obsolete_.push_back(mark); }
 
     /// Returns whether this bucket has yet to be saved. If so, it invalidates a larger saved bucket that overlaps it.
     bool make_way(const SavedBucket& bucket);
     /// Adds a bucket in place of those that overlap it.
     void add(const SavedBucket& bucket);
-    /// Removes the buckets that the mark invalidates, and returns whether there were any.
+    /// Removes the buckets that a dirty mark invalidates, and returns whether there were any.
     bool erase(const DirtyMark& mark);
 
     const Buckets& buckets() const { return buckets_; }

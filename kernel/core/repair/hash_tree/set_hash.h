@@ -35,7 +35,7 @@ struct SetHash {
     bool operator==(const SetHash&) const = default;
 };
 
-/// Hashes one entry in its compacted form, on which all replicas agree (Joiner::settle with the same time and permit).
+/// Hashes one entry in compacted form (Joiner::settle), which is the same on all replicas for a given time and cutoff.
 /// The token and the table are left out, because the key determines the token and each table has its own tree.
 inline SetHash hash_of(View key, View settled) {
     const kit::Hash128 hash = kit::checksum128(settled, kit::hash64(key));

@@ -1,5 +1,5 @@
-// The next expiries and purges in one bucket of a Merkle tree, so that the bucket's hash can follow them without a
-// read.
+// The upcoming expiries and purges (*transitions*) in one leaf (bucket) of a Merkle tree. With this queue, the bucket's
+// hash can be kept up to date without reading the disk.
 //
 // The queue is bounded. When it is full, it drops its latest transitions and remembers their time as its horizon. The
 // bucket must be scanned again once the horizon has passed, so a scan is needed at most once per `capacity`
@@ -16,22 +16,22 @@
 
 namespace ashlar::repair {
 
-/// Every method takes the content of the bucket and keeps it consistent with the queue.
+/// Each method also updates `content`, the bucket's hash and size, to keep it consistent with the queue.
 class TransitionQueue {
 public:
-    /// The memory of one queued transition.
+    /// The memory of one queued expiry or purge.
     static constexpr std::size_t transition_bytes = 40;
 
-    /// Starts empty, with the content's next expiry and purge as its horizons.
+    /// Creates an empty queue, which covers the time up to the bucket's next expiry and next purge.
     explicit TransitionQueue(const Content& content);
 
-    /// Adds a transition of a new entry. `capacity` applies to each kind of transition, and is at least 1.
+    /// Queues an expiry or purge of a new entry. `capacity` limits each of the two kinds, and is at least 1.
     void add(const Transition& transition, std::size_t capacity, Content& content);
-    /// Removes a transition of an entry that was replaced. Returns false if the transition was never added.
+    /// Removes an expiry or purge of an entry that was replaced. Returns false if it was never added.
     bool remove(const Transition& transition, Content& content);
-    /// Includes the queued transitions that are due.
+    /// Applies the queued expiries and purges that are due to `content`.
     void advance(const Keep& keep, Content& content);
-    /// Returns the bucket's content after the expiries up to `now`, or no value if some are beyond the horizon.
+    /// Returns the bucket's content after the expiries up to `now`, or nothing if some did not fit into the queue.
     std::optional<Content> after_expiries(WallTime now, Content content) const;
 
 private:
@@ -41,7 +41,7 @@ private:
     };
     static_assert(sizeof(Queued) == transition_bytes);
     struct Lane {
-        std::vector<Queued> queued;  ///< in ascending order, and all before the horizon
+        std::vector<Queued> queued;  ///< In ascending order, and all earlier than `horizon`.
         WallTime horizon = no_moment;
         WallTime next() const { return queued.empty() ? horizon : queued.front().at; }
     };

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t trees_magic = 0x3145'5254'5248'5341;  // "ASHRTRE1", little-endian
 constexpr std::uint32_t trees_format = 1300;
-/// Covers hash_of() and the form in which entries are hashed. A change of either needs a new version.
+/// The version of hash_of() and of the form in which entries are hashed. Raise it when either changes.
 constexpr std::uint64_t hash_version = 1;
 constexpr unsigned depth_most = 32;
 
@@ -73,7 +73,7 @@ std::uint64_t hashing_method(const std::map<std::string, std::uint64_t>& resolve
     out.u64(hash_version);
     for (const auto& [name, capabilities] : resolver_capabilities) {
         out.u32(kit::resolver_tag(name));
-        // This bit does not affect hashing, and was added after trees had been saved without it.
+        // This capability does not affect hashing. It is masked so that trees saved before it existed stay valid.
         out.u64(capabilities & ~ordered_by_leader);
     }
     return kit::hash64(method);

@@ -17,10 +17,10 @@ namespace ashlar::repair {
 /// Identifies the node whose buckets a file holds, and how they were computed.
 struct TreeHeader {
     NodeId node;
-    std::uint32_t life = 0;     ///< Only the run in this incarnation is known to have written the file's dirty marks.
+    std::uint32_t life = 0;     ///< The incarnation that wrote the file. Other runs may not have written marks.
     std::uint64_t engine = 0;   ///< The hash of the storage engine's name.
-    std::uint64_t hashing = 0;  ///< hashing_method()
-    std::uint32_t full = 0;     ///< HashTrees::full()
+    std::uint64_t hashing = 0;  ///< The result of hashing_method().
+    std::uint32_t full = 0;     ///< The key limit of a bucket (HashTrees::full()).
     bool operator==(const TreeHeader&) const = default;
 };
 
@@ -31,13 +31,13 @@ struct SavedTrees {
     WallTime written{0};  ///< The time of the last chunk.
 };
 
-/// Identifies how entries are hashed, given the capabilities of each resolver by its name.
+/// Returns a fingerprint of how entries are hashed, from the names and capabilities of the conflict resolvers.
 std::uint64_t hashing_method(const std::map<std::string, std::uint64_t>& resolver_capabilities);
 
 Bytes encode_tree_header(const TreeHeader& header);
-/// `offset` is the chunk's position in the file.
+/// Encodes one chunk of buckets. `offset` is the chunk's position in the file.
 Bytes encode_tree_chunk(std::span<const SavedBucket> buckets, WallTime now, std::uint64_t offset);
-/// Fails with corrupt or unsupported if the header is damaged or has another format.
+/// Decodes a file of saved trees. Fails with corrupt or unsupported if the header is damaged or has another format.
 Result<SavedTrees> read_trees(View bytes);
 
 }  // namespace ashlar::repair

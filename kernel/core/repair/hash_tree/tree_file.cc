@@ -36,7 +36,7 @@ Result<SavedTrees> TreeFile::read(const ledger::State& state, StorageEngine& eng
                                               " writes, but the storage engine has only ", engine.applied()));
     const auto marks_read = read_dirty_marks(*engine.snapshot(), [&](const DirtyMark& mark) {
         trees->buckets.erase(mark);
-        // The ID of a dropped table is never used again.
+        // The dirty marks of a dropped table can be discarded, because its ID is never used again.
         if (mark.table != TableId{} && std::ranges::count(state.agreed.tables, mark.table, &port::Table::id) == 0)
             trees->buckets.discard(mark);
     });

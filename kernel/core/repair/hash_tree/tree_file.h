@@ -1,8 +1,8 @@
 // The file `trees` beside the node metadata, which holds the saved buckets of the Merkle trees.
 //
-// The file is a cache, and if it cannot be read or written, the node scans its data instead. A file that was not loaded
-// at startup would get no dirty marks (saved_buckets.h), so it must be removed, or else the start fails. All methods
-// except take() block, and only one may run at a time.
+// The file is a cache, and if it cannot be read or written, the node scans its data instead. A file that cannot be
+// loaded at startup must be removed, or the start fails, because later writes would not invalidate its buckets. All
+// methods except take() block, and only one may run at a time.
 #pragma once
 
 #include <memory>
@@ -20,9 +20,9 @@ public:
 
     /// Loads the buckets that are still valid for an engine that has just been opened, or removes the file.
     Result<void> load(const ledger::State& state, StorageEngine& engine);
-    /// Removes the file durably, because the engine has not kept the data that it describes.
+    /// Removes the file durably. Call it if the engine no longer has the data that the saved hashes describe.
     Result<void> remove();
-    /// Hands over what load() has found, or the reason why it has found nothing.
+    /// Returns the trees that load() has read, or the reason why it has read none.
     Result<SavedTrees> take();
 
     /// Begins a new file under a temporary name. It must precede the first append() of a process.

@@ -8,7 +8,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// One step takes a fraction of a millisecond on the event loop.
+/// Collecting this many buckets takes a fraction of a millisecond on the event loop.
 constexpr std::size_t buckets_per_step = 512;
 /// A chunk of this many buckets is about a megabyte.
 constexpr std::size_t buckets_per_chunk = 16'384;
@@ -47,7 +47,7 @@ bool TreeSaver::collect() {
     std::vector<SavedBucket> changed;
     if (saved.prepare({}, engine_)) changed = forest_.take_changed(buckets_per_step, has_more);
     std::erase_if(changed, [&saved](const SavedBucket& bucket) { return !saved.make_way(bucket); });
-    // The dirty marks of the replaced buckets must be durable before the new buckets are.
+    // The dirty marks that invalidate the replaced buckets must be durable before the new buckets are saved.
     if (!changed.empty() && !saved.prepare({}, engine_)) {
         forest_.note_all_changed();
         changed.clear();

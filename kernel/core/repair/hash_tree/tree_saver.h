@@ -1,4 +1,4 @@
-// Saves the buckets of the Merkle trees that have changed, so that a start scans only those written just before it.
+// Saves the changed leaves (buckets) of the Merkle trees, so that a restart rescans only recently written buckets.
 //
 // A save collects the changed buckets in small steps, waits until the engine has synced the writes that they include,
 // and appends them to the file. After a start, and when most of the file is obsolete, all buckets are written to a new
@@ -21,7 +21,7 @@ public:
     /// A stopping node saves for about this long. The remaining buckets are scanned after the next start.
     static constexpr Duration patience = seconds(1);
 
-    /// Without a file, nothing is saved.
+    /// If `file` is null, nothing is saved.
     TreeSaver(TreeFile* file, std::function<TreeHeader()> header, HashTrees& forest, StorageEngine& engine,
               tables::GroupCommit& commits, port::Works& works, const port::Limits& limits, Log& log)
         : file_(file),
@@ -34,17 +34,17 @@ public:
           log_(log) {}
 
     void pump(const port::Turn& turn);
-    /// A save begins at the first pump() after its time, so an idle node needs no alarm for it.
+    /// Requests a wake-up only during a save. A new save can wait for the next pump(), so an idle node needs no timer.
     Instant due() const { return stage_ == Stage::collecting ? Instant{0} : port::never; }
-    /// Saves once more. Call it when the node writes nothing else and no work is under way. It calls `then` unless the
-    /// engine fails to sync.
+    /// Saves for the last time, when the node is stopping and has no other writes or work in progress. It then calls
+    /// `then`, unless the engine fails to sync.
     void finish(const port::Turn& turn, std::function<void(const port::Turn&)> then);
 
 private:
     enum class Stage : std::uint8_t { resting, collecting, awaiting_sync, writing };
     using Place = SavedBuckets::Buckets::key_type;
 
-    /// Returns whether there may be more to collect.
+    /// Collects some changed buckets for the current save. Returns whether there may be more to collect.
     bool collect();
     void write(const port::Turn& turn);
     /// Writes the next chunk of a new file, beginning at this bucket, or at the first one.

@@ -22,7 +22,7 @@ Result<Sequence> WriteTrackingEngine::apply_update(const Write& write, Sequence 
 }
 
 Result<void> WriteTrackingEngine::retire(const Retirement& retirement) noexcept {
-    // A purge changes no hash, because whether a tombstone counts depends on the permit alone (BucketTree).
+    // Purging tombstones changes no hash, because hashes already leave out the tombstones that may be purged.
     if (!retirement.whole) return engine_.retire(retirement);
     forest_.saved().invalidate(retirement.table, retirement.tokens);
     // Dropping a range must also work on a full disk, in which case the dirty mark is written before the next write.
@@ -46,8 +46,8 @@ Result<void> WriteTrackingEngine::give_up(const BadBlock& bad) noexcept {
     return {};
 }
 
-/// Losing a dirty mark would make an outdated bucket valid again. A block that may hold marks is therefore discarded
-/// only after a newer mark, which invalidates all buckets saved so far, has become durable.
+/// Whether a damaged block can be discarded without harming the saved trees. Losing a dirty mark would make an outdated
+/// bucket look valid, so a block that may hold such marks waits until all saved buckets are durably invalidated.
 bool WriteTrackingEngine::may_lose_marks_in(const BadBlock& bad) {
     if (!are_trees_saved_ || !bad.tokens.holds(tables::dirty_mark_token)) return true;
     if (const auto mark = replacing_marks_.find({bad.file, bad.offset}); mark != replacing_marks_.end())

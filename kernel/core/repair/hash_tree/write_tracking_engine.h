@@ -1,5 +1,5 @@
-// The storage engine as the modules of a node see it. It reports every write and every dropped range to the Merkle
-// trees, and every write to the observers that modules have added.
+// A wrapper through which the modules of a node use the storage engine. It reports every write and every dropped range
+// to the Merkle trees, and every write to the observers that modules have added.
 //
 // All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
 // a copy of its key, and the first write to a saved bucket also a dirty mark. Event loop only.
@@ -36,7 +36,7 @@ private:
     HashTrees& forest_;
     bool are_trees_saved_;
     tables::WriteObservers observers_;
-    /// The marks that have invalidated the whole file for the sake of a damaged block, by the block's file and offset.
+    /// For each damaged block (file and offset), the sequence number of the write that invalidated all saved buckets.
     std::map<std::pair<std::string, std::uint64_t>, Sequence> replacing_marks_;
 };
 

@@ -10,21 +10,21 @@
 namespace ashlar::repair {
 namespace {
 
-/// How often to check which nodes are up and whether a round is due.
+/// How often to check which nodes are up and whether a comparison is due.
 constexpr Duration look_pause = seconds(1);
-/// If data is known to be missing, the rounds of all partitions begin within this time, even while client latency is
-/// high.
+/// If data is known to be missing, the comparisons of all partitions begin within this time, even while client latency
+/// is high.
 constexpr Duration haste_span = seconds(20);
-/// The limits on concurrent rounds, so that one can run while another waits for a peer. Priority repairs may run more,
-/// unless client latency is high on some member, because they share syncs and each holds at most one page of entries.
+/// The limits on concurrent comparisons. Two let one run while the other waits for a peer. Priority repairs may run
+/// more, unless client latency is high somewhere, because they share disk syncs and need little memory.
 constexpr std::size_t rounds_most = 2, priority_rounds_most = 16;
-/// The first owner compares joint partitions. Another owner that has no result after this time compares them itself,
-/// because the message with the result may have been lost.
+/// During a partition's handover, its first replica compares it. Another replica that has no result after this time
+/// compares the partition itself, because the message with the result may have been lost.
 constexpr Duration joint_patience = seconds(3);
-/// At least this many comparisons may begin in half an interval, so that a difference is repaired soon even if the node
-/// leads few groups.
+/// At least this many comparisons may begin in half a repair interval, so that a difference is repaired soon even if
+/// the node is responsible for only a few groups of partitions.
 constexpr std::size_t led_least = 64;
-/// A repair job with more partitions than this compares several of them in each round.
+/// A repair job with more partitions than this combines several partitions in each comparison.
 constexpr std::size_t single_jobs_most = 256;
 
 /// Formats a minute of the day, as in "06:05".
@@ -88,8 +88,8 @@ bool AntiEntropy::has_others(const Comparison& state, View datacentre) const {
     });
 }
 
-/// The first owner that is up leads the rounds. If its rounds keep failing, the next owner takes over, and so on. An
-/// owner that takes over begins only one round per waiting period, so several of them cannot cause a storm.
+/// The first replica that is up starts the comparisons. If they keep failing, the next replica takes over, and so on. A
+/// replica that takes over starts only one comparison per waiting period, so several of them cannot cause a storm.
 bool AntiEntropy::leads(const Comparison& state, Instant now) const {
     std::int64_t before = 0;
     for (const NodeId owner : state.owners) {
@@ -116,11 +116,11 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     for (const ComparedTable& table : tables_) tables.push_back(table.id);
     watch_key_groups();
     if (moved) tools_.forest.divide(tools_.catalogue.topology().cuts());
-    // Other nodes compare groups only with nodes at the same epoch.
+    // Abandon the running group comparisons, because peers accept them only from a node at the same epoch.
     for (auto& [name, running] : running_groups_) running.exchange->stop();
     running_groups_.clear();
     partitions_.follow(partition_groups(tools_.catalogue, tables), turn.now.steady);
-    // Stop the rounds whose term or owners have changed, because peers would reject them and they could verify nothing.
+    // Stop the comparisons of partitions whose replicas or rebalancing stage have changed. Peers would reject them.
     for (auto& [name, running] : running_) {
         for (const TokenRange& tokens : running.partitions) {
             if (holds_still(running, tokens)) continue;
@@ -128,7 +128,7 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
             if (PartitionState* state = partitions_.find(running.table, tokens)) state->running = false;
         }
     }
-    // Proofs about the former owners say nothing about the new ones. Creating or dropping a table changes no owner.
+    // Comparisons of the former replicas say nothing about the new ones, so discard them if the ring has changed.
     if (moved) {
         proofs_.clear();
         awaited_.clear();
@@ -140,7 +140,7 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     find_unproven_joint();
     prioritise_joint(turn);
     check_at_ = turn.now.steady;
-    look_at_ = turn.now.steady;  // This node may now own ranges whose data it lacks.
+    look_at_ = turn.now.steady;  // This node may have become a replica of ranges whose data it lacks.
 }
 
 void AntiEntropy::watch_key_groups() {
@@ -174,8 +174,8 @@ void AntiEntropy::find_unproven_joint() {
     unproven_joint_groups_ = std::move(groups);
 }
 
-/// Gives priority to joint partitions, because their writes need both quorums until they are verified in sync. Normally
-/// their first owner compares them.
+/// Gives priority to the partitions in handover, because their writes need a quorum of both the old and the new
+/// replicas until those are verified in sync. Normally the first replica compares them.
 void AntiEntropy::prioritise_joint(const port::Turn& turn) {
     const bool waits_long = turn.now.steady - joint_at_ > joint_patience;
     const auto compare = [&](Comparison& state) {
@@ -234,8 +234,8 @@ void AntiEntropy::count_led() {
         std::ranges::count_if(partitions_.apart(), [this](const auto& at) { return is_first(at.second, {}); }));
 }
 
-/// Gives priority to the ranges that this node lacks. Their groups are compared first, which completes all tables that
-/// are empty there at once.
+/// Gives priority to the ranges whose data this node lacks. Their partition groups are compared first, because one such
+/// comparison completes all tables that are empty in those ranges.
 void AntiEntropy::prioritise_missing(const port::Turn& turn) {
     if (!tools_.missing.any()) return;
     const base::TokenRanges gaps = tools_.missing.tokens();
@@ -275,8 +275,8 @@ void AntiEntropy::prioritise_missed(const port::Turn& turn) {
     const bool member = ring().member(tools_.members.self().node) != nullptr;
     for (const auto& [table, token] : tools_.missed.missed()) {
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
-        // A node that no longer owns the partition takes no part in its rounds, so it drops the mark after the
-        // convergence target. By then the owners have compared the partition, or their own status shows the delay.
+        // A node that is no longer a replica never hears of the repair, so it forgets the missed writes after the
+        // convergence target. By then the replicas have compared the partition, or their status shows the delay.
         if (member && !partitions_.is_held(table, token))
             tools_.missed.forget_missed(table, TokenRange{token, token}, promised);
     }
@@ -287,7 +287,7 @@ void AntiEntropy::prioritise_past(const port::Turn& turn) {
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
 }
 
-/// Returns the pause between two rounds. Rounds are spread over half an interval, because all partitions of a new
+/// Returns the pause between two comparisons. They are spread over half an interval, because all partitions of a new
 /// cluster are due at once and would otherwise stay in step. Priority repairs are delayed only to protect clients.
 Duration AntiEntropy::even_pause() const {
     const auto spread = [](Duration span, std::size_t rounds) {
@@ -355,12 +355,12 @@ Result<std::uint64_t> AntiEntropy::request(const port::Turn& turn, const RepairR
     return jobs_.open(turn, joined(std::move(jobs)), std::move(then));
 }
 
-/// Combines the partitions of a table that have the same owners into one round, because with many tables most of them
-/// are empty or in sync. A partition with a purge permit stays separate, since its hashes depend on that permit.
+/// Combines a table's partitions that have the same replicas into one comparison, because with many tables most are
+/// empty or in sync. A partition with a tombstone purge cutoff stays separate, since its hashes depend on that cutoff.
 std::vector<Job> AntiEntropy::joined(std::vector<Job> jobs) const {
     if (jobs.size() <= single_jobs_most) return jobs;
     std::vector<Job> out;
-    std::map<std::pair<TableId, std::uint32_t>, std::size_t> last;  // by table and group: index in `out`
+    std::map<std::pair<TableId, std::uint32_t>, std::size_t> last;  // For each table and group, an index in `out`.
     for (Job& job : jobs) {
         const std::uint32_t group = partitions_.group_of(job.place.first, job.place.second);
         const bool is_whole = partitions_.state_of(job.place)->tokens == job.tokens.front();
@@ -381,7 +381,7 @@ Convergence AntiEntropy::convergence() const {
     Convergence out = so_far_;
     partitions_.report_convergence(out, pumped_at_.steady);
     if (out.waiting_tombstones == 0) return out;
-    // A node that does not lead the rounds still knows which members are down.
+    // Members that are down delay every purge, so list them even if this node does not start the comparisons.
     for (const Member& member : ring().members)
         if (tools_.members.state(member.node) == PeerState::down) out.waiting_for.push_back(member.node);
     std::sort(out.waiting_for.begin(), out.waiting_for.end());
@@ -392,7 +392,7 @@ Convergence AntiEntropy::convergence() const {
 std::string AntiEntropy::problem() const {
     if (oldest_ <= tools_.limits.convergence_target) return {};
     const port::DayWindow& window = tools_.limits.repair_window;
-    // A closed window takes precedence over any earlier failure, because no round starts until it opens.
+    // A closed repair window is reported instead of any earlier failure, because no comparison starts until it opens.
     const std::string why = window.covers(pumped_at_.wall)
                                 ? so_far_.problem
                                 : kit::text("repair.window is closed until ", clock_text(window.from_minute), " UTC");

@@ -1,14 +1,14 @@
 // Anti-entropy: replicas compare their data range by range, and exchange the entries that differ.
 //
 // AntiEntropy decides what to compare and when (partition_schedule.h), runs the comparisons that this node starts, and
-// responds to those of other nodes (exchange_responder.h). Partitions with the same owners form a group, which is
+// responds to those of other nodes (exchange_responder.h). Partitions with the same replicas form a *group*, which is
 // compared in all tables at once (repair/session/group_exchange.h). A partition that differs, holds tombstones or needs
-// a priority repair gets its own round (repair/session/sync_round.h), so the work is proportional to the changes.
+// a priority repair gets its own comparison, a *round* (repair/session/sync_round.h), so work follows the changes.
 //
-// A successful comparison is called a *proof*. Proofs permit tombstones to be purged (repair/tombstones/purge_proofs.h)
-// and moving partitions to be switched. The first owner that is up starts a comparison, and so does any owner with a
+// A successful comparison is called a *proof*. Proofs let tombstones be purged (repair/tombstones/purge_proofs.h) and
+// reads switch to new replicas. The first replica that is up starts a comparison, and so does any replica with a
 // priority repair or an operator's repair job (repair_jobs.h). An idle cluster that is in sync sends a few small hashes
-// and writes nothing. A comparison that fails is retried, and the convergence age rises meanwhile. Event loop only.
+// and writes nothing. A comparison that fails is retried. Event loop only.
 //
 // anti_entropy.cc has the schedule, the jobs and the status, anti_entropy_groups.cc the comparisons of groups and their
 // results, anti_entropy_rounds.cc those of single partitions.
@@ -39,16 +39,16 @@ struct ComparedTable {
 
 class AntiEntropy {
 public:
-    /// `first_ref` is random at each start, so that a response meant for an earlier incarnation matches nothing.
+    /// `first_ref`, the first request ID, is random so that responses from before a restart match no request.
     AntiEntropy(const Dependencies& parts, std::uint64_t first_ref);
 
-    /// Starts a repair job, whose partitions are compared one at a time, ahead of all other rounds. `then` receives the
-    /// complete report, or the error closed if the node stops first. Returns the job's ID for progress() and cancel().
-    /// Fails with overloaded if too many jobs are open, and with not_found if the table is unknown.
+    /// Starts an operator's repair job, which runs ahead of all other comparisons. `then` receives the complete report,
+    /// or the error `closed` if the node stops first. Returns the job's ID for progress() and cancel(). Fails with
+    /// overloaded if too many jobs are open, and with not_found if the table is unknown.
     Result<std::uint64_t> request(const port::Turn& turn, const RepairRequest& request, JobDone then);
     /// Returns the report so far, or nothing if the job has ended.
     std::optional<RepairReport> progress(std::uint64_t request) const { return jobs_.progress(request); }
-    /// Skips the partitions that have not begun; `then` is called soon.
+    /// Cancels a repair job. The partitions that it has not begun are skipped, and its callback is called soon.
     void cancel(const port::Turn& turn, std::uint64_t request) { jobs_.cancel(turn, request); }
     /// Compares these tokens ahead of others, for example after a discarded block or dropped hints. Table {0} means all
     /// tables.
@@ -57,16 +57,16 @@ public:
     Convergence convergence() const;
     /// Explains why replicas were not verified in sync within the convergence target, or returns an empty string.
     std::string problem() const;
-    /// Returns the current epoch if every joint partition of this node (port::MoveStage::joint) has been verified in
-    /// sync among its former and next owners since it became joint, and 0 otherwise. The result is gossiped.
+    /// Returns the current epoch if the old and new replicas of every partition that this node is handing over or
+    /// receiving (port::MoveStage::joint) have been verified in sync, and 0 otherwise. The result is gossiped.
     Epoch joint_proven() const;
-    /// Returns the convergence age as of the last check, which is gossiped.
+    /// Returns the longest time for which any of this node's partitions has not been verified in sync. It is gossiped.
     Duration oldest() const { return oldest_; }
     std::optional<Instant> in_sync_at() const { return partitions_.in_sync_at(pumped_at_.steady); }
-    /// The earliest timestamp that this node may give a new version. It has reported its clock in a proof, so a
-    /// tombstone with an earlier timestamp could be purged too soon.
+    /// Returns the earliest timestamp that this node may give a new version. Other nodes purge tombstones based on the
+    /// clock that this node has reported, so a tombstone with an earlier timestamp could be purged too soon.
     WallTime stamps_from() const { return WallTime{tools_.reported_wall.us - tools_.limits.tombstone_grace.us}; }
-    /// Forgets all proofs and future permits, because the clock has been set back to well before stamps_from().
+    /// Discards the comparison results and future purge cutoffs that relied on the clock before it was set back.
     void clock_fell_back(WallTime now) {
         tools_.reported_wall = WallTime{0};
         proofs_.clear();
@@ -74,7 +74,7 @@ public:
         permits_.forget_beyond(now);
     }
 
-    /// These handle the requests and results of the comparisons that other nodes lead.
+    /// These handle the requests and results of the comparisons that other nodes have started.
     void hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask) { responder_.hear(turn, from, ask); }
     void hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask) { responder_.hear(turn, from, ask); }
     void hear(const port::Turn& turn, NodeId from, const wire::PushEntries& give) { responder_.hear(turn, from, give); }
@@ -92,28 +92,28 @@ public:
     void stop(const port::Turn& turn);
 
 private:
-    /// The pause after a first failure. It is shorter if the peer merely has another epoch, because the node that is
-    /// behind receives the newer cluster metadata at once.
+    /// The pause before a failed comparison is first retried. It is shorter if the peer merely has another epoch,
+    /// because the node that is behind receives the newer cluster metadata at once.
     static constexpr Duration retry_pause = seconds(2), catch_up_pause = milliseconds(50);
-    /// A round in progress.
+    /// A comparison in progress (a round) of one partition, or of a few small ones, in one table.
     struct Running {
         std::shared_ptr<SyncRound> round;
         TableId table;
         std::vector<TokenRange> partitions;  ///< A repair job may cover only part of a partition.
         Instant began;
-        Epoch term;                      ///< The term of the partitions when the round began.
-        std::vector<NodeId> owners;      ///< The owners of the partitions when the round began.
+        Epoch term;                      ///< The epoch in which the partitions had last changed when the round began.
+        std::vector<NodeId> owners;      ///< The replicas of the partitions when the round began.
         std::size_t members = 0;         ///< The number of members when the round began.
         std::optional<Job> job;          ///< Set if the round belongs to a repair job.
         std::uint32_t times_marked = 0;  ///< MissingRanges::times_marked() when the round began.
-        bool whole = false;              ///< The round covers whole partitions and all their owners, and is no dry run.
-        bool allows_purge = false;       ///< ComparedTable::forgets when the round began.
-        bool asks_all = false;           ///< RoundRequest::asks_all
-        bool needs_survey = false;       ///< RoundRequest::needs_survey
-        std::optional<WallTime> surveyed_clock;  ///< AwaitedProofs::clock() when the round began.
+        bool whole = false;              ///< The round covers whole partitions and all replicas, and is not a dry run.
+        bool allows_purge = false;       ///< The table allowed tombstones to be purged when the round began.
+        bool asks_all = false;           ///< Members that are not replicas are asked even without tombstones.
+        bool needs_survey = false;       ///< A cluster-wide survey checks those members instead (clear_survey.h).
+        std::optional<WallTime> surveyed_clock;  ///< The slowest member clock in the last survey before the round.
         std::uint64_t survey_generation = 0;     ///< AwaitedProofs::generation() when the round began.
     };
-    /// A comparison of a group in progress.
+    /// A comparison in progress of a group of partitions that have the same replicas.
     struct RunningGroup {
         std::shared_ptr<GroupExchange> exchange;
         std::uint32_t group = 0;
@@ -124,7 +124,7 @@ private:
         Meter::Counter &rounds, &failed, &differing, &given, &given_bytes, &fetched, &fetched_bytes;
     };
     const Ring& ring() const { return *tools_.catalogue.ring(); }
-    /// Whether the tokens still have the term and the owners that the round began with.
+    /// Whether the replicas and the rebalancing stage of the tokens are unchanged since the comparison began.
     bool holds_still(const Running& running, const TokenRange& tokens) const;
     // anti_entropy.cc
     Duration interval() const;
@@ -143,18 +143,18 @@ private:
     void prioritise_joint(const port::Turn& turn);
     void note_proof(const PartitionSchedule::Place& place, PartitionState& state, Epoch term);
     void begin_rounds(const port::Turn& turn);
-    /// Whether this node is the first owner that is up (in this data centre, if given).
+    /// Whether this node is the first replica that is up (in this data centre, if given).
     bool is_first(const Comparison& state, View datacentre) const;
-    /// Whether the partitions have an owner other than this node (in this data centre, if given).
+    /// Whether the partitions have a replica other than this node (in this data centre, if given).
     bool has_others(const Comparison& state, View datacentre) const;
-    /// Whether it is this node's turn to compare.
+    /// Whether this node should start the next comparison of these partitions, instead of another replica.
     bool leads(const Comparison& state, Instant now) const;
     void send_to_owners(const port::Turn& turn, const Comparison& state, const wire::Message& end) const;
 
     // anti_entropy_groups.cc
     void begin_group(const port::Turn& turn, std::uint32_t index);
     GroupExchangeRequest group_request(const port::Turn& turn, const GroupState& group) const;
-    /// Returns a result message that identifies the group to its other owners.
+    /// Returns a result message that identifies the partition group to its other replicas.
     wire::GroupResult result_of(const GroupState& group) const;
     GroupCells not_quiet(const port::Turn& turn, std::uint32_t index) const;
     void group_ended(const port::Turn& turn, std::uint64_t name, const GroupOutcome& outcome);
@@ -170,13 +170,13 @@ private:
     void ended(const port::Turn& turn, std::uint64_t name, const RoundResult& outcome);
     void ended(const port::Turn& turn, const Running& running, std::size_t partition, const RoundResult& outcome);
     void conclude(const port::Turn& turn, const Running& running, PartitionState& state, const RoundResult& outcome);
-    /// Records the ranges in which a round has found that tombstones can be purged after the grace period.
+    /// Records the ranges in which a comparison has found that tombstones can be purged after the grace period.
     void record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome);
     void await_survey(const port::Turn& turn, const Running& running, PartitionState& state,
                       const RoundResult& outcome);
     PurgeProofs& proofs_of(TableId table);
     void prove(const port::Turn& turn, const AwaitedProofs::Proof& proof);
-    /// Postpones the next round of a partition after one has failed.
+    /// Postpones the next comparison of a partition after a comparison has failed.
     void put_off(Instant now, PartitionState& state, const RoundResult& outcome);
     void count(const RoundResult& outcome, std::size_t partitions);
 
@@ -197,19 +197,19 @@ private:
     std::uint64_t names_ = 0;
     Epoch epoch_;
     std::vector<ComparedTable> tables_;  ///< The tables as of epoch_.
-    /// The ring that the current proofs refer to.
+    /// The ring for which the results in `proofs_` are valid.
     std::shared_ptr<const Ring> compared_ = std::make_shared<const Ring>();
     bool compared_moving_ = false;  ///< A rebalancing was in progress in that ring.
-    /// The joint partitions that are compared individually and have not been verified in their term.
+    /// The partitions in handover (MoveStage::joint) that are compared individually and are not yet verified in sync.
     std::set<PartitionSchedule::Place> unproven_joint_;
     std::set<std::uint32_t> unproven_joint_groups_;
-    /// Joint partitions that stay unverified for long after this time are compared by every owner.
+    /// If a partition in handover is still unverified joint_patience after this time, every replica compares it.
     Instant joint_at_{0};
     Instant look_at_{0};
     Instant check_at_{0};              ///< When partitions_ may next have a comparison that is due.
-    Instant begun_at_{0};              ///< When the last round outside a repair job began.
-    Duration priority_pause_{0};       ///< The pause after that round, if it was a priority repair.
-    std::size_t led_ = 0;              ///< The number of groups and partitions whose comparisons this node leads.
+    Instant begun_at_{0};              ///< When the last comparison outside a repair job began.
+    Duration priority_pause_{0};       ///< The pause after that comparison, if it was a priority repair.
+    std::size_t led_ = 0;              ///< The number of groups and partitions whose comparisons this node starts.
     std::set<NodeId> down_;            ///< The members that were down at the last check.
     std::uint32_t busiest_milli_ = 0;  ///< The highest load of a member, as of the last check.
     bool has_priority_work_ = false;   ///< A priority repair could run, as of the last check.

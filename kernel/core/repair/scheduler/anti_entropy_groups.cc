@@ -1,4 +1,4 @@
-// The comparisons of groups that this node starts, their results, and the results that other owners report.
+// Starts the comparisons of groups of partitions with the same replicas, and handles the results from all replicas.
 #include <algorithm>
 #include <utility>
 
@@ -6,8 +6,8 @@
 
 namespace ashlar::repair {
 
-/// Returns the individually compared partitions that cannot rejoin their group yet, because they have something to
-/// repair or purge, or need a scan.
+/// Returns the partitions of a group that must still be compared individually, because they have something to repair or
+/// purge, or their hashes need a scan.
 GroupCells AntiEntropy::not_quiet(const port::Turn& turn, std::uint32_t index) const {
     GroupCells out;
     for (const auto& [place, state] : partitions_.apart()) {
@@ -61,7 +61,7 @@ void AntiEntropy::begin_group(const port::Turn& turn, std::uint32_t index) {
 
 void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const GroupOutcome& outcome) {
     const auto at = running_groups_.find(name);
-    // After a change of the epoch, the groups are different and the compared partitions may have other owners.
+    // After a change of the epoch, the groups are different and the compared partitions may have other replicas.
     if (at == running_groups_.end() || epoch_ != ring().epoch) return;
     const RunningGroup running = std::move(at->second);
     running_groups_.erase(at);
@@ -82,7 +82,7 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
         group.failures = 0;
         group.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
         partitions_.proven(running.group, running.began, epoch_, outcome.left_out, turn.now.steady);
-        // The owners are responding again, so their other priority repairs can be retried at once.
+        // The replicas are responding again, so their other priority repairs can be retried at once.
         if (had_failed) partitions_.returned({group.owners.begin(), group.owners.end()}, turn.now.steady);
         fill_group(turn, running, outcome.left_out);
         end.age = turn.now.steady - running.began;
@@ -94,7 +94,7 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
         so_far_.problem = outcome.problem;
         const bool is_transient =
             std::ranges::any_of(outcome.silent, [this](NodeId node) { return !down_.contains(node); });
-        // A peer with another epoch is not an outage, because the two nodes will soon agree.
+        // A peer that merely has another epoch is retried soon, because the node that is behind catches up quickly.
         const bool soon = is_transient && !outcome.lasting;
         partitions_.failed(group, turn.now.steady, soon ? std::min(interval(), seconds(1)) : interval(), is_transient,
                            outcome.lasting ? retry_pause : catch_up_pause);
@@ -106,7 +106,7 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
     check_at_ = std::min(check_at_, turn.now.steady);
 }
 
-/// Clears the missing ranges of the verified partitions, because this node now has everything that any owner held.
+/// Stops treating the verified partitions as missing, because this node now has everything that any replica held.
 void AntiEntropy::fill_group(const port::Turn& turn, const RunningGroup& running, const GroupCells& left_out) {
     if (!tools_.missing.any()) return;
     const GroupState& group = partitions_.groups()[running.group];
@@ -137,7 +137,7 @@ void AntiEntropy::note_job_proof(const port::Turn& turn, const Running& running,
     }
     const std::vector<TableId>& tables = partitions_.map().replications[group.of.replication].tables;
     if (++group.job_proven != tables.size() * group.of.partitions.size()) return;
-    // Partitions that are compared individually have their own proofs.
+    // The job has verified the whole group. Individually compared partitions keep their own results.
     GroupCells apart;
     for (const auto& [place, state] : partitions_.apart())
         if (state.group == index) apart.add(place.first, state.number);
@@ -163,7 +163,7 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::GroupRes
     GroupCells left_out;
     if (std::ranges::find(group.owners, from) == group.owners.end()) return;
     if (!left_out.assign(end.left_out, group.of.partitions.size())) return;
-    // While an owner is down, no other leader could have done better, so a failed comparison also delays a takeover.
+    // A failed comparison also keeps this node from taking over if a replica is down, since it would fail too.
     const bool lacks_owner = std::ranges::any_of(group.owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) partitions_.led(index, turn.now.steady);
     if (!end.proven) return;

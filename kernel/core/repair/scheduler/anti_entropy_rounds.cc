@@ -1,4 +1,4 @@
-// The rounds that this node starts, their results, and the results that other owners report.
+// Starts the comparisons (rounds) of individual partitions, and handles the results from all replicas.
 #include <algorithm>
 #include <utility>
 
@@ -38,7 +38,7 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
     return request;
 }
 
-/// Returns this partition together with the small ones that are also due and can share its round.
+/// Returns this partition together with the small partitions that are also due and can be compared along with it.
 std::vector<TokenRange> AntiEntropy::partitions_with(Instant now, const PartitionSchedule::Place& place) const {
     std::vector<TokenRange> out{partitions_.apart().at(place).tokens};
     const Epoch term = tools_.catalogue.term(out.front());
@@ -116,12 +116,12 @@ void AntiEntropy::ended(const port::Turn& turn, const Running& running, std::siz
     const bool is_alone = running.partitions.size() == 1;
     PartitionState* state = partitions_.find(running.table, tokens);
     if (outcome.newer_permit.us != 0) {
-        // With several partitions, it is unknown which one the permit is for, so each gets a round of its own first.
+        // A peer has a newer purge cutoff. If the comparison covered several partitions, each is retried on its own.
         if (is_alone) permits_.adopt(turn, running.table, tokens, outcome.newer_permit);
         if (state != nullptr) state->has_permit = true;
     }
     // If the ring has just changed, the schedule has not been updated yet. The partition must still be marked as idle,
-    // or the schedule would wait for ever for this round.
+    // or the schedule would wait for ever for this comparison to end.
     const bool is_known = epoch_ == ring().epoch;
     const bool still = is_known && holds_still(running, tokens);
     if (state != nullptr && !running.job && (still || !is_known)) state->running = false;
@@ -152,9 +152,9 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     const TableId table = running.table;
     partitions_.equal(state, running.began);
     note_proof({table, tokens.first}, state, running.term);
-    // The priority stays if it was requested after the round began: the round may have missed the reason.
+    // Keep the priority if it was requested after the comparison began, which may then have missed the difference.
     state.prioritised = state.prioritised && running.began <= state.prioritised_at;
-    // The owners are responding again, so their other priority repairs can be retried at once.
+    // The replicas are responding again, so their other priority repairs can be retried at once.
     if (state.failures != 0) partitions_.returned({state.owners.begin(), state.owners.end()}, turn.now.steady);
     state.failures = 0;
     state.differs = false;
@@ -174,13 +174,13 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     send_to_owners(turn, state, end);
     tools_.missed.forget_missed(table, tokens, running.began);
     tools_.missing.filled(turn, {{table, {tokens}}}, running.times_marked);
-    // All owners have what any owner had, and no other member has anything.
+    // The replicas are in sync and no other member has data here, so old writer IDs may leave the vector clocks.
     if (running.asks_all && outcome.withheld_by.empty() && !tools_.catalogue.topology().moves())
         tools_.past.note_proof({table, tokens.first}, running.began);
 }
 
 void AntiEntropy::record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome) {
-    // A repair job asks only the owners, and any other member could still hold a deleted value.
+    // A repair job asks only the replicas, and any other member could still hold a deleted value.
     if (running.job && running.owners.size() < running.members) return;
     if (running.allows_purge && !outcome.proven.empty())
         kit::invariant(outcome.members_without_hints >= running.members,
@@ -205,7 +205,7 @@ PurgeProofs& AntiEntropy::proofs_of(TableId table) {
 }
 
 void AntiEntropy::prove(const port::Turn& turn, const AwaitedProofs::Proof& proof) {
-    // The clock may have been corrected during the round.
+    // Ignore a result whose time is far in the future, because the clock may have been set back during the comparison.
     if (proof.clock > turn.now.wall + tools_.limits.tombstone_grace + tools_.limits.clock_skew) return;
     const WallTime floor{proof.clock.us - tools_.limits.tombstone_grace.us};
     proofs_of(proof.table).prove(proof.tokens, floor, turn.now.steady);
@@ -227,17 +227,17 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::SyncResu
     std::optional<PartitionState> of_group;
     if (state == nullptr && (of_group = partitions_.state_of(place))) state = &*of_group;
     if (state == nullptr || state->tokens != end.tokens || end.age.us < 0) return;
-    // Only an owner can have led a round, so results and purge permits from other nodes are ignored.
+    // Only a replica can have run the comparison, so results and purge cutoffs from other nodes are ignored.
     if (std::find(state->owners.begin(), state->owners.end(), from) == state->owners.end()) return;
-    // While an owner is down, no other leader could have done better, so a failed round also delays a takeover.
+    // A failed comparison also keeps this node from taking over if a replica is down, since it would fail too.
     const bool lacks_owner = std::ranges::any_of(state->owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) state->led_at = turn.now.steady;
     const Asked asked = std::exchange(state->asked[from], {});
     if (!end.proven) return;
     partitions_.equal(*state, Instant{turn.now.steady.us - end.age.us});
     note_proof(place, *state, end.epoch);
-    // However late this message is, the round ended after its request arrived here. It therefore began no earlier than
-    // that arrival minus its duration.
+    // Forget the missed writes from before the comparison began. This message may be late, so the start is estimated
+    // safely, as the arrival of the comparison's first request minus its duration.
     if (asked.at.us != 0) tools_.missed.forget_missed(end.table, end.tokens, Instant{asked.at.us - end.age.us});
     if (end.forget_before.us > 0) permits_.adopt(turn, end.table, end.tokens, end.forget_before);
 }

@@ -15,7 +15,7 @@ constexpr std::size_t under_way_most = 64;
 constexpr Duration address_pause = milliseconds(100);
 constexpr unsigned address_tries_most = 50;
 
-/// The list of tokens always fits into a message, because RangeHashes::tokens_max bounds it.
+/// Converts a report to a response. It always fits into a message, because RangeHashes::tokens_max bounds it.
 wire::HashResponse answer_of(const HashReport& report) {
     wire::HashResponse answer;
     for (const Content& piece : report.pieces)
@@ -26,8 +26,8 @@ wire::HashResponse answer_of(const HashReport& report) {
     return answer;
 }
 
-/// Fills in the hash of each partition if those were requested. Otherwise it reports whether the group is equal, and
-/// adds the hash of each table if it is not.
+/// Fills in the hash of each partition if those were requested. Otherwise it reports whether the hash of the whole
+/// group matches the requester's, and adds the hash of each table if it does not.
 void fill_group_response(wire::GroupResponse& answer, const wire::GroupRequest& ask,
                          const std::vector<TableHashes>& mine) {
     if (ask.by_partition) {
@@ -47,8 +47,8 @@ void fill_group_response(wire::GroupResponse& answer, const wire::GroupRequest& 
 void ExchangeResponder::respond(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message,
                                 unsigned tries) {
     const port::Peer peer = tools_.members.peer(to, channel);
-    // A node that has just joined may send a request before gossip has brought its address, and would otherwise time
-    // out.
+    // Wait for the recipient's address if it is unknown. A node that has just joined may send a request before gossip
+    // has brought its address, and its request would otherwise time out.
     if (peer.address.empty() && tries < address_tries_most && !closed_ && under_way_ < under_way_most) {
         ++under_way_;
         // The message points into memory that its caller is about to free, so only an encoded copy can wait.
@@ -99,7 +99,7 @@ Result<GroupToHash> ExchangeResponder::admit(const port::Turn& turn, NodeId from
     return out;
 }
 
-/// Checks the term of every piece, because a round may cover several partitions whose owners change independently.
+/// Checks that the sender's epoch is valid for each range, because their replicas can change independently.
 Result<void> ExchangeResponder::admit(const port::Turn& turn, NodeId from, TableId table, Epoch epoch,
                                       const std::vector<TokenRange>& pieces) const {
     if (auto room = admit_more(); !room) return room;
@@ -209,7 +209,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Gr
         ->go_on(turn);
 }
 
-/// Records when the first request of a round arrived. A retry may arrive after the round has ended, and does not count.
+/// Records when the first request of a peer's comparison arrived. Retries of that request do not change the time.
 void ExchangeResponder::note_round(Instant now, NodeId from, const wire::HashRequest& ask) {
     for (const TokenRange& piece : ask.pieces) {
         PartitionState* state = partitions_.find(ask.table, piece);
@@ -219,8 +219,8 @@ void ExchangeResponder::note_round(Instant now, NodeId from, const wire::HashReq
     }
 }
 
-/// Each owner counts the waiting tombstones itself, because the leader of a round does not report them. Only the leader
-/// knows which members delay the purge, so the list from this node's own last round is cleared.
+/// Updates the count of tombstones that await purging, which each replica keeps itself. It also clears the list of
+/// members that delay the purge, because only the node that runs the comparison has a current list.
 void ExchangeResponder::note_waiting(TableId table, const std::vector<TokenRange>& pieces, const HashReport& report) {
     const PartitionState* last = nullptr;
     for (std::size_t i = 0; i < pieces.size(); ++i) {
@@ -234,7 +234,7 @@ void ExchangeResponder::note_waiting(TableId table, const std::vector<TokenRange
     }
 }
 
-/// The pieces come from a peer and may span several partitions, so the ownership of each must be checked.
+/// Drops the data in those ranges of which this node is not a replica. A peer sent the ranges, so each is checked.
 void ExchangeResponder::drop_unowned(TableId table, const std::vector<TokenRange>& pieces) {
     base::TokenRanges all;
     for (const TokenRange& piece : pieces) base::add(all, piece);

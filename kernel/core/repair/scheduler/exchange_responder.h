@@ -1,9 +1,9 @@
-// Answers the rounds that other nodes start: returns hashes and entries, and merges the entries they send.
+// Answers the comparisons that other nodes start: returns hashes and entries, and merges the entries they send.
 //
 // A request for another epoch or an unknown table is rejected, and its sender retries once both nodes have the same
 // ring. Received entries are validated, merged, and acknowledged once they are synced. If a round asks about entries in
 // a partition that this node does not own, and the node has no hints left to deliver, it drops those entries, because
-// the owners have received them. Only a limited number of requests run at a time. Event loop only.
+// the replicas have received them. Only a limited number of requests run at a time. Event loop only.
 #pragma once
 
 #include "base/token_ranges.h"
@@ -21,7 +21,7 @@ public:
         : tools_(tools), permits_(permits), partitions_(partitions) {}
 
     void hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask);
-    /// The schedule must have been updated for the current epoch.
+    /// Answers a comparison of a partition group. The schedule must have been updated for the current epoch.
     void hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::PushEntries& give);

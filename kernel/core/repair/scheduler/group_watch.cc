@@ -22,7 +22,7 @@ void GroupWatch::find_stale(WallTime now) {
 void GroupWatch::pump(const port::Turn& turn, Duration interval, const port::DayWindow& window) {
     if (tools_.catalogue.ring()->members.size() != 1) {
         stale_.clear();
-        // A single node purges tombstones without informing its trees (purge_rule.h), so they must be rebuilt.
+        // A single node purges tombstones without updating its Merkle trees, so rebuild them when the cluster grows.
         if (std::exchange(has_hashed_, false)) tools_.forest.mark_range(TableId{}, whole_circle);
         return;
     }
@@ -34,7 +34,7 @@ void GroupWatch::pump(const port::Turn& turn, Duration interval, const port::Day
         hash_at_ = turn.now.steady;
     }
     if (turn.now.steady < hash_at_) return;
-    // One scan may have covered several of these partitions.
+    // Skip the partitions that are no longer stale, because one scan may have covered several of them.
     while (!stale_.empty() && !is_stale(stale_.front().first, stale_.front().second, turn.now.wall)) stale_.pop_front();
     if (stale_.empty()) return;
     const auto [table, tokens] = stale_.front();

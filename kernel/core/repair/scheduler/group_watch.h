@@ -1,8 +1,8 @@
-// Finds oversized key groups on a single-node cluster, where no comparison hashes them (large_tokens.h).
+// Finds oversized key groups on a single-node cluster, where no anti-entropy scan would find them (large_tokens.h).
 //
-// Once per comparison interval, it hashes the partitions of grouped tables that have a stale bucket, so an idle node
-// reads nothing. The partitions are hashed one at a time, spread over half an interval. A partition that cannot be read
-// is tried again in the next interval. Event loop only.
+// Once per comparison interval, it hashes the partitions of grouped tables whose Merkle leaves are stale, so an idle
+// node reads nothing. The partitions are hashed one at a time, spread over half an interval. A partition that cannot be
+// read is tried again in the next interval. Event loop only.
 #pragma once
 
 #include <deque>

@@ -25,7 +25,7 @@ PartitionGroups partition_groups(tables::Catalogue& catalogue, const std::vector
         PartitionGroups::TablesAlike& alike = out.replications[replication];
         alike.at.assign(out.ring->claims.size(), PartitionGroups::none);
         ring::Placement& placement = *catalogue.at(alike.tables.front()).placement;
-        // The newest group for each list of owners and stage.
+        // The group that is being filled, for each list of replicas and for whether its partitions are in handover.
         std::map<std::pair<std::vector<NodeId>, bool>, std::uint32_t> last;
         for (const std::uint32_t partition : placement.partitions_of(catalogue.self())) {
             const Token first = out.ring->claims[partition].first;

@@ -1,8 +1,8 @@
-// Groups the partitions that this node holds by their list of owners.
+// Groups the partitions that this node holds by their list of replicas, so that anti-entropy compares them together.
 //
-// Tables with the same replication have the same owners, so a group spans all of those tables. With P partitions and N
-// nodes, a node leads at most about P / N groups, however many tables there are. The groups are computed again for each
-// epoch, and nodes at the same epoch compute the same groups.
+// Tables with the same replication settings have the same replicas, so a group spans all those tables. With P
+// partitions and N nodes, a node starts the comparisons of at most about P / N groups, however many tables there are.
+// The groups are computed again for each epoch, and nodes at the same epoch compute the same groups.
 #pragma once
 
 #include <limits>
@@ -19,10 +19,10 @@ struct PartitionGroup {
     static constexpr std::size_t partitions_most = 8192;
 
     std::size_t replication = 0;            ///< Index in PartitionGroups::replications.
-    std::vector<NodeId> owners;             ///< The current and the next owners (ring::Placement::holders).
-    std::vector<std::uint32_t> partitions;  ///< Indices into the ring's claims, ascending.
-    bool is_joint = false;                  ///< The partitions are in the stage port::MoveStage::joint.
-    Epoch term;  ///< For a joint group, the latest epoch in which one of its partitions became joint.
+    std::vector<NodeId> owners;             ///< The current and future replicas (ring::Placement::holders).
+    std::vector<std::uint32_t> partitions;  ///< The indices of the partitions in the ring, ascending.
+    bool is_joint = false;                  ///< The partitions are in handover (port::MoveStage::joint).
+    Epoch term;  ///< If `is_joint`, the latest epoch in which one of the partitions entered that stage.
 };
 
 struct PartitionGroups {
@@ -35,7 +35,7 @@ struct PartitionGroups {
     };
     std::shared_ptr<const Ring> ring;
     std::vector<TablesAlike> replications;
-    std::map<TableId, std::size_t> by_table;  ///< index in `replications`
+    std::map<TableId, std::size_t> by_table;  ///< For each table, its index in `replications`.
     std::vector<PartitionGroup> groups;
 };
 

@@ -7,19 +7,19 @@ namespace ashlar::repair {
 
 namespace {
 
-/// A search visits every comparison, so it collects up to 64 due ones, or 1/64 of the partitions set apart if that is
-/// more.
+/// Searching the schedule is expensive, so one search collects up to 64 due comparisons, or 1/64 of the individually
+/// compared partitions if that is more.
 constexpr std::size_t agenda_least = 64, agenda_part = 64;
 /// The pause before a failed priority repair is retried doubles each time, up to this limit.
 constexpr Duration retry_most = seconds(300);
 constexpr std::uint32_t doublings_most = 12;
-/// The limits on the partitions and keys of a round that compares several partitions.
+/// The limits on partitions and keys when several small partitions are compared together.
 constexpr std::size_t together_most = 1024;
 constexpr std::uint64_t together_keys = 2000;
 
-/// Of two priority repairs, the one that has waited longer for a round of this node goes first. If they were ordered by
-/// equal_at, a partition that other owners keep verifying would wait for ever behind those that only this node
-/// compares.
+/// Orders comparisons by urgency. Of two priority repairs, the one that has waited longer on this node goes first. If
+/// they were ordered by their last verification, a partition that other replicas keep verifying would wait for ever
+/// behind those that only this node compares.
 bool goes_before(const Comparison& one, const Comparison& other) {
     if (one.prioritised != other.prioritised) return one.prioritised;
     if (one.prioritised && one.not_before != other.not_before) return one.not_before < other.not_before;
@@ -42,7 +42,7 @@ void unite(Comparison& all, const Comparison& one) {
     all.prioritised_at = std::max(all.prioritised_at, one.prioritised_at);
 }
 
-/// A new owner has not been verified, and it may respond where the old one did not, so the backoff is reset too.
+/// Sets new replicas. The partitions become unverified, and the retry backoff is reset since a new replica may respond.
 void change_owners(Comparison& state, const std::vector<NodeId>& owners, Instant now) {
     if (state.owners == owners) return;
     state.owners = owners;
@@ -90,7 +90,7 @@ void PartitionSchedule::inherit(GroupState& group, const PartitionSchedule& befo
             const std::size_t at = before.map_.ring->partition_of(tokens.first);
             const std::uint32_t from = before.map_.replications[replication].at[at];
             is_new = is_new || from == PartitionGroups::none || before.map_.ring->range_of(at) != tokens;
-            // The parts of a split partition keep its age and its priority, although they count as not yet verified.
+            // The parts of a split partition keep its last verification time and its priority, but count as unverified.
             if (from != PartitionGroups::none && seen.insert(from).second) {
                 Comparison one = before.groups_[from];
                 change_owners(one, group.owners, now);

@@ -1,16 +1,16 @@
-// The schedule of anti-entropy: what this node compares with other owners, when each part was last verified in sync,
-// and what is due next.
+// The schedule of anti-entropy: which partitions this node compares with other replicas, when each was last verified in
+// sync, and which are due next.
 //
 // Partitions are compared in groups (partition_groups.h), in all tables at once. A partition that differs, has
-// tombstones to purge or needs a priority repair is *set apart*: it has its own state and its own rounds until a
-// comparison of its group covers it again. The size of the schedule therefore follows the changes, not the number of
-// tables.
+// tombstones to purge or needs a priority repair is *set apart*, which means that it is scheduled and compared on its
+// own until a comparison of its group covers it again. The size of the schedule therefore depends on the changes, not
+// on the number of tables.
 //
 // Priority repairs go first, in rotation, followed by whatever was verified longest ago. Everything is due again after
-// an interval, even after a failure, so that an owner that is down costs no more than a healthy one. A priority repair
-// that failed because an owner was down is retried when that owner returns. After any other failure it is retried with
-// a backoff from seconds to minutes. A search visits every comparison, so it collects many due ones at once. Event loop
-// only.
+// an interval, even after a failure, so that a replica that is down costs no more than a healthy one. A priority repair
+// that failed because a replica was down is retried when that replica returns. After any other failure it is retried
+// with a backoff from seconds to minutes. Finding due comparisons scans the whole schedule, so each search collects
+// many. Event loop only.
 #pragma once
 
 #include <functional>
@@ -27,27 +27,27 @@
 
 namespace ashlar::repair {
 
-/// The first request that this node got from a round of another owner.
+/// When this node received the first request of a comparison that another replica started.
 struct Asked {
-    WallTime round{0};  ///< that owner's clock when the round began, which identifies the round
+    WallTime round{0};  ///< That replica's clock when the comparison began, which identifies the comparison.
     Instant at{0};
 };
 
-/// The state that groups and individual partitions have in common.
+/// The scheduling state of a group of partitions, or of a partition that is compared on its own.
 struct Comparison {
     std::vector<NodeId> owners;  ///< In preference order.
-    /// Every owner has everything that any owner held at this time. Until the first proof, it is when this node
-    /// started.
+    /// Every replica has everything that any replica held at this time. Until the first successful comparison, it is
+    /// the time at which this node started.
     Instant equal_at{0};
     bool proven = false;
-    Epoch proven_in;  ///< The latest term (tables/epoch_fence.h) in which the replicas were verified in sync.
+    Epoch proven_in;  ///< The latest epoch for which the replicas were verified in sync.
     bool prioritised = false;
     bool running = false;
     Instant not_before{0};
-    /// The number of consecutive failures, not counting those caused by an owner that was down.
+    /// The number of consecutive failures, not counting those caused by a replica that was down.
     std::uint32_t failures = 0;
-    /// When this node last finished a comparison, or another owner last reported one that could not have gone better.
-    /// It is initially the time at which this node became an owner.
+    /// When a comparison last ended, not counting those of other replicas that failed although all replicas were up. It
+    /// is initially the time at which this node became a replica.
     Instant led_at{0};
     Instant prioritised_at{0};  ///< When priority was last requested.
 };
@@ -56,12 +56,12 @@ struct Comparison {
 struct PartitionState : Comparison {
     TokenRange tokens;
     std::uint32_t group = PartitionGroups::none;
-    std::uint32_t number = 0;       ///< The partition's index in PartitionGroup::partitions.
-    bool differs = false;           ///< The group's comparison found a difference here, so a round is due at once.
-    std::uint32_t keys = 0;         ///< The highest key count that an owner reported in that comparison.
-    bool has_permit = false;        ///< The partition has a purge permit, on which its hashes depend.
-    std::map<NodeId, Asked> asked;  ///< Rounds of other owners whose end was not reported yet.
-    std::uint64_t waiting_tombstones = 0;  ///< As of the last round, led by any owner.
+    std::uint32_t number = 0;              ///< The partition's index in PartitionGroup::partitions.
+    bool differs = false;                  ///< The group's comparison found a difference, so this is due at once.
+    std::uint32_t keys = 0;                ///< The highest key count that a replica reported in that comparison.
+    bool has_permit = false;               ///< The partition's hashes depend on a tombstone purge cutoff.
+    std::map<NodeId, Asked> asked;         ///< Other replicas' comparisons whose results have not arrived yet.
+    std::uint64_t waiting_tombstones = 0;  ///< The tombstones that await purging, as of the last comparison.
     std::vector<NodeId> waiting_for;       ///< Nodes whose absence, hints or leftover entries delay the purge.
 };
 
@@ -78,8 +78,8 @@ class PartitionSchedule {
 public:
     /// The shortest time between two priority comparisons.
     static constexpr Duration priority_pause = seconds(1);
-    using Place = std::pair<TableId, Token>;  ///< a partition is identified by its first token
-    /// What to compare: a group, or a partition that was set apart.
+    using Place = std::pair<TableId, Token>;  ///< A table and the first token of a partition.
+    /// The next thing to compare: a group, or a partition that is compared on its own.
     struct Next {
         std::uint32_t group = PartitionGroups::none;
         Place place;
@@ -89,7 +89,7 @@ public:
     /// Decides whether this node may begin a comparison now.
     using Begins = std::function<bool(const Comparison&)>;
 
-    /// Adopts the groups of a new epoch, and keeps the state of the tokens that it already knew.
+    /// Adopts the partition groups of a new epoch, and keeps the scheduling state of existing partitions.
     void follow(PartitionGroups groups, Instant now);
 
     const PartitionGroups& map() const { return map_; }
@@ -100,30 +100,30 @@ public:
     std::uint32_t group_of(TableId table, Token token) const;
     bool is_held(TableId table, Token token) const { return group_of(table, token) != PartitionGroups::none; }
     /// Records that a comparison which started at `began` has verified a group in this epoch. The partitions in
-    /// `left_out` were not verified, and are set apart.
+    /// `left_out` were not verified, and are compared on their own from now on.
     void proven(std::uint32_t group, Instant began, Epoch epoch, const GroupCells& left_out, Instant now);
-    /// Records that some owner has led a comparison of the group, which also counts for its partitions that are set
-    /// apart.
+    /// Records that some replica has run a comparison of the group, so that this node need not take over. This also
+    /// applies to the group's partitions that are compared on their own.
     void led(std::uint32_t group, Instant now);
-    /// Gives these partitions their own rounds from now on.
+    /// Schedules these partitions to be compared on their own, instead of with their group.
     void set_apart(std::uint32_t group, const GroupCells& cells, bool differ);
 
-    /// Returns a partition that is set apart, or nullptr if it is compared with its group.
+    /// Returns the state of a partition that is compared on its own, or nullptr if it is compared with its group.
     PartitionState* find(TableId table, const TokenRange& tokens);
     PartitionState* find(const Place& place);
-    /// Sets a partition apart unless it already is. Returns nullptr if this node holds no partition that begins at
-    /// `place`.
+    /// Schedules a partition to be compared on its own, and returns its state. Returns nullptr if this node holds no
+    /// partition that begins at `place`.
     PartitionState* set_apart(const Place& place);
-    /// Returns the state of any partition that this node holds, whether or not it is set apart.
+    /// Returns the state of any partition that this node holds, whether it is compared on its own or with its group.
     std::optional<PartitionState> state_of(const Place& place) const;
 
-    /// Sets apart and prioritises the table's partitions that overlap these tokens. For table {0}, it prioritises the
-    /// overlapping groups and the partitions that are already set apart.
+    /// Schedules a priority repair of each of the table's partitions that overlap these tokens. With table ID 0, it
+    /// prioritises the overlapping groups and individually compared partitions of all tables.
     void prioritise(TableId table, const TokenRange& tokens, Instant now);
     static void prioritise(Comparison& state, Instant now);
     static void equal(Comparison& state, Instant at);
-    /// Records that a comparison led by this node has failed. `is_transient` means that the cause may disappear without
-    /// any notice. A priority repair is then retried after `first_pause`, which doubles with each further failure.
+    /// Records that a comparison started by this node has failed. `is_transient` means that the cause may disappear
+    /// without notice. A priority repair is then retried after `first_pause`, which doubles with each further failure.
     static void failed(Comparison& state, Instant now, Duration interval, bool is_transient, Duration first_pause);
     /// Lets the priority repairs that were waiting for these nodes run again, because the nodes are responding.
     void returned(const std::set<NodeId>& nodes, Instant now);
@@ -132,10 +132,10 @@ public:
 
     /// Returns the group or partition to compare now, if any is due.
     std::optional<Next> next(Instant now, Duration interval, bool prioritised_only, const Begins& begins);
-    /// Discards the result of the last search, because other comparisons may now be due earlier.
+    /// Discards the cached list of due comparisons. Call it when other comparisons may have become due earlier.
     void changed() { agenda_.clear(); }
-    /// Returns other partitions of the same table and group that are due now and small enough to share a round with
-    /// `first`. `keys` estimates the number of keys in a partition.
+    /// Returns other partitions of the same table and group that are due now and small enough to be compared together
+    /// with `first`. `keys` estimates the number of keys in a partition.
     std::vector<Place> alike(const Place& first, Instant now, Duration interval,
                              const std::function<std::uint64_t(const PartitionState&)>& keys) const;
     /// Fills in the convergence statistics of each table.

@@ -1,7 +1,7 @@
 // Operators' repair jobs: the partitions that each still has to compare, and the results so far.
 //
-// Only a limited number of jobs can be open. Each runs one round at a time, which covers one partition or, in a large
-// job, several with the same table and owners. Event loop only.
+// Only a limited number of jobs can be open. Each runs one comparison (round) at a time, which covers one partition or,
+// in a large job, several with the same table and replicas. Event loop only.
 #pragma once
 
 #include <deque>
@@ -19,7 +19,7 @@ namespace ashlar::repair {
 
 using JobDone = std::function<void(const port::Turn&, const Result<RepairReport>&)>;
 
-/// What one round compares for a repair job: a partition, a part of it, or several partitions.
+/// One step of a repair job: the comparison of a partition, a part of it, or several partitions.
 struct Job {
     std::uint64_t request = 0;
     PartitionSchedule::Place place;
@@ -35,17 +35,17 @@ class RepairJobs {
 public:
     static constexpr std::size_t open_most = 16;
 
-    /// `then` is called within the call if there is nothing to do.
+    /// Opens a repair job with these steps, and returns its ID. If there are none, `then` is called at once.
     Result<std::uint64_t> open(const port::Turn& turn, std::vector<Job> jobs, JobDone then);
-    /// Returns the next partition to compare, or nothing if every job is running a round or waiting for a retry.
+    /// Returns the next step to run, or nothing if every job is running a step or waiting for a retry.
     std::optional<Job> next(Instant now);
-    /// Adds the result of a round that next() returned. `equal` is the number of partitions without differences, and
+    /// Adds the result of a step that next() returned. `equal` is the number of partitions without differences, and
     /// `tally` has the counts and any error. This may end the job and call its callback.
     void done(const port::Turn& turn, const Job& job, bool answered, std::size_t equal, const RepairReport& tally);
-    /// Replaces a round over several partitions with one round for each.
+    /// Replaces a step that covers several partitions with one step for each.
     void split(const Job& job);
-    /// Schedules a retry after a transient failure, such as a differing epoch or purge permit. Returns false if the
-    /// round has been tried too often or the job has ended.
+    /// Schedules a retry after a transient failure, such as a peer with another epoch or purge cutoff. Returns false if
+    /// the step has been tried too often or the job has ended.
     bool again(Job job, Instant now);
     std::optional<RepairReport> progress(std::uint64_t request) const;
     /// Drops the job's remaining partitions. This may end the job and call its callback.
@@ -61,7 +61,7 @@ private:
         bool cancelled = false;
         JobDone then;
     };
-    /// Removes the job and calls its callback if it has no rounds left.
+    /// Removes the job and calls its callback if it has no steps left.
     void end_if_done(const port::Turn& turn, std::uint64_t request);
 
     std::map<std::uint64_t, Open> open_;

@@ -8,11 +8,11 @@
 namespace ashlar::repair {
 namespace {
 
-/// A scan counts for at least this much of the budget, so that many tiny buckets are no burden either.
+/// Each scan is charged at least this many bytes against the rate limit, which also limits scans of tiny buckets.
 constexpr std::uint64_t verified_bytes_least = 64 << 10;
 constexpr std::size_t searched_buckets_most = 1024;
 constexpr Duration search_pause = seconds(1);
-/// The first pass waits until the first comparisons have built the trees.
+/// Verification starts up to this long after the node, so that the first comparisons have built the Merkle trees.
 constexpr Duration first_pause_most = seconds(60);
 
 std::uint64_t live_keys(const Content& content) {
@@ -51,7 +51,7 @@ void TreeVerifier::pump(const port::Turn& turn) {
 std::optional<TokenRange> TreeVerifier::next_bucket(const port::Turn& turn) {
     const auto& trees = tools_.forest.trees();
     if (trees.empty()) return std::nullopt;
-    // The first table is chosen at random, too.
+    // Like the first token, the first table to verify is chosen at random.
     if (table_.value == 0)
         table_ = std::next(trees.begin(), static_cast<std::ptrdiff_t>(origin_ % trees.size()))->first;
     for (std::size_t searched = 0; searched < searched_buckets_most; ++searched) {
@@ -76,14 +76,14 @@ std::optional<TokenRange> TreeVerifier::next_bucket(const port::Turn& turn) {
 void TreeVerifier::scanned(const port::Turn& turn, TableId table, const TokenRange& bucket,
                            const Result<HashReport>& report) {
     is_scanning_ = false;
-    // A block that cannot be read has been noted by the engine, and BadBlockRepair takes care of it.
+    // If the scan failed on a damaged block, the engine has recorded that block, and BadBlockRepair repairs it.
     if (!report) return;
     Content found;
     for (const TokenContent& token : report->tokens) found += token.content;
     verified_keys_.add(found.keys);
     scan_at_ = turn.now.steady + pause_after(turn.now.steady, found.keys, report->scanned_bytes);
     const std::optional<Content>& expected = report->expected;
-    // The engine purges tombstones and expires values by itself, so only keys that are gone altogether are a loss.
+    // The engine purges tombstones and expires values by itself, so a loss is reported only if live keys are missing.
     if (!expected || report->through != bucket.last || found.keys >= live_keys(*expected)) return;
     const std::uint64_t lost = live_keys(*expected) - found.keys;
     lost_keys_.add(static_cast<std::int64_t>(lost));

@@ -1,7 +1,7 @@
 // Slowly rereads all data, to find entries that this node has lost without noticing.
 //
-// The Merkle trees follow the writes, so by themselves they would go on claiming an entry that a faulty disk or engine
-// has dropped. The verifier scans one known bucket after another. A scan replaces the bucket's hash, and the next
+// The Merkle trees are updated from the writes, so they would still include an entry that a faulty disk or engine has
+// dropped. The verifier rescans one leaf (bucket) after another. A scan replaces the bucket's hash, and the next
 // comparison then repairs any difference. A pass is spread over repair.verify_interval, and takes longer if it would
 // exceed repair.verify_bytes_per_second. It begins at a random token, so that a node which is restarted more often than
 // a pass takes still covers all of its data in time. Event loop only.
@@ -23,7 +23,7 @@ public:
     Instant due() const { return is_scanning_ ? port::never : scan_at_; }
 
 private:
-    /// Advances to the next bucket that is worth scanning. It returns nothing if a bounded search finds none.
+    /// Advances to the next non-empty bucket with a valid hash. Returns nothing if a bounded search finds none.
     std::optional<TokenRange> next_bucket(const port::Turn& turn);
     void scanned(const port::Turn& turn, TableId table, const TokenRange& bucket, const Result<HashReport>& report);
     Duration pause_after(Instant now, std::uint64_t keys, std::uint64_t bytes);

@@ -1,9 +1,9 @@
-// Holds the ranges that a round has found in sync until a survey has checked the other members (clear_survey.h).
+// Holds the ranges whose replicas are in sync until a survey of all members allows their tombstones to be purged.
 //
-// Two surveys together replace the request that a round would otherwise send to every member. One that ended *before*
-// the round began supplies the members' clocks, so any tombstone that the round missed is too recent for its permit.
-// One that began *after* the round shows that no member holds data that the round's tombstones cover. Only the rounds
-// that end during one survey can queue up. Event loop only.
+// Two surveys (clear_survey.h) replace the request that each comparison would otherwise send to every member. One that
+// ended *before* the comparison supplies the members' clocks, so any tombstone that the comparison missed is too recent
+// to be purged. One that began *after* it shows that no member holds data that the tombstones cover. Only the
+// comparisons that end during one survey can queue up. Event loop only.
 #pragma once
 
 #include <functional>
@@ -19,11 +19,11 @@ public:
     struct Proof {
         TableId table;
         TokenRange tokens;
-        WallTime clock;  ///< The lowest clock reading of the owners and of the earlier survey.
+        WallTime clock;  ///< The lowest clock reading of the replicas and of the earlier survey.
     };
     using Proven = std::function<void(const port::Turn&, const Proof&)>;
 
-    /// The result of a survey is used for `lifetime`.
+    /// `lifetime` is how long the result of a survey stays usable.
     AwaitedProofs(ClearSurvey& survey, Duration lifetime, Proven proven)
         : survey_(survey), lifetime_(lifetime), proven_(std::move(proven)) {}
 
@@ -31,9 +31,9 @@ public:
     std::optional<WallTime> clock(Instant now) const;
     /// The members that made the last survey fail.
     std::vector<NodeId> withheld_by(Instant now) const;
-    /// Requests a survey. If it finds all members clear, these proofs count.
+    /// Requests a survey. If it finds no member with hints or leftover data, each proof is passed to the callback.
     void await(const port::Turn& turn, const std::vector<Proof>& proofs);
-    /// Forgets all proofs and results, since the owners have changed or the clock was set back.
+    /// Forgets all waiting ranges and survey results. Call it when the replicas change or the clock is set back.
     void clear();
     /// Rises with every clear().
     std::uint64_t generation() const { return generation_; }
@@ -45,7 +45,7 @@ private:
     ClearSurvey& survey_;
     Duration lifetime_;
     Proven proven_;
-    std::vector<Proof> requested_, next_;  ///< The proofs that wait for the open request, and for the one after it.
+    std::vector<Proof> requested_, next_;  ///< The ranges waiting for the current survey, and for the next one.
     bool is_open_ = false;
     std::uint64_t generation_ = 0;
     std::optional<Clearance> last_;

@@ -9,7 +9,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// Surveys begin at most twice in the interval between two rounds of a partition, and never wait longer than this.
+/// The upper limit on the pause between two surveys, which is otherwise half the anti-entropy interval.
 constexpr Duration survey_pause_most = seconds(10);
 constexpr std::size_t clear_checks_most = 4;
 
@@ -65,8 +65,8 @@ void ClearSurvey::hear(const port::Turn& turn, NodeId from, const wire::ClearReq
         check_self(turn, ask.as_of, std::move(then));
 }
 
-/// Checks whether this node is clear. The hints and the snapshot are examined in the same turn. Entries outside this
-/// node's partitions are dropped, so that the next survey succeeds.
+/// Checks that this node has no hints and no entries outside its own partitions, both as of the same moment. Any such
+/// entries are dropped, so that the next survey succeeds.
 void ClearSurvey::check_self(const port::Turn& turn, WallTime as_of, Then then) {
     if (!tools_.missed.all_delivered()) return then(turn, Clearance{{}, {self()}});
     const WallTime wall = turn.now.wall;
@@ -83,12 +83,12 @@ void ClearSurvey::check_self(const port::Turn& turn, WallTime as_of, Then then) 
                                                                                   const Result<void>& outcome) {
         --checks_;
         if (outcome && held->empty() && !is_stopped_) {
-            // A crash must not bring back a hint or an entry that was gone at the check.
+            // Respond only after a sync, so that a crash cannot restore a hint or an entry that was gone.
             return tools_.commits.after_all([wall, then](const port::Turn& synced) {
                 then(synced, Clearance{wall, {}});
             });
         }
-        // Another ring may have given the range to this node, and the entry of a new hint may be in it.
+        // Drop the leftover entries, unless the ring has changed or a new hint may refer to one of them.
         if (outcome && !is_stopped_ && began_in == epoch() && tools_.missed.all_delivered())
             for (const ForeignRange& range : *held)
                 (void)drop_range(tools_.engine, tools_.forest, tools_.catalogue, tools_.missed, range);
@@ -118,7 +118,7 @@ void ClearSurvey::pump(const port::Turn& turn) {
             found.withheld_by.push_back(one.withheld_by.front());
         if (--survey->open != 0) return;
         is_surveying_ = false;
-        // A survey of one ring says nothing about the data outside the members' partitions in another ring.
+        // A request from another epoch fails, because the members checked their data against a different ring.
         for (const auto& [node, request] : survey->requests)
             request.then(later, request.epoch == survey->epoch ? found : Clearance{{}, {node}});
     };

@@ -3,11 +3,11 @@
 // A member is *clear* if it has no hints and holds no entry outside its own partitions. The first member of the ring is
 // the *surveyor*. On request it asks all members, and one survey answers all requests that arrived before it began.
 // Every member is therefore checked after the request was made, without relying on any clock. The surveyor needs no
-// substitute, because a member that is down blocks all purges anyway.
+// substitute, because a member that is down blocks all tombstone purges anyway.
 //
-// By responding, a member also promises to create no version older than its clock minus the grace period, as it does in
-// a round. It responds only if it is at the epoch of the request. Each node has at most one waiting request. Event loop
-// only.
+// By responding, a member also promises to create no version older than its clock minus the tombstone grace period. It
+// responds only if it is at the epoch of the request. The surveyor keeps at most one waiting request for each node.
+// Event loop only.
 #pragma once
 
 #include <functional>
@@ -21,7 +21,7 @@ namespace ashlar::repair {
 
 struct Clearance {
     WallTime wall{0};  ///< The lowest clock reading of all members. It is valid only if `withheld_by` is empty.
-    std::vector<NodeId> withheld_by;  ///< Members that are not clear, or did not respond.
+    std::vector<NodeId> withheld_by;  ///< The members that have hints or leftover data, or did not respond.
 };
 
 class ClearSurvey {
@@ -30,7 +30,7 @@ public:
 
     explicit ClearSurvey(RoundTools& tools) : tools_(tools) {}
 
-    /// Whether the cluster is large enough for surveys, and all members take part in them.
+    /// Whether surveys replace asking each member in every comparison, which needs a large cluster that supports them.
     bool is_in_use() const;
     /// Calls `then` with the result of a survey that begins after this call. Only one call may be open at a time.
     void request(const port::Turn& turn, Then then);

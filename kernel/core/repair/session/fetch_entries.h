@@ -34,7 +34,7 @@ private:
     std::size_t first_ = 0;           ///< The index of the first range that is not complete.
     PageEnd after_;
     Seen* seen_;
-    wire::KeySlices only_;  ///< Restricts the transfer to the keys in these slices.
+    wire::KeySlices only_;  ///< Restricts the transfer to these hash slices of the keys (key_slices.h).
 };
 
 }  // namespace ashlar::repair

@@ -12,7 +12,7 @@ namespace ashlar::repair {
 class GroupCells {
 public:
     GroupCells() = default;
-    /// Replaces the set with runs from a peer. Returns false if they are unsorted or exceed the group's `partitions`.
+    /// Replaces the set with ranges from a peer. Returns false if they are unsorted or exceed the group's `partitions`.
     bool assign(const std::vector<wire::GroupCells>& runs, std::size_t partitions) {
         for (std::size_t i = 0; i < runs.size(); ++i) {
             const wire::GroupCells& run = runs[i];

@@ -33,7 +33,7 @@ void GroupExchange::hashed(const port::Turn& turn, const Result<std::vector<Tabl
     outcome_.left_out.add(request_.group.left_out);
     waiting_ += request_.others.size();
     for (const NodeId node : request_.others) ask(turn, node);
-    // This node's hashes count only once their data is synced, as those of the other owners do.
+    // The comparison succeeds only once the hashed data is synced to disk here, as it is on the other replicas.
     tools_.commits.after_all([self = shared_from_this()](const port::Turn& later) { self->done(later); });
 }
 
@@ -84,7 +84,7 @@ void GroupExchange::compare_tables(NodeId node, const wire::GroupResponse& respo
         theirs.insert(table);
         if (!sum.known || held(table).sum != SetHash{sum.low, sum.high}) tables_[node].push_back(table);
     }
-    // A table that the response omits is empty on that owner.
+    // A table that the response omits is empty on that replica.
     for (const TableHashes& table : mine_)
         if (!theirs.contains(table.table) && table.sum != SetHash{}) compare_partitions(table, {});
 }

@@ -1,9 +1,9 @@
-// One comparison of a whole group of partitions, in all of its tables, with all other owners.
+// One comparison of a group of partitions that have the same replicas, in all tables and with all other replicas.
 //
-// This node hashes its data once, and asks each owner whether it has the same hash. If an owner differs, the node asks
-// for the hash of each table, and then of each partition in the tables that differ. A partition that is equal on all
-// owners is verified, because all of them were compared with the same hashes. A partition that differs gets its own
-// round (sync_round.h). Event loop only.
+// This node hashes its data once, and asks each replica whether it has the same hash. If a replica differs, the node
+// asks for the hash of each table, and then of each partition in the tables that differ. A partition that is equal on
+// all replicas is verified in sync. A partition that differs is then compared and repaired on its own (sync_round.h).
+// Event loop only.
 #pragma once
 
 #include <deque>
@@ -15,19 +15,19 @@ namespace ashlar::repair {
 
 struct GroupExchangeRequest {
     Epoch epoch;
-    TableId table;  ///< Any table of the group. Together with `token`, it identifies the group to the other owners.
+    TableId table;  ///< Any table of the group. Together with `token`, it identifies the group to the other replicas.
     Token token = 0;
     std::vector<NodeId> others;
-    /// The tables whose tombstones can be purged, for which their partitions need individual rounds.
+    /// The tables whose tombstones can be purged. Their partitions that hold tombstones must be compared on their own.
     std::set<TableId> forgets;
     GroupToHash group;
 };
 
 struct GroupOutcome {
-    bool answered = false;  ///< All other owners responded to every request.
-    bool lasting = false;   ///< The failure was not merely a peer that has another epoch or is stopping.
+    bool answered = false;  ///< All other replicas responded to every request.
+    bool lasting = false;   ///< It failed, and not just because a peer is stopping or has another epoch.
     GroupCells differing;
-    /// The highest key count of any owner for each differing partition.
+    /// The highest key count of any replica for each differing partition.
     std::map<std::pair<TableId, std::uint32_t>, std::uint32_t> keys;
     GroupCells left_out;  ///< All partitions that were not verified, including the differing ones.
     std::set<NodeId> silent;
@@ -52,10 +52,10 @@ private:
     void compare_tables(NodeId node, const wire::GroupResponse& response);
     void next_table(const port::Turn& turn, NodeId node);
     void compare_partitions(const TableHashes& mine, const wire::GroupResponse& response);
-    /// Returns the owner's response, or records a failure and returns nullptr.
+    /// Returns the replica's response, or records a failure and returns nullptr.
     const wire::GroupResponse* usable(NodeId node, const wire::Message* message);
     void failed(NodeId node, const Error& error);
-    /// Counts one owner, or this node's own sync, as finished, and ends the exchange after the last.
+    /// Notes that one replica has been compared, or that the local disk sync is done. The last call ends the exchange.
     void done(const port::Turn& turn);
     const TableHashes& held(TableId table) const;
 
@@ -65,7 +65,7 @@ private:
     Then then_;
     std::vector<TableHashes> mine_;
     SetHash sum_;
-    /// For each owner, the differing tables that have yet to be compared by partition.
+    /// For each replica, the differing tables that have yet to be compared by partition.
     std::map<NodeId, std::deque<TableId>> tables_;
     std::size_t waiting_ = 0;
     GroupOutcome outcome_;

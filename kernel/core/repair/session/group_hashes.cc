@@ -9,11 +9,11 @@
 namespace ashlar::repair {
 namespace {
 
-/// The limits on the scans for one comparison and for one table. They amount to a second or two if all buckets are
-/// stale.
+/// The limits on the scans for one comparison and for one table. They amount to a second or two of scanning if all
+/// leaves of the Merkle trees are stale.
 constexpr std::size_t scans_most = 1024, table_scans_most = 64;
-/// One turn looks up at most this many partitions, at about a tenth of a microsecond each, because clients wait
-/// meanwhile.
+/// One iteration of the event loop looks up at most this many partitions, at about a tenth of a microsecond each,
+/// because clients wait meanwhile.
 constexpr std::size_t look_ups_most = 8192;
 
 }  // namespace
@@ -39,7 +39,7 @@ bool GroupHashes::is_empty(TableId table) const {
 }
 
 void GroupHashes::go_on(const port::Turn& turn) {
-    // Known hashes are delivered from within ask(), whose callback re-enters this function.
+    // If no scan is needed, ask() calls its callback at once, which re-enters this function. The loop below continues.
     if (std::exchange(is_looking_, true)) return;
     for (std::size_t asked = next_; next_ < group_.tables.size(); asked = next_) {
         const TableId table = group_.tables[next_];

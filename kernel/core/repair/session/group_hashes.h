@@ -1,7 +1,7 @@
 // Hashes this node's data in a group of partitions, in all of its tables, for one side of a group comparison.
 //
-// The tables are hashed one at a time, and known buckets cost no read. Each comparison scans only a limited number of
-// stale buckets. A partition that would need more is reported as unknown, and gets its own round. Event loop only.
+// The tables are hashed one at a time, from their Merkle trees. Each comparison scans only a limited number of stale
+// leaves. A partition that would need more is reported as unknown, and is compared on its own. Event loop only.
 #pragma once
 
 #include <functional>
@@ -60,7 +60,7 @@ private:
     Then then_;
     std::size_t next_ = 0;  ///< The index of the next table to hash.
     std::size_t scans_ = 0;
-    std::size_t looked_at_ = 0;  ///< The number of partitions looked up in this turn.
+    std::size_t looked_at_ = 0;  ///< The partitions looked up in this iteration of the event loop.
     bool is_looking_ = false;
     std::vector<TableHashes> found_;
 };

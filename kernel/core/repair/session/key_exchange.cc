@@ -10,8 +10,8 @@
 namespace ashlar::repair {
 namespace {
 
-/// A slice is split into 256, or into fewer if many slices differ. A split into fewer than four is not worth another
-/// read.
+/// Each step splits a differing slice of keys into 256 parts, or fewer if many slices differ. A split into fewer than
+/// four parts is not worth reading the keys again.
 constexpr int cut_bits_most = 8, cut_bits_least = 2;
 /// Slices that have at most this many keys on average are transferred whole.
 constexpr std::size_t slice_keys_few = 2;
@@ -71,7 +71,7 @@ void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within,
 
 void KeyExchange::compare_slices(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
                                  const wire::HashResponse& theirs) {
-    // The peer has been downgraded to a release without slices since it last gossiped, so the whole token is exchanged.
+    // If the peer ignored the slices, it has been downgraded to a release without them, so exchange the whole token.
     if (theirs.slice_bits != bits) {
         task_->differ(peer_, 1);
         return exchange(turn, wire::KeySlices{}, wire::KeySlices{});

@@ -8,8 +8,8 @@
 namespace ashlar::repair {
 namespace {
 
-/// A range with at most this many keys is compared token by token, because 24 bytes for each cost less than a round
-/// trip.
+/// A range with at most this many keys is compared token by token, because sending 24 bytes per token is cheaper than
+/// the round trips that splitting the range would need.
 constexpr std::uint64_t few_keys = 2000;
 /// A range is split into at most this many ranges at a time.
 constexpr std::size_t cut_most = 64;
@@ -87,7 +87,7 @@ void PeerExchange::next(const port::Turn& turn) {
     end(turn, task_->stopped ? stopped() : Result<void>());
 }
 
-/// Collects this piece and all remaining ones that are empty on the same side, because one stream is cheaper than many.
+/// Collects this range and all remaining ranges that are empty on the same node, to transfer them in one stream.
 std::vector<TokenRange> PeerExchange::with_alike(const DifferingPiece& piece) {
     std::vector<TokenRange> out{piece.tokens};
     std::erase_if(left_, [&](const DifferingPiece& other) {
@@ -167,7 +167,7 @@ void PeerExchange::compare_token_hashes(const port::Turn& turn, const DifferingP
     exchange(turn, found);
 }
 
-/// First merges what only the peer holds, or holds differently. Then sends what the peer still lacks.
+/// Fetches and merges the tokens that only the peer has or that differ. Then sends what the peer still lacks.
 void PeerExchange::exchange(const port::Turn& turn, const Difference& found) {
     seen_.clear();
     fetch(turn, ranges_of(found.only_theirs, found.both), &seen_,

@@ -1,7 +1,7 @@
 // Compares ranges of a partition with one peer, and exchanges what differs in both directions.
 //
 // Ranges that differ are split along this node's Merkle tree until each holds few keys. They are then compared token by
-// token, and a token with many keys by slices (key_exchange.h). If one side holds nothing in a range, the other sends
+// token, and a token with many keys by subsets (key_exchange.h). If one side holds nothing in a range, the other sends
 // all of it. The exchange ends at the first failure, and keeps the entries transferred until then. Event loop only.
 #pragma once
 

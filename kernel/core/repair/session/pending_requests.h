@@ -3,7 +3,7 @@
 //
 // All of these requests are idempotent. If a peer reports that it is overloaded, the request is retried after a pause.
 // A peer that is up but does not respond at all is treated as down, except for an occasional request, because it would
-// otherwise delay all rounds with the other owners. Each running round has only a few requests open. Event loop only.
+// otherwise delay all rounds with the other replicas. Each running round has only a few requests open. Event loop only.
 #pragma once
 
 #include <functional>
@@ -21,10 +21,10 @@ public:
     /// Receives the response, whose views are valid during the call, or nullptr if none arrived.
     using Then = std::function<void(const port::Turn&, const wire::Message*)>;
 
-    /// `first_ref` is random at each start, so that a response meant for an earlier incarnation matches nothing.
+    /// `first_ref`, the first request ID, is random so that responses from before a restart match no request.
     PendingRequests(member::Members& members, std::uint64_t first_ref) : members_(members), refs_(first_ref) {}
 
-    /// Sets the ref of the request and sends it.
+    /// Assigns an ID to the request and sends it.
     template <class Ask>
     void ask(const port::Turn& turn, NodeId to, port::Channel channel, Ask question, Then then) {
         question.ref = wire::Ref{++refs_};
@@ -60,13 +60,13 @@ private:
     };
     /// A peer that does not answer, though it is not down.
     struct UnresponsivePeer {
-        Instant ask_at{0};  ///< the next request that may wait for a response
+        Instant ask_at{0};  ///< The earliest time at which a request waits for this peer again.
         Duration pause{0};
     };
     /// Hash requests get a long timeout, because the peer may have to scan all of its data.
     static Duration timeout_of(const wire::HashRequest&) { return seconds(10); }
     static Duration timeout_of(const wire::GroupRequest&) { return seconds(10); }
-    /// The surveyor may have to wait for its next survey, and then for a silent member.
+    /// A request for a survey of all members may have to wait for the next survey, and then for a silent member.
     static Duration timeout_of(const wire::ClearRequest& ask) { return seconds(ask.of_all ? 15 : 3); }
     template <class Ask>
     static Duration timeout_of(const Ask&) {

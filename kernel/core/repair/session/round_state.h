@@ -1,7 +1,7 @@
-// The state of one round, shared by the parts that carry it out, and the tools that they use.
+// The state of one anti-entropy comparison (a round), which its steps share, and the components that they use.
 //
-// Plain values; loop only. A task outlives its round while an operation that was started for it is in progress, so
-// every callback checks `stopped` first.
+// Event loop only. A Task outlives its round while an operation that was started for it is in progress, so every
+// callback checks `stopped` first.
 #pragma once
 
 #include <algorithm>
@@ -31,7 +31,7 @@ namespace ashlar::repair {
 struct Dependencies {
     HashTrees& forest;
     RangeHashes& sums;
-    StorageEngine& engine;  ///< Reports every write to the forest.
+    StorageEngine& engine;  ///< Reports every write to the Merkle trees.
     const Joiner& joiner;
     port::Works& works;
     member::Members& members;
@@ -39,20 +39,20 @@ struct Dependencies {
     const tables::EpochFence& fence;
     tables::EntryCheck& entries;
     tables::GroupCommit& commits;
-    tables::MissedWrites& missed;    ///< Writes that other owners missed.
+    tables::MissedWrites& missed;    ///< Writes that other replicas missed.
     tables::MissingRanges& missing;  ///< Ranges that this node is missing.
-    tables::PastActors& past;        ///< Tracks the partitions that must be verified before past actors can be retired.
+    tables::PastActors& past;        ///< Decides when old writer IDs can be removed from vector clocks.
     base::BackgroundPace& pace;
     const port::Limits& limits;
     Log& log;
     Meter& meter;
 };
 
-/// Shared by all rounds of a node.
+/// The components that all comparisons of a node share.
 struct RoundTools : Dependencies {
     PendingRequests& requests;
     TransferPace transfers;
-    WallTime reported_wall{0};  ///< The latest clock reading that this node has reported in a round or a survey.
+    WallTime reported_wall{0};  ///< The latest clock reading that this node has reported for tombstone purging.
 
     /// The node's name, for log lines and errors.
     std::string name(NodeId node) const {
@@ -67,10 +67,10 @@ struct Task {
     Keep keep{};
     bool dry_run = false;
     std::vector<TokenRange> pieces;  ///< The ranges into which the round's tokens were split for the first comparison.
-    /// For each piece, the number of the last visit that fetched entries of it, or 0.
+    /// For each range in `pieces`, the value of `visit` when entries in it were last fetched, or 0.
     std::vector<std::uint32_t> learned;
-    std::uint32_t visit = 0;    ///< Number of the current visit to a peer, from 1.
-    WallTime newer_permit{0};   ///< A peer's newer purge permit, if any. It makes the hashes of this round useless.
+    std::uint32_t visit = 0;    ///< Numbers the exchanges with one peer after another, from 1.
+    WallTime newer_permit{0};   ///< A peer's newer tombstone purge cutoff, which invalidates this round's hashes.
     Sequence last_fetched = 0;  ///< The engine's sequence number for the last page that the round has fetched.
     bool stopped = false;
     RepairReport tally{};
@@ -85,7 +85,7 @@ struct Task {
     }
 };
 
-/// The callback with which a part of a round reports its outcome.
+/// The callback with which a step of a comparison reports its outcome.
 using Done = std::function<void(const port::Turn&, const Result<void>&)>;
 
 /// Extracts the response from a message that PendingRequests has delivered. Fails if there is none or it reports an
@@ -98,7 +98,7 @@ Result<const Response*> response_in(const wire::Message* message, bool is_down =
     return response;
 }
 
-/// A part of a round that deals with one peer, and reports its outcome once.
+/// A step of a comparison that deals with one peer, and reports its outcome once.
 class PeerStep {
 public:
     static Error stopped() { return fail(Code::closed, "the comparison was stopped"); }

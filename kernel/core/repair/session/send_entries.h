@@ -23,7 +23,7 @@ private:
     PageEnd after_;
     bool last_page_ = false;
     const Seen* seen_;
-    wire::KeySlices only_;  ///< Restricts the transfer to the keys in these slices.
+    wire::KeySlices only_;  ///< Restricts the transfer to these hash slices of the keys (key_slices.h).
 };
 
 }  // namespace ashlar::repair

@@ -8,8 +8,8 @@
 namespace ashlar::repair {
 namespace {
 
-/// The first comparison uses this many ranges. They cost few bytes if nothing differs, and save a step if something
-/// does.
+/// A comparison begins with the hashes of this many subranges. They cost few bytes if nothing differs, and save a round
+/// trip if something does.
 constexpr std::size_t first_pieces = 64;
 
 }  // namespace
@@ -50,7 +50,7 @@ void SyncRound::summed(const port::Turn& turn, const HashReport& mine) {
         outcome_.tombstones += piece.tombstones;
         if (request_.partitions.size() > 1) outcome_.tombstones_in.push_back(piece.tombstones);
     }
-    // The other members are asked only if a tombstone is waiting to be purged or past actors are being retired.
+    // Members that are not replicas are asked only to purge tombstones or to remove old writer IDs from vector clocks.
     if (outcome_.tombstones == 0 && !request_.asks_all) request_.non_owners.clear();
     waiting_ = request_.others.size() + request_.non_owners.size() + 1;
     for (const NodeId node : request_.others) ask(turn, node);
@@ -85,7 +85,7 @@ void SyncRound::heard(const port::Turn& turn, NodeId node, const wire::Message* 
     reported_[node] = Reported{true, answer->clear, answer->wall, answer->pieces};
 }
 
-/// If an owner fails, the round proves nothing. If another member fails, no tombstone may be purged.
+/// Records a node's failure, which blocks tombstone purges. If the node is a replica, the whole comparison fails.
 void SyncRound::failed(NodeId node, const Error& error) {
     outcome_.withheld_by.insert(node);
     if (node != tools_.members.self().node && !is_other(node)) return;
@@ -110,8 +110,8 @@ void SyncRound::all_responded(const port::Turn& turn) {
     next_visit(turn);
 }
 
-/// Finds the ranges that are empty on this node and identical on all other owners. Fetching such a range from one owner
-/// completes it, and comparing it with the rest would only read and hash the same entries again.
+/// Finds the ranges that are empty on this node and identical on all other replicas. Fetching such a range from one
+/// replica completes it, and comparing it with the rest would only read and hash the same entries again.
 void SyncRound::find_copies() {
     copy_.assign(task_->pieces.size(), false);
     const auto& others = request_.others;
@@ -137,7 +137,7 @@ void SyncRound::prove() {
         bool same = true;
         for (const auto& [node, reported] : reported_) {
             const wire::PieceSum& sum = reported.pieces[i];
-            // A member that is not an owner must hold nothing in the range.
+            // A member that is not a replica must hold nothing in the range.
             const bool fits = is_other(node) ? mine_.pieces[i].sum == SetHash{sum.low, sum.high} : sum.keys == 0;
             if (!fits && !is_other(node)) outcome_.withheld_by.insert(node);
             same = same && fits;
@@ -151,7 +151,7 @@ void SyncRound::prove() {
         if (!reported.clear) outcome_.proven.clear();
 }
 
-/// Returns the pieces in which entries were fetched after the last visit to this owner.
+/// Returns the ranges in which this node has fetched entries since its last exchange with this replica.
 std::vector<TokenRange> SyncRound::unshared(std::size_t other) const {
     std::vector<TokenRange> out;
     for (std::size_t i = 0; i < task_->pieces.size(); ++i)
@@ -160,8 +160,8 @@ std::vector<TokenRange> SyncRound::unshared(std::size_t other) const {
 }
 
 void SyncRound::next_visit(const port::Turn& turn) {
-    // After the first pass, the owners visited earlier lack the entries fetched from later ones. The second pass sends
-    // them.
+    // The replicas are handled in two passes. After the first pass, the earlier replicas lack the entries that were
+    // fetched from later ones, and the second pass sends those entries.
     while (!task_->stopped && next_ < request_.others.size() * 2) {
         if (next_ == request_.others.size() && !passed_) return second_pass(turn);
         const std::size_t other = next_++ % request_.others.size();
@@ -184,9 +184,9 @@ void SyncRound::next_visit(const port::Turn& turn) {
     end(turn);
 }
 
-/// Hashes this node's entries again in the ranges where an owner differed. Fetched entries are sent to the other owners
-/// in any case, but an entry may also have arrived by other means, such as a hint, before its holder was visited. That
-/// visit found no difference, so the other owners would not receive the entry.
+/// Begins the second pass by rehashing the ranges in which a replica differed. An entry that only one replica had may
+/// have reached this node by other means, such as a hint, before the exchange with that replica. That exchange found no
+/// difference, so without this check the entry would not be passed on to the other replicas.
 void SyncRound::second_pass(const port::Turn& turn) {
     passed_ = true;
     std::vector<std::size_t> places;
@@ -196,7 +196,7 @@ void SyncRound::second_pass(const port::Turn& turn) {
             const Reported& reported = reported_[node];
             return reported.answered && mine_.pieces[i].sum != SetHash{reported.pieces[i].low, reported.pieces[i].high};
         };
-        // If the last visit fetched entries of this piece, the piece is compared with all other owners again anyway.
+        // If the last exchange fetched entries in this range, the range is compared with all replicas again anyway.
         const bool shared = mine_.pieces[i].keys != 0 && task_->learned[i] == task_->visit;
         if (copy_[i] || shared || std::none_of(request_.others.begin(), request_.others.end(), holds_other)) continue;
         places.push_back(i);
@@ -225,7 +225,7 @@ void SyncRound::visit(const port::Turn& turn, std::size_t other, std::vector<Dif
         if (!outcome) {
             self->failed(peer, outcome.error());
             self->reported_[peer].answered = false;
-            self->copy_.assign(self->copy_.size(), false);  // The next owner must supply the rest.
+            self->copy_.assign(self->copy_.size(), false);  // The next replica must supply the rest.
         }
         if (self->task_->newer_permit.us != 0) return self->end(later);
         self->next_visit(later);
@@ -248,7 +248,7 @@ void SyncRound::end(const port::Turn& turn) {
                        "a round ends only after the entries that it has fetched are synced");
         then(later, self->outcome_);
     };
-    // Fetched entries count as held only once they are synced.
+    // Report the result only after the fetched entries are synced, because a crash could otherwise lose them.
     if (tally.entries_fetched == 0) return report(turn);
     tools_.commits.after_all(report);
 }

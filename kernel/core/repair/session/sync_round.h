@@ -1,13 +1,13 @@
-// One round of anti-entropy over a partition of a table, or over several small partitions with the same owners.
+// One round of anti-entropy over a partition of a table, or over several small partitions with the same replicas.
 //
-// First, all owners hash the partition at the same time and sync their data. Ranges with the same hash everywhere are
+// First, all replicas hash the partition at the same time and sync their data. Ranges with the same hash everywhere are
 // in sync. If the partition holds tombstones, all other members also confirm that they hold no data in it and no hints.
 //
-// This node then *visits* each owner that differs, which means exchanging entries with it. Entries that a later visit
-// fetches are also sent to the owners visited earlier. So are entries that arrived by other means meanwhile, such as
-// hints, because a later owner may hold them too, and its visit would show no difference. Once every owner has
-// acknowledged every difference, all owners have everything that any of them held when the round began. An owner that
-// does not respond is skipped, and the round then verifies nothing. Event loop only.
+// This node then *visits* each replica that differs, which means exchanging entries with it. Entries that a later visit
+// fetches are also sent to the replicas visited earlier. So are entries that arrived by other means meanwhile, such as
+// hints, because a later replica may hold them too, and its visit would show no difference. Once every replica has
+// acknowledged every difference, all replicas have everything that any of them held when the round began. A replica
+// that does not respond is skipped, and the round then verifies nothing. Event loop only.
 #pragma once
 
 #include <set>
@@ -21,20 +21,20 @@ struct RoundRequest {
     std::vector<TokenRange> partitions;  ///< Whole partitions in ascending order, or a part of one.
     Epoch epoch;
     Keep keep{};
-    std::vector<NodeId> others;      ///< The other owners.
+    std::vector<NodeId> others;      ///< The other replicas.
     std::vector<NodeId> non_owners;  ///< All other members, if tombstones can be purged.
-    bool asks_all = false;           ///< The non-owners are asked even if there is no tombstone.
-    /// The non-owners are not asked, so the caller must complete the proof (awaited_proofs.h).
+    bool asks_all = false;           ///< The other members are asked even if there is no tombstone.
+    /// The other members are not asked, so the caller must check them before any purge (awaited_proofs.h).
     bool needs_survey = false;
     bool dry_run = false;
 };
 
 struct RoundResult {
-    bool answered = false;  ///< All other owners responded to every request.
+    bool answered = false;  ///< All other replicas responded to every request.
     std::size_t equal = 0;  ///< Partitions in which nothing differed when the round began.
-    bool lasting = false;   ///< The failure was not merely a peer that is stopping or has another epoch or permit.
+    bool lasting = false;   ///< It failed, and not just because a peer is stopping or has another epoch or cutoff.
     WallTime newer_permit{0};
-    /// The ranges in which all owners have the same hash and no other member holds data, each with the lowest clock
+    /// The ranges in which all replicas have the same hash and no other member holds data, each with the lowest clock
     /// reading that was reported.
     std::vector<std::pair<TokenRange, WallTime>> proven;
     std::size_t members_without_hints = 0;  ///< The members, including this node, that reported having no hints.
@@ -85,10 +85,10 @@ private:
     WallTime wall_{0};
     std::map<NodeId, Reported> reported_;
     std::size_t waiting_ = 0;
-    std::vector<std::uint32_t> visited_;  ///< For each element of `others`, the number of its last visit, or 0.
-    std::size_t next_ = 0;    ///< Index of the next owner to visit; after all of them comes the second pass.
-    std::vector<bool> copy_;  ///< For each piece, whether fetching it from one owner is enough (find_copies()).
-    bool passed_ = false;     ///< The first pass is over.
+    std::vector<std::uint32_t> visited_;  ///< For each replica in `others`, the number of the last exchange, or 0.
+    std::size_t next_ = 0;                ///< The index of the next replica to exchange with, counted over both passes.
+    std::vector<bool> copy_;  ///< For each range, whether fetching it from one replica is enough (find_copies()).
+    bool passed_ = false;     ///< The first pass over the other replicas has ended.
     RoundResult outcome_;
 };
 

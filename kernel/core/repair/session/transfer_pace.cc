@@ -7,14 +7,14 @@ namespace {
 
 /// The pause between pages while either node is overloaded.
 constexpr Duration overload_pause = milliseconds(100);
-/// An older report of a peer's pressure does not delay new rounds.
+/// A peer's report that it is busy delays new comparisons for at most this long.
 constexpr Duration pressure_lasts = seconds(2);
-/// Even a round that transfers little costs every replica some messages and a sync.
+/// The throttling cost of a comparison, in bytes. Even an empty one costs every replica some messages and a sync.
 constexpr std::uint64_t round_cost = 256 << 10;
-/// The size of a page while either node has clients. Applying it delays them by a fraction of a millisecond.
+/// The entries per page while either node has clients. Applying a page delays requests by under a millisecond.
 constexpr std::size_t short_page_entries = 128;
 
-/// Each entry costs about as much as 300 bytes do.
+/// For throttling, handling one entry costs about as much as transferring this many bytes.
 constexpr std::size_t entry_cost = 300;
 
 std::uint64_t page_cost(std::size_t entries, std::size_t bytes) {

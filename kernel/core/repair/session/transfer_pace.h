@@ -1,8 +1,8 @@
 // Decides how large the pages of repair and rebalancing are, and how long to wait between pages and between rounds.
 //
-// Both ends of a transfer may have clients. The node that drives it therefore obeys its own pressure
-// (base/background_pace.h) for all its transfers together, and the pressure that a peer reports for the transfers with
-// that peer. While data is being moved, neither pressure takes the transfers below the guaranteed rate. Event loop
+// Both ends of a transfer may have clients, whose latency is measured as *pressure* (base/background_pace.h). The node
+// that drives a transfer throttles all its transfers by its own pressure, and those with each peer by the pressure that
+// the peer reports. During rebalancing, neither pressure takes the transfers below the guaranteed rate. Event loop
 // only.
 #pragma once
 
@@ -17,18 +17,18 @@ class TransferPace {
 public:
     explicit TransferPace(base::BackgroundPace& pace) : pace_(pace) {}
 
-    /// The pressure that this node reports in its responses.
+    /// Returns how strongly this node's clients need background work to slow down. Responses report this value.
     std::uint32_t own_pressure() const { return pace_.pressure_milli(); }
-    /// Accounts for entries that this node has sent or received in another node's round.
+    /// Accounts for entries that this node has sent or received in a comparison that another node runs.
     void served(std::size_t entries, std::size_t bytes);
 
     /// How many entries may be in flight at once between this node and the peer.
     std::size_t window(NodeId peer);
-    /// Records a peer's response to a request for this many entries, and the pressure that the peer has reported.
+    /// Records a peer's response to a request for this many entries, and how busy the peer reports to be.
     void answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli);
-    /// A page was transferred. Returns how long to wait before the next one.
+    /// Records that a page was transferred, and returns how long to wait before the next page.
     Duration pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes);
-    /// A priority round has begun. Returns how long to wait before the next one.
+    /// Records that a priority repair has begun, and returns how long to wait before the next one.
     Duration pause_after_round(Instant now);
 
 private:

@@ -1,10 +1,10 @@
-// Decides which tombstones of a table may be purged, from the proofs that rounds have provided for each range.
+// Decides which tombstones of a table may be purged, from the results (*proofs*) of anti-entropy for each range.
 //
-// A proof states that all owners reported the same hash for a range in one round, and that no member can supply a
-// version older than a certain time, the *floor*. A proof takes effect only after the grace period, by which time every
-// message that was in flight has been merged with the tombstone or has expired. The permit of a range is the lowest
-// floor within it. The caller discards all proofs when owners change. There is at most one piece for each range whose
-// rounds this node leads. Event loop only.
+// A proof states that all replicas reported the same hash for a range in one comparison, and that no member can supply
+// a version older than a certain time, the *floor*. A proof takes effect only after the grace period, by which time
+// every message that was in flight has been merged with the tombstone or has expired. The purge cutoff, or *permit*, of
+// a range is the lowest floor within it. The caller discards all proofs when replicas change. There is at most one
+// record for each range whose comparisons this node runs. Event loop only.
 //
 // See docs/internals/protocols.md, "Safe deletes".
 #pragma once
@@ -20,24 +20,24 @@ class PurgeProofs {
 public:
     explicit PurgeProofs(Duration grace) : grace_(grace) {}
 
-    /// Records a proof that no member can supply a version of these tokens that is older than `floor`.
+    /// Records that no member can supply a version of these tokens that is older than `floor`.
     void prove(const TokenRange& tokens, WallTime floor, Instant now);
     /// Returns the time before which tombstones of these tokens may be purged, or 0 if none may be.
     WallTime permit(const TokenRange& tokens, Instant now) const;
-    /// Returns an upper bound on every permit at this time. It is derived from a separate log of the proofs, so that
-    /// permits can be checked against it.
+    /// Returns an upper bound on every result of permit() at this time. It is derived from a separate log of the calls
+    /// of prove(), so that an invariant can check permit() against it.
     WallTime permit_limit(Instant now) const;
     std::size_t pieces() const { return pieces_.size(); }
 
 private:
     struct Piece {
         Token last = 0;
-        WallTime ripe{0};     ///< The floor that is already in effect.
-        WallTime waiting{0};  ///< The floor that takes effect at `ripens`.
+        WallTime ripe{0};     ///< The purge cutoff that is already in effect.
+        WallTime waiting{0};  ///< The purge cutoff that takes effect at `ripens`.
         Instant ripens{0};
         WallTime floor(Instant now) const { return waiting.us != 0 && ripens <= now ? waiting : ripe; }
     };
-    /// A period of at most a quarter of the grace period, with the highest floor that was proven up to its end.
+    /// A period of at most a quarter of the grace period, with the highest cutoff passed to prove() up to its end.
     struct Period {
         Instant began;
         WallTime highest_floor;
