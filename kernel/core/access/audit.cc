@@ -15,7 +15,7 @@ constexpr Duration audit_day = seconds(86'400);
 /// Truncates and sanitises text that may come from a client. The ledger accepts at most 1,024 bytes per text.
 std::string clipped(View text, std::size_t most = 1000) {
     if (text.size() > most)
-        while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;  // Cuts at a character.
+        while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;  // Keeps UTF-8 valid.
     std::string out(text.substr(0, most));
     for (char& c : out)
         if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
@@ -50,7 +50,7 @@ void Audit::follow(const port::Turn& turn, const port::AdminRequest& request, Ed
     const ledger::NotedChange change{
         {}, turn.now.wall, clipped(changes_.state().name), clipped(user_words(request.user)), clipped(need.what)};
     const bool explains_changes = need.explains_changes;
-    // The edit runs again if another change comes first, and its last run counts.
+    // The edit is run again if a concurrent change commits first. `lines` keeps the description from the last run.
     const auto lines = std::make_shared<std::vector<std::string>>();
     undecided_.insert(change.at);
     edit = [this, change, explains_changes, lines, edit = std::move(edit)](ledger::Agreed& state) -> Result<void> {

@@ -1,9 +1,9 @@
 // The audit log, which records changes, refusals, scans of whole tables and connections, each with its user. It never
 // contains keys, values or single reads.
 //
-// Its lines go to the node's log with the field `audit`, by which the host recognises them. No client can flood it,
-// because equal refusals and scans are merged into one line per minute, and the daily lines are limited in number.
-// Event loop only.
+// Audit lines go to the node's log with the field `audit`, by which the host recognises them. No client can flood the
+// log: identical refusals and scans are merged into one line per minute, and the lines of daily() are limited in
+// number. Event loop only.
 #pragma once
 
 #include <functional>
@@ -30,10 +30,10 @@ public:
 
     Audit(const ledger::Changes& changes, Log& log) : changes_(changes), log_(log) {}
 
-    /// Wraps the `edit` and `then` of an operator's change to the cluster metadata. The edit then also adds any
-    /// difference to the history, so that all members know who made it, and `then` also logs the outcome.
+    /// Wraps the `edit` and the completion callback `then` of an operator's change to the cluster metadata, so that the
+    /// edit also records the change and its author in the cluster's history, and `then` also logs the outcome.
     void follow(const port::Turn& turn, const port::AdminRequest& request, Edit& edit, ledger::Changes::Then& then);
-    /// Logs the changes that were requested at other members, and those whose outcome this node did not learn in time.
+    /// Logs the new changes in `now` that other members made, and this node's own whose outcome was still unknown.
     void learned(const ledger::Agreed& before, const ledger::Agreed& now);
     /// Logs an admin call that does not change the cluster metadata.
     void asked(const port::User& user, View what);
@@ -44,7 +44,7 @@ public:
     void follows(Instant now, const port::Request& changes);
     /// Logs a change of a node's security configuration, which has no user.
     void configured(View what);
-    /// Logs "USER from ADDRESS what" unless it has done so in the last 24 hours.
+    /// Logs "USER from ADDRESS " followed by `what`, unless the same line was logged in the last 24 hours.
     void daily(Instant now, View kind, const port::User& user, View what);
 
     void pump(Instant now) {
@@ -62,7 +62,7 @@ private:
         View kind;
         View left_out_words;
         std::map<std::string, Repeats> lines{};
-        std::uint64_t left_out = 0;  ///< The number of lines that exceeded `kinds_max`.
+        std::uint64_t left_out = 0;  ///< The number of lines dropped because `lines` already held `kinds_max`.
     };
     void write(View kind, View user, View line);
     void write_or_count(Instant now, Repeated& among, const port::User& user, std::string line);
@@ -73,7 +73,7 @@ private:
     Log& log_;
     Repeated refusals_{"refusal", "refusals and connections"};
     Repeated scans_{"scan", "scans"};
-    /// Exports and bulk removals have their own allowance, which ordinary scans cannot use up.
+    /// Exports and bulk removals have their own line limit, so that ordinary scans cannot crowd them out of the log.
     Repeated bulk_{"scan", "exports and bulk removals"};
     std::multiset<WallTime> undecided_;  ///< The start times of this node's changes whose outcome is not logged yet.
     Instant minute_ends_ = port::never;

@@ -35,7 +35,7 @@ private:
     std::string action_, setting_;
 };
 
-/// Quotes a value that could be mistaken for a part of the sentence.
+/// Quotes a value that is empty or contains spaces or unusual characters, so that it stands out in the log line.
 std::string quoted_if_odd(View value) {
     const auto is_plain = [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -65,7 +65,7 @@ void add_setting_change(DifferenceLines& out, const std::string& action, const k
     out.add(action, row.name, quoted_if_odd(is) + (says_was ? " (was " + quoted_if_odd(was) + ")" : ""));
 }
 
-/// What a new table gets without any option.
+/// Returns the settings that a table gets if it is created without options.
 kit::TableSettings new_table_defaults(const ledger::Agreed& state) {
     kit::TableSettings out;
     if (const port::Table* model = table_named(state, "default")) {

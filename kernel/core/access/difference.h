@@ -8,7 +8,7 @@
 
 namespace ashlar::access {
 
-/// A line ends at the first change that would take it beyond this size.
+/// A change that would make a line longer than this starts a new line.
 inline constexpr std::size_t difference_line_bytes = 850;
 
 /// Lines such as "alter the cluster: status +ann; alter table 'carts': readers +web,-old, ttl 1h (was 0s)". Each line

@@ -51,7 +51,7 @@ void Guard::follow() {
         if (table.requests_a_second != 0) with_limit[table.id] = table.requests_a_second;
     }
     is_idle_ = !has_rules_ && revoked_.empty() && with_limit.empty();
-    // The debt that a batch ran up under one limit does not carry over to another limit.
+    // If a table's rate limit has changed, its usage is reset, including any overdraft caused by a large batch.
     std::erase_if(limits_, [&](const auto& one) {
         const auto limit = with_limit.find(one.first);
         return limit == with_limit.end() || limit->second != one.second.per_second;
@@ -152,7 +152,7 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
     if (table.requests_a_second == 0) return std::nullopt;
     const bool is_batch_read = request.call == port::Call::multi_get;
     const bool follows = request.mirroring.is_follower && (is_batch_read || request.call == port::Call::scan);
-    // A mirror must keep up with what all nodes of its source accept together.
+    // A mirror's writes are not rate-limited, because it must keep up with all nodes of the source cluster together.
     if (table.mirror_target && request.mirroring.is_mirror) return std::nullopt;
     if (follows && is_batch_read && request.items.empty()) return std::nullopt;
     const std::int64_t now_ns = now.us * 1000, each_ns = second_ns / table.requests_a_second;
@@ -170,8 +170,8 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
         Code::overloaded, kit::text("table '", table.name, "' is over its rate limit of ", table.requests_a_second,
                                     " req/s per node. Send fewer requests, or raise the limit: ashlar table alter ",
                                     table.name, " --rate-limit NUMBER")));
-    // With less than 10 ms, rejecting a client's retries would cost as much as serving them. With more than 3 s, the
-    // client would be slow to notice a raised limit.
+    // The client is told to wait at least 10 ms, so that its retries do not cost as much as serving it would, and at
+    // most 3 s, so that it soon notices a raised limit.
     out.retry_after = milliseconds(std::clamp<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10, 3000));
     return out;
 }

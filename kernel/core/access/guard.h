@@ -1,8 +1,8 @@
 // Admits or rejects requests and admin calls according to revocations, permissions and the rate limits of tables.
 //
-// Only the node that the client asked makes this check, and forwarded requests are not checked again. Each user has one
-// byte per table, computed at the first request after a change. A typical request therefore costs one array lookup, and
-// the cost of a change does not depend on the number of connections. Event loop only.
+// Only the node that the client asked makes this check, and forwarded requests are not checked again. A user's
+// permissions are cached in one byte per table, at the first request after they change. A typical request therefore
+// costs one array lookup, and the cost of a change does not depend on the number of connections. Event loop only.
 #pragma once
 
 #include <map>
@@ -23,7 +23,7 @@ struct OwnSecurity {
     kit::CertificateId certificate{};
     kit::Names revoked{};      ///< security.revoked, which adds to the revocations in the cluster metadata.
     bool audit_fails = false;  ///< security.audit_file cannot be written.
-    /// The certificates that other nodes have presented, by name. Members do not report their own chains.
+    /// The certificates that other nodes have presented, by node name. Only these show the nodes' CA chains.
     std::map<std::string, kit::CertificateId> nodes{};
 };
 
@@ -39,7 +39,7 @@ public:
     const OwnSecurity& own() const { return own_; }
     bool is_restricted() const { return is_restricted_; }
     Weakness weakness() const { return {is_restricted_ && !own_.requires_tls, own_.audit_fails}; }
-    /// The weaknesses of other members.
+    /// Returns the security weaknesses that other members have reported.
     SecurityWarnings& warnings() { return warnings_; }
 
     /// The fast path, which returns true if there is nothing to reject, count or log. Otherwise the caller must call
@@ -51,7 +51,7 @@ public:
     }
     /// Makes the full check. Returns nothing if the request may proceed.
     std::optional<port::Failure> judge(const Now& now, const port::Request& request, std::size_t position);
-    /// Counts the keys of a page against the rate limit of a table's followers.
+    /// Charges the keys of a page of the change feed to the table's rate limit for followers.
     void charge(TableId table, std::size_t keys);
     /// Checks an admin call. Fails with not_authorized.
     Result<void> admit(const Now& now, const port::User& user, const port::Need& need);
@@ -68,12 +68,12 @@ public:
     const Audit& audit() const { return audit_; }
 
 private:
-    /// A bit beside the permissions that a user lacks, which is set if the table has a rate limit.
+    /// An extra bit in a user's mask of missing permissions. It is set if the table has a rate limit.
     static constexpr kit::Rights limited = 0x80;
-    /// A bit that is set for every user and table, so that a request that needs it always goes to judge() to be logged.
+    /// An extra bit that is set in every such mask, so that lets() fails for audited scans and judge() logs them.
     static constexpr kit::Rights audited = 0x40;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
-    /// Indexed by port::Call. put_if and increment also need `read`, because they reveal what is stored.
+    /// The permissions for each port::Call. put_if and increment also need `read`, because they reveal stored data.
     static constexpr kit::Rights needs[] = {reads, writes,         writes, reads,          reads, writes,
                                             reads, reads | writes, writes, reads | writes, reads, reads};
     static_assert(std::size(needs) == port::call_names.size());
@@ -89,7 +89,7 @@ private:
     }
     Result<void> check_certificate(const Now& now, const port::User& user);
     void cache_permissions(const port::User& user);
-    /// Counts or rejects a call for which the user `lacks` permissions. `what` is called only to word a rejection.
+    /// Rejects or counts a call whose user is missing the permissions `lacks`. `what` describes it for the error.
     template <class What>
     Result<void> lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
                          What what);
@@ -104,7 +104,7 @@ private:
     OwnSecurity own_;
     kit::Revocations revoked_;
     kit::Names named_;
-    /// The permissions that each user lacks, by table index. Users without a grant share an element, as do nodes.
+    /// Each user's missing permissions, by table index. All users without a grant share one entry, as do all nodes.
     std::map<std::string, std::vector<kit::Rights>> lacks_;
     struct RateLimit {
         std::uint32_t per_second;

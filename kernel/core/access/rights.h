@@ -1,4 +1,4 @@
-// The permissions that the cluster metadata grants (docs/access_control.md).
+// Evaluates the permissions that the cluster metadata grants (docs/access_control.md).
 //
 // A user without a grant is rejected only if the table or the cluster is restricted (`named_only`).
 #pragma once
@@ -13,7 +13,7 @@ inline constexpr std::size_t names_bytes_max = 256 * 1024;
 
 /// Returns the user's grants on the cluster and on all tables, plus those on `table` unless it is nullptr.
 kit::Rights granted(const ledger::Agreed& state, const port::User& user, const port::Table* table);
-/// Whether the table is restricted or, if `table` is nullptr, the cluster's admin calls are.
+/// Whether the table is restricted to users with a grant. If `table` is nullptr, the same for the admin calls.
 bool is_closed(const ledger::Agreed& state, const port::Table* table);
 bool allows(const ledger::Agreed& state, const port::User& user, kit::Rights rights, const port::Table* table);
 /// Whether the user may learn that the table exists, which takes `status` or any permission on the table.
@@ -26,7 +26,7 @@ kit::Names named_users(const ledger::Agreed& state);
 bool has_rules(const ledger::Agreed& state);
 /// Returns nullptr if there is no such table.
 const port::Table* table_named(const ledger::Agreed& state, View name);
-/// Finds a table of another epoch in `state`, even if it was renamed in between. Returns nullptr if it does not exist.
+/// Finds `table`, taken from another version of the metadata, in `state`, even if it was renamed. Else returns nullptr.
 const port::Table* same_table(const ledger::Agreed& state, const port::Table& table);
 /// Removes the revocations of certificates that expired long ago. Fails with invalid_request if a revocation is
 /// malformed, or if the grants and revocations exceed names_bytes_max.

@@ -1,5 +1,5 @@
-// Remembers which members have reported a weakness of their own security, so that the status of every node can warn of
-// it. A member repeats its report while the weakness lasts (request/admin/rights_survey.h). Event loop only.
+// Remembers which members have reported an insecure setting or a failing audit log, so that every node's status can
+// warn of it. A member repeats its report while the problem lasts (request/admin/rights_survey.h). Event loop only.
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ public:
         std::string text;
     };
 
-    /// Returns what this member had reported before.
+    /// Records a member's current weakness, and returns the one that the member had reported before.
     Weakness report(Instant now, const std::string& node, Weakness weakness);
     std::vector<Warning> current(Instant now) const;
 

@@ -1,5 +1,5 @@
-// Counts the requests that users make at this node without a grant, so that restricting access surprises nobody, and
-// remembers which users have connected. Both lists are bounded, and are lost when the node stops. Event loop only.
+// Counts the requests that users make at this node without a grant, so that an operator can see who would be locked out
+// by a restriction. Also records who has connected. Both lists are bounded and kept only in memory. Event loop only.
 #pragma once
 
 #include <map>
@@ -14,8 +14,8 @@ namespace ashlar::access {
 
 class UnnamedUses {
 public:
-    /// `table` is 0 for the cluster. Returns true if the use should be logged, because it is the first, comes from a
-    /// different address, or follows the last logged one by an hour.
+    /// Counts a request without a grant. `table` is 0 for a cluster permission. Returns true if the request should be
+    /// logged: it is the first, comes from a different address, or follows the last logged one by an hour.
     bool count(Instant now, const port::User& user, TableId table, kit::Rights right);
     void connected(Instant now, const std::string& user);
     /// Forgets the uses for which is_over(user, table, right) returns true.

@@ -6,7 +6,7 @@
 namespace ashlar::base {
 namespace {
 
-/// The rate at the highest pressure. It doubles each time the pressure falls by `doubling_milli`.
+/// The bytes per second allowed at the highest pressure. The rate doubles whenever pressure falls by `doubling_milli`.
 constexpr std::uint64_t rate_least = 2 << 20;
 constexpr std::uint32_t doubling_milli = 64;
 /// Background work that has paused for `rest_after` starts at this pressure, and speeds up from there.
@@ -17,17 +17,17 @@ constexpr Duration rest_after = seconds(2);
 constexpr Duration catch_up_most = milliseconds(20);
 
 constexpr Duration steer_interval = milliseconds(100);
-/// With fewer requests per second, background work need not make room for them.
+/// With fewer client requests per second than this, background work is not throttled for their sake.
 constexpr std::uint64_t clients_least = 20;
-/// The pressure is steered after this many requests, or after a second.
+/// The pressure is adjusted after this many client requests, or after a second.
 constexpr std::uint64_t steer_requests = 50;
-/// Without slow requests the pressure falls by one step. It stays the same if one request in `requests_per_slow` is
-/// slow.
+/// Each adjustment lowers the pressure by `pressure_step` if no request was slow, and leaves it unchanged if one
+/// request in `requests_per_slow` was slow. More slow requests raise it, by at most `rise_most`.
 constexpr std::int64_t pressure_step = 8, rise_most = 12 * pressure_step, requests_per_slow = 100;
-/// A smaller difference in latency is lost in the noise of scheduling.
+/// The smallest increase in latency that counts as a slowdown. Anything less is lost in scheduling noise.
 constexpr Duration slowdown_least = microseconds(200);
 
-/// A window ends when it has enough requests for a p99 and has lasted a second. It is discarded if that takes too long.
+/// A measurement window needs this many requests and `window_least` of time. It is discarded after `window_most`.
 constexpr std::uint32_t window_requests = 200;
 constexpr Duration window_least = seconds(1), window_most = seconds(30);
 
@@ -44,7 +44,7 @@ Duration Throttle::pause_after(Instant now, std::uint64_t cost, std::uint32_t pr
         return Duration{0};
     }
     const Duration step{static_cast<std::int64_t>(cost * 1'000'000 / rate_at(pressure_milli))};
-    // A guaranteed rate also counts the time that the step itself has taken.
+    // With a guaranteed rate, the time that the step itself took counts towards the pause.
     const bool is_guaranteed = longest != no_guarantee;
     const Instant began = is_guaranteed ? Instant{now.us - catch_up_most.us} : now;
     free_at_ = std::max(free_at_, began) + std::min(step, longest);
@@ -52,9 +52,9 @@ Duration Throttle::pause_after(Instant now, std::uint64_t cost, std::uint32_t pr
     return free_at_ - now;
 }
 
-/// A window counts as quiet if the node did little background work in it, or yielded as much as it can. The second case
-/// lets the level follow a change of the traffic during a long rebalancing. The level is the lower third of the recent
-/// quiet windows, so it falls faster than it rises.
+/// A measurement window counts as quiet if the node did little background work in it, or ran that work at its minimum
+/// rate. The second case lets the quiet p99 follow changes in traffic during a long rebalancing. The quiet p99 is the
+/// 33rd percentile of the recent quiet windows, so it falls faster than it rises.
 void QuietLevel::pump(Instant now, std::uint64_t cost, bool has_yielded) {
     has_yielded_ = has_yielded_ && has_yielded;
     const Duration lasted = now - window_began_;
@@ -109,7 +109,7 @@ void BackgroundPace::steer(Instant now) {
     if (std::exchange(cost_before_, cost_) != cost_) worked_at_ = now;
     const bool knows_a_level = std::ranges::any_of(kinds_, [](const Kind& kind) { return kind.quiet.p99().us != 0; });
     if (!knows_a_level && all >= steer_requests / 2) {
-        steered_ = pressure_most;  // The quiet level cannot be learnt while background work runs freely.
+        steered_ = pressure_most;  // Throttles fully, so that the undisturbed latency can be measured.
     } else if (worked_at_ + rest_after <= now) {
         steered_ = pressure_at_rest;
     } else {

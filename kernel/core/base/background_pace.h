@@ -23,11 +23,11 @@ class Throttle {
 public:
     static constexpr Duration no_guarantee{INT64_MAX};
 
-    /// The cost per second that a pressure above 0 allows.
+    /// Returns the cost per second that background work may incur under this pressure, which must be above 0.
     static std::uint64_t rate_at(std::uint32_t pressure_milli);
 
-    /// Returns how long to wait after a step with this cost. Steps that run side by side share the rate. Whatever
-    /// the pressure, the step adds no more than `longest` to the wait.
+    /// Returns how long to wait after a step of work with this cost. Concurrent steps share the allowed rate. One step
+    /// never adds more than `longest` to the wait, however high the pressure is.
     Duration pause_after(Instant now, std::uint64_t cost, std::uint32_t pressure_milli,
                          Duration longest = no_guarantee);
 
@@ -42,14 +42,14 @@ public:
     /// Ends the current window if it is long enough. `cost` is the total of all background work so far, and
     /// `has_yielded` tells whether that work has been running at about its minimum rate since the last call.
     void pump(Instant now, std::uint64_t cost, bool has_yielded);
-    /// 0 until enough requests have been seen.
+    /// Returns the undisturbed p99 latency, or 0 until enough requests have been measured.
     Duration p99() const { return p99_; }
 
 private:
     Histogram<3, std::uint32_t> window_;
     Instant window_began_{0};
     std::uint64_t cost_before_ = 0;
-    bool has_yielded_ = false;  ///< Background work has yielded throughout the window.
+    bool has_yielded_ = false;  ///< Background work ran at about its minimum rate throughout the window.
     std::array<Duration, 16> quiet_windows_{};
     std::size_t windows_seen_ = 0;
     Duration p99_{0};
@@ -58,8 +58,8 @@ private:
 class BackgroundPace {
 public:
     static constexpr std::uint32_t pressure_most = 500;
-    /// While there are clients, one step of background work handles about this much, which takes a fraction of a
-    /// millisecond. A request that has to wait for the CPU then does not wait long.
+    /// While clients are active, one step of background work handles about this many bytes. That takes a fraction of a
+    /// millisecond, so a request that has to wait for the CPU is barely delayed.
     static constexpr std::uint64_t step_bytes = 128 << 10;
     enum class Request : std::uint8_t { read, write };
 
@@ -74,11 +74,11 @@ public:
     }
     /// Records background work of this cost (see Throttle), whether it was for this node or for another.
     void worked(std::uint64_t cost) { cost_ += cost; }
-    /// Call this often. `served` counts the requests that this node has handled as a replica. `load_milli` is a lower
-    /// bound for the pressure, and can exceed pressure_most when the node is overloaded.
+    /// Updates the pressure; call it often. `served` counts the requests that this node has handled as a replica.
+    /// `load_milli` is a lower bound for the pressure, and can exceed pressure_most when the node is overloaded.
     void pump(Instant now, std::uint64_t served, std::uint32_t load_milli);
 
-    /// Sets the rate that transfers keep under any pressure while data is being moved, or 0.
+    /// Sets the minimum transfer rate during rebalancing, which applies under any pressure. 0 means no minimum.
     void guarantee(std::uint64_t bytes_per_second) { guaranteed_rate_ = bytes_per_second; }
     bool has_guarantee() const { return guaranteed_rate_ != 0; }
     /// The time that the guaranteed rate allows for moving these bytes.
@@ -87,7 +87,7 @@ public:
         return Duration{static_cast<std::int64_t>(bytes * 1'000'000 / guaranteed_rate_)};
     }
 
-    /// Returns 0 if there are no clients.
+    /// Returns how strongly background work must yield to clients, in thousandths. It is 0 if there are no clients.
     std::uint32_t pressure_milli() const { return pressure_; }
     Duration quiet_p99(Request kind) const { return kinds_[static_cast<std::size_t>(kind)].quiet.p99(); }
 
@@ -106,10 +106,10 @@ private:
     std::uint32_t steered_;
     Instant look_at_{0};
 
-    // Totals since the start.
+    // The totals since the node started.
     std::uint64_t requests_ = 0, slow_requests_ = 0, cost_ = 0;
 
-    // The time at which the pressure was last steered, and the totals then.
+    // The time of the last adjustment of the pressure, and the totals above at that time.
     Instant steered_at_{0};
     std::uint64_t requests_before_ = 0, slow_requests_before_ = 0, cost_before_ = 0;
     Instant worked_at_{0};

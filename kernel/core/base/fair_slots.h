@@ -21,14 +21,14 @@ public:
     void add(TableId table) { ++held_[table]; }
     void remove(TableId table, std::size_t slots = 1) { held_[table] -= static_cast<std::uint32_t>(slots); }
 
-    /// Whether a table may take `more` slots while all tables together use `used`. A table that holds none may take all
-    /// that are free, so that no batch is too large for its share.
+    /// Whether a table may take `more` slots while all tables together use `used`. A table that holds no slots may take
+    /// all free slots, so that a large batch is not rejected merely for its size.
     bool admits(TableId table, std::size_t more, std::size_t used, std::size_t limit) const {
         if (used + more > limit) return false;
         const std::size_t held = held_[table];
         return held == 0 || held + more <= held_per_free * (limit - used - more + 1);
     }
-    /// The error for a request that is within the limit, but not within its table's share.
+    /// Returns the error for a request that is rejected because its table holds too many of the node's slots.
     Error refusal(TableId table, View name, std::size_t limit) const {
         return fail(
             Code::overloaded,

@@ -45,7 +45,7 @@ public:
 
 private:
     static constexpr std::size_t in_octave = std::size_t{1} << bits;
-    /// The last bucket takes all durations from about half an hour on.
+    /// The last bucket holds all durations of about half an hour or more.
     static constexpr std::size_t buckets = in_octave * (32 - bits);
 
     static std::size_t bucket_of(std::uint64_t us) {

@@ -1,5 +1,5 @@
-// Recent latencies, accurate to 25%. Old samples lose half their weight when there are too many, or on a call of
-// fade().
+// A histogram of recent latencies, accurate to 25%. Old samples lose half their weight when there are too many samples,
+// or when fade() is called.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
-// One number for each table, at the cost of an array access.
+// One counter for each table, which is found at the cost of an array access.
 //
-// Tables whose IDs differ by a multiple of the array's size share a number. IDs are assigned in order, so that is rare,
-// and it only makes the two tables count as one.
+// Tables whose IDs differ by a multiple of the array's size share a counter. IDs are assigned in order, so that is
+// rare, and it only makes the two tables count as one.
 #pragma once
 
 #include <array>

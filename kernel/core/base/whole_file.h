@@ -18,7 +18,7 @@ inline Result<Bytes> read_whole_file(Disk& disk, const std::string& name, std::u
     return bytes;
 }
 
-/// Creates and syncs a temporary file, in place of any that an interrupted write has left behind.
+/// Writes and syncs a new file, replacing any leftover of an interrupted write. Use it for temporary files.
 inline Result<void> write_whole_file(Disk& disk, const std::string& name, View bytes) {
     if (auto cleared = disk.remove(name); !cleared && cleared.error().code != Code::not_found) return cleared;
     auto file = disk.create(name);

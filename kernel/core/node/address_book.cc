@@ -17,7 +17,7 @@ std::vector<std::string> AddressBook::seeds(std::vector<std::string> configured,
 bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const {
     const wire::RosterEntry* asker = asks_for_its_past(from, message);
     if (asker == nullptr || from.node == changes_.state().node) return false;
-    // The asker detects another process with its identity by a heartbeat that keeps rising.
+    // The heartbeat is included because, if it keeps rising, another process is running with the asker's identity.
     std::optional<wire::RosterEntry> known;
     if (const wire::RosterEntry* entry = members_.entry(from.node)) {
         known = *entry;
@@ -44,13 +44,13 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
             ledger::Address& now =
                 out.emplace_back(ledger::Address{member.node, entry->background_at, entry->name, entry->incarnation,
                                                  entry->counters, entry->protocol_max});
-            // A noted incarnation is only replaced by a later one.
+            // The recorded incarnation of a member never decreases.
             if (old != held.end() && old->life > now.life) now.life = old->life, now.counters = old->counters;
             continue;
         }
         if (old != held.end()) out.push_back(*old);
         all_read_lives = all_read_lives && old != held.end() && old->life != 0;
-        // The protocol of a member that has just joined was checked by the node that added it.
+        // A newly joined member has no record yet, but the node that added it has checked its protocol version.
         all_read_protocols = all_read_protocols && has_protocols;
     }
     for (ledger::Address& address : out) {
@@ -101,7 +101,7 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
             return Result<void>{};
         },
         [this](const port::Turn&, const Result<void>&) {
-            asked_ = false;  // If the write has failed, the next change tries again.
+            asked_ = false;  // A failed write is retried at the next change.
         });
 }
 

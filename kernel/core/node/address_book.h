@@ -1,9 +1,9 @@
-// Records in the ledger each member's last known address, name, incarnation, counter lease and protocol.
+// Records each member's last known address, name, incarnation, counter lease and protocol in the node metadata file.
 //
-// After a start, the node contacts these addresses like seeds, so members find each other even if every seed is gone.
-// The records also tell a starting member whether its disk is an outdated copy (remembered_identity.h). The ledger is
+// After a restart, the node contacts these addresses like seeds, so members find each other even if every seed is gone.
+// The records also tell a starting member whether its disk is an outdated copy (remembered_identity.h). The file is
 // written when an address, incarnation or protocol changes, and for new leases at most six times per tombstone grace
-// period. Incarnations and protocols are recorded only once every member can read such a ledger. Event loop only.
+// period. Incarnations and protocols are recorded only once every member can read that file format. Event loop only.
 #pragma once
 
 #include <set>
@@ -28,14 +28,14 @@ public:
           start_(past.unconfirmed_start(changes.state())),
           lease_interval_{limits.tombstone_grace.us / 6} {}
 
-    /// The addresses to gossip with first: the configured seeds and those remembered here.
+    /// Returns the addresses to gossip with first: the configured seeds and the recorded addresses of members.
     static std::vector<std::string> seeds(std::vector<std::string> configured, const ledger::State& state);
-    /// Answers a starting node that asks what is remembered of it. Returns false for any other message.
+    /// Answers a starting node that asks for this node's record of it. Returns false for any other message.
     bool hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const;
-    /// Records what has changed. A member whose incarnation or lease differs from the recorded one is sent the record
-    /// (older_copy.h). Call this at the end of a turn.
+    /// Stores the members' changed details. If a member's incarnation or lease differs from its record, the member is
+    /// sent the record, so that it can detect an outdated disk (older_copy.h). Call this at the end of a turn.
     void pump(const port::Turn& turn, const Ring& ring);
-    /// Returns the start that the watermark must record. Members are removed from it as they are heard from.
+    /// Returns the last start that some members have not confirmed yet, which is saved in the watermark (last_run.h).
     const UnconfirmedStart& unconfirmed_start() const { return start_; }
 
 private:
@@ -49,7 +49,7 @@ private:
     member::Members& members_;
     const LastRun last_run_;
     UnconfirmedStart start_;
-    std::set<NodeId> heard_;                       ///< The members whose records are from this run.
+    std::set<NodeId> heard_;                       ///< The members that this node has heard from since it started.
     std::uint64_t looked_at_ = ~std::uint64_t{0};  ///< Members::changes() at the last update.
     Epoch looked_in_;
     const Duration lease_interval_;

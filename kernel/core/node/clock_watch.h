@@ -23,7 +23,7 @@ public:
         }
         last_ = now;
     }
-    /// For status: the last jump, for ten minutes after it. Empty if there was none.
+    /// Returns a warning for the node's status if the clock has jumped in the last ten minutes, or an empty string.
     std::string problem() const { return last_ && last_->steady < shown_until_ ? problem_ : std::string(); }
 
 private:

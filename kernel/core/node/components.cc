@@ -101,8 +101,8 @@ request::SettingChanges::Propose Node::Components::propose() {
     };
 }
 
-/// When causal contexts have grown to many actors, proposes that all nodes use new actors from the next epoch on, so
-/// that the old ones can be dropped. If the proposal fails, it is repeated for as long as some key needs it.
+/// When vector clocks have accumulated too many writer IDs (actors), proposes that all nodes write under new IDs from
+/// the next epoch on, so that the old IDs can be dropped. A failed proposal is repeated while some key still needs it.
 void Node::Components::cut_epochs(const port::Turn& turn) {
     if (past_actors.should_propose_epoch(turn) && !wanted_cut)
         wanted_cut = {changes.state().agreed.named_from, turn.now.steady};
@@ -152,7 +152,7 @@ consensus::Parts Node::Components::consensus_parts() {
         missing.ring_changed();
         if (missing.needs_owned()) missing.keep_to(turn, catalogue.owned());
         if (!now.replicator.empty()) member::leave_out_replicator(members.self());
-        // The load and hints that gossip reports together with the new epoch must be true in that epoch.
+        // Refreshes the load and the hint count now, because gossip reports them together with the new epoch.
         publish_load();
         coordinator.ring_changed(turn);
     };
@@ -179,7 +179,7 @@ consensus::Parts Node::Components::consensus_parts() {
                                       table.resolver, ".so in plugins.directory and restart the node"));
         return {};
     };
-    // If a resolver is not loaded here, the state of serial tables is kept in case its tables need it.
+    // A table whose resolver is not loaded here might be serial, so its Paxos state is kept to be safe.
     auto is_serial = [this](const port::Table& table) {
         return catalogue.resolver(table.resolver) == nullptr || catalogue.is_serial(table);
     };

@@ -40,8 +40,8 @@ struct Node::Components {
     explicit Components(Parts given);
 
     request::SettingChanges::Propose propose();
-    // Defined in modules.cc.
-    /// Seals the modules from index `first` on, one after the other.
+    // Lets the modules save their files at shutdown (Module::seal), one at a time and beginning at index `first`, and
+    // then calls `then`. Defined in modules.cc.
     void seal_modules(const port::Turn& turn, std::size_t first, Module::Then then);
     std::string problem_of_modules() const;
     // Defined in messages.cc.
@@ -112,7 +112,7 @@ struct Node::Components {
                                *parts.log};
     WallTime wall{0};  ///< The wall-clock time of the current step.
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
-    std::vector<std::unique_ptr<Module>> modules;  ///< They are destroyed before the components that they use.
+    std::vector<std::unique_ptr<Module>> modules;  ///< Declared here so as to be destroyed before the components.
     std::array<std::vector<Module*>, 3> by_pump;   ///< The same modules, indexed by Pumped.
     std::array<Module*, 256> receivers{};          ///< The module for each message number, if there is one.
     const std::vector<Module*>& pumped(Pumped when) const { return by_pump[static_cast<std::size_t>(when)]; }
@@ -122,25 +122,25 @@ struct Node::Components {
     port::Stall stall;                       ///< The latest stall of the event loop.
     bool begun = false;
     enum class Stop : std::uint8_t { no, draining, storing, done } stopping = Stop::no;
-    Epoch no_hints_in;                          ///< The latest epoch in which may_leave_hints() returned false.
-    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and mark count for which the next field holds.
+    Epoch no_hints_in;  ///< The latest epoch in which this leaving node was found to have no hints.
+    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and MissingRanges::times_marked() of the cache below.
     bool gaps_are_incoming = false;             ///< The cached result of lacks_only_incoming().
-    /// Set while this node waits for its turn to propose a later Agreed::named_from. It holds the value to be replaced.
+    /// Set while this node waits to propose a shortening of vector clocks (cut_epochs). Holds the old `named_from`.
     std::optional<consensus::Since<Epoch>> wanted_cut;
     std::uint64_t served_before = 0;  ///< The number of replica requests served at the last BusyMeasured event.
     Instant busy_at{0};               ///< The time of the last BusyMeasured event.
     Instant disk_look{0};             ///< When the free disk space is next published through gossip.
-    Instant ledger_look{0};           ///< When the ledger's file is next checked.
+    Instant ledger_look{0};           ///< When the node next checks that its metadata file is intact.
     Instant armed = port::never;      ///< The earliest wake-up that has been requested and not yet received.
-    Instant away_until{0};  ///< After a pause, requests are rejected until then, as their clients may be gone.
-    /// The state of the resting timers, which are those that do not run in every turn.
+    Instant away_until{0};  ///< Requests that queued up while the process was paused are rejected until this time.
+    /// The state of the *resting* timers: those that skip turns under load instead of running in every turn.
     struct Rest {
-        Instant since{0};           ///< When they last ran.
-        Instant due = port::never;  ///< The earliest due time that they reported then.
+        Instant since{0};           ///< When the resting timers last ran.
+        Instant due = port::never;  ///< The earliest due time that they reported in that run.
         bool is_stirred = true;     ///< Something other than a read or a write has happened since they ran.
         bool has_skipped = false;   ///< A turn has ended without running them.
     } rest;
-    /// A recovery has removed this node. It serves no requests and keeps its data, which may be the only copy.
+    /// Whether a recovery from a lost majority has removed this node. It then serves nothing, but keeps its data.
     bool is_lost() const { return changes.state().agreed.has_lost(changes.state().node); }
 
 private:
@@ -149,7 +149,7 @@ private:
         void (*pump)(Components&, const port::Turn&);
         Instant (*due)(const Components&);  ///< If nullptr, the component needs no wake-up of its own.
         bool while_stopping = true;
-        bool each_turn = false;  ///< Requests leave work for it. Other timers may rest for `timers_rest`.
+        bool each_turn = false;  ///< Runs in every turn, because requests create work for it.
     };
     static const Timer timers[];
     template <Pumped when>

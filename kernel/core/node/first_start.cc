@@ -19,7 +19,7 @@ Error another(View what, View made, View wanted, View cure) {
                                              "', but the configuration specifies '", wanted, "': ", cure));
 }
 
-/// Keys stay where they were placed even if the configuration changes, so the replicators in use must be loaded.
+/// Fails unless every replicator that has placed existing data is loaded. A new configuration does not move that data.
 Result<void> check_replicators(const ledger::State& state, const Identity& wanted) {
     std::vector<std::string> used{replicator_of(state, wanted.replicator)};
     for (const port::FormerRing& former : state.agreed.move.former)
@@ -68,7 +68,7 @@ Result<void> check_same(const ledger::State& state, const Identity& wanted) {
     return {};
 }
 
-/// The setting cannot change the resolver of the table `default` that the first start created.
+/// Fails if the configured resolver differs from that of the table `default`, which was fixed at the first start.
 Result<void> check_default_resolver(const ledger::State& state, const Identity& wanted) {
     for (const port::Table& table : state.agreed.tables) {
         if (table.id.value != 1 || table.name != "default" || table.resolver == wanted.default_resolver) continue;
@@ -79,20 +79,20 @@ Result<void> check_default_resolver(const ledger::State& state, const Identity& 
 }
 
 /// Whether the node has always been alone, with no table created and nothing written. Every write, including a remove,
-/// uses a counter. After an unclean stop the answer is unknown, and so false.
+/// uses up a version counter. After an unclean stop the counters in use are unknown, so the result is false.
 bool is_unused(const ledger::State& state) {
     return state.clean && state.counter_used == 0 && state.agreed.epoch().value == 1 &&
            state.agreed.members().size() == 1 && state.agreed.last_table <= 1;
 }
 
-/// Advances the incarnation. With `as_new_actor`, the node creates its versions as a new actor from now on.
+/// Advances the incarnation. With `as_new_actor`, the node also gets a new ID in vector clocks (a new actor).
 void advance_incarnation(ledger::State& state, bool as_new_actor) {
     const std::uint32_t keyed = state.keyed_life();
     const bool used_up = state.starts >= starts_max;
     if (as_new_actor || used_up) ++state.incarnation;
     state.starts = as_new_actor || used_up ? 0 : state.starts + 1;
-    // The older ledger format cannot store `keyed_since`. Per-key counters then restart too, which adds one pair to
-    // each vector clock.
+    // `keyed_since` lets the per-key version counters continue after a clean restart. If the older metadata format
+    // cannot store it, those counters start again, which adds one entry to each vector clock.
     const bool has_place = state.clean && !as_new_actor && !used_up && lives_are_noted(state);
     state.keyed_since = has_place ? keyed : 0;
 }
@@ -187,13 +187,13 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
     const std::size_t members = state.agreed.members().size();
     const bool others = members > 1;
     const bool forgetful = keeps == EngineKeeps::nothing;
-    // Any counter of the last lease may be in use as a dot.
+    // After a crash, any reserved version counter may already have been used for a write.
     if (!state.clean) state.counter_used = std::max(state.counter_used, state.counter_lease);
-    // An actor claims that all of its versions are held here (Change::complete_through). That would be false if other
-    // members hold writes that this node lost with its unsynced log, or never had on an older copy of its disk. A new
-    // actor has lost nothing.
+    // A node's vector clock ID (its actor) implies that the node holds every version created under that ID
+    // (Change::complete_through). That is false if the node lost writes with its unsynced log, or runs on an older copy
+    // of its disk, so in those cases it takes a new ID.
     const std::uint32_t known_as = state.known_life();
-    // Other members may hold versions of an actor that an older copy of the disk does not know.
+    // An outdated disk does not know its later incarnations, so skip past all that the other members have seen.
     state.incarnation = std::max(state.incarnation, ledger::incarnation_of(past.latest));
     const bool may_have_lost = !state.clean || keeps != EngineKeeps::all || !past.is_confirmed;
     if (!state.clean || members != 1) advance_incarnation(state, others && may_have_lost);
@@ -207,7 +207,7 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
                               "other member reachable. Find the cause, then start the node with an empty data "
                               "directory, which gives it a new node ID"));
     }
-    // The lease never falls, because a member that remembers a higher one would treat this disk as an outdated copy.
+    // The counter lease never decreases, or a member that remembers a higher one would take this disk for an old copy.
     state.counter_lease = std::max(state.counter_lease, state.counter_used + block);
     state.clean = false;
     return ledger.store_now(state);

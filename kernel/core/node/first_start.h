@@ -1,9 +1,9 @@
-// The steps of a start that precede the Node. They compare the ledger with the configuration, create the identity at
-// the first start, and durably begin an incarnation. A single-node cluster also gets its first ring and `default`
-// table.
+// The start-up steps before the Node is created. They compare the node metadata with the configuration, create the
+// identity at the first start, and durably begin an incarnation. A single-node cluster also gets its first ring and
+// `default` table.
 //
 // These functions block. The host calls prepare() after Ledger::open and before it opens the engine, so that no engine
-// touches the files of another one. It calls start_incarnation() after opening the engine and before creating the Node,
+// touches another engine's files. It calls start_incarnation() after opening the engine and before creating the Node,
 // so that a failed start uses up no incarnation.
 #pragma once
 
@@ -42,7 +42,7 @@ struct Identity {
     Consistency write{Level::quorum, 0};
 };
 
-/// The number of counters in a lease. At 100,000 writes per second, the ledger is written every ten seconds.
+/// How many version counters a node reserves (leases) at once: ten seconds' worth at 100,000 writes per second.
 inline constexpr std::uint64_t lease_block = 1u << 20;
 
 /// Returns the name of the replicator in use. The configured one applies only until the cluster has other members.
@@ -53,21 +53,21 @@ std::string replicator_of(const ledger::State& state, const std::string& configu
 Result<ledger::Agreed> first_agreed(const Identity& wanted, std::span<const Member> members, Random& random,
                                     const Partitioner& partitioner, const Replicator* replicator = nullptr);
 
-/// On success, the ledger durably holds this node's identity. A node that has always been alone and has stored nothing
-/// gets a new identity if the configuration names another cluster.
+/// Checks the configuration against the node metadata, or creates and stores the identity at the first start. A node
+/// that has always been alone and has stored nothing gets a new identity if the configuration names another cluster.
 Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& random, const Partitioner& partitioner);
 
-/// start_incarnation() durably records that the node is running, and leases counters above all that were ever used:
-/// counter_used becomes the last one that may have been used, and counter_lease the end of the new lease.
+/// start_incarnation() durably records that the node is running, and reserves (leases) version counters above all that
+/// were ever used: counter_used becomes the last counter that may have been used, and counter_lease the last reserved.
 ///
 /// A cluster member always gets a new incarnation, so that messages from earlier runs can be told apart. The call fails
-/// with unsupported if the incarnations are used up. The node becomes a new actor if it may have lost versions that it
-/// created: after a crash, or if no member has confirmed that its disk is current (`past`).
+/// with unsupported if the incarnations are used up. The node gets a new ID in vector clocks (a new actor) if it may
+/// have lost versions that it created: after a crash, or if no member has confirmed that its disk is current (`past`).
 ///
 /// If the engine keeps `nothing` across restarts, or the disk is an outdated copy, the node has lost data that the
-/// other members expect it to hold. All its ranges are then marked as missing (ledger::State::gaps), and it becomes a
-/// new actor. It also becomes one if the engine is `unproven`, which means that nothing shows it to have every write of
-/// the last run (watermark.h).
+/// other members expect it to hold. All its ranges are then marked as missing (ledger::State::gaps), and it gets a new
+/// actor. It also gets a new actor if the engine is `unproven`, which means that no watermark shows the engine to have
+/// every write of the last run (watermark.h).
 enum class EngineKeeps : std::uint8_t { all, unproven, nothing };
 Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps = EngineKeeps::all,
                                std::uint64_t block = lease_block, const RememberedIdentity& past = {});

@@ -84,11 +84,11 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     return {};
 }
 
-/// A node stores an incarnation or a lease before announcing it, so a member that knows more proves the disk outdated.
+/// Whether a member has seen a later incarnation or lease than this disk holds, which shows that the disk is outdated.
 bool IdentityCheck::is_later(const Memory& memory) const {
     const std::uint32_t life = state_.known_life();
     const wire::RosterEntry& entry = memory.entry;
-    if (entry.heartbeat == 0) return false;  // The entry is from a ledger, and proves nothing (remembered_identity.h).
+    if (entry.heartbeat == 0) return false;  // The member has only a stored record, which is not proof.
     if (entry.incarnation == life) return entry.counters > state_.counter_lease;
     return entry.incarnation > life && entry.incarnation - life <= member::life_leap_max;
 }
@@ -110,7 +110,7 @@ IdentityCheck::Finding IdentityCheck::finding() const {
     if (later * 2 >= std::max<std::size_t>(memories_.size(), 1)) return Finding::older;
     const Memory* memory = latest();
     if (memory == nullptr || later != 0 || memory->entry.incarnation > state_.known_life()) return Finding::unknown;
-    // Members that were all restored from old copies confirm each other, while a member that is down may know more.
+    // Agreement among some starting members is not enough: all may be on old disks, while a down member knows more.
     if (!is_complete() && !has_witness()) return Finding::unknown;
     const bool is_elsewhere = memory->entry.background_at != self_.background_at && !memory->entry.stopping;
     return is_elsewhere ? Finding::elsewhere : Finding::same;
@@ -151,8 +151,8 @@ bool IdentityCheck::over(Instant now) const {
     return !may_live || lives_elsewhere() || now - std::max(first_heard_, sign_) >= sign_most;
 }
 
-/// Each member knows the process that it heard of first. Both processes reach the same decision: the one that more
-/// members know stays, or else the one with the lower address.
+/// If two processes announce the same incarnation, each member remembers the one that it heard first. Both processes
+/// apply the same rule: the process that more members know keeps running, and in a tie the one with the lower address.
 std::string IdentityCheck::rival_at() const {
     std::string at;
     std::size_t rivals = 0;

@@ -26,11 +26,11 @@ public:
     /// How long to wait for the first answer, and after that for the remaining answers.
     static constexpr Duration patience_most = seconds(2);
     static constexpr Duration others_most = milliseconds(300);
-    /// Replaces `others_most` while all answers come from ledgers, since starting members may all be outdated.
+    /// The wait instead of `others_most` if only members that are starting have answered, as all may be outdated.
     static constexpr Duration starting_most = seconds(1);
-    /// How long to wait for each new heartbeat of a process that is said to run under this identity at another address.
+    /// How long to wait for each new heartbeat of a suspected duplicate: a process with this identity elsewhere.
     static constexpr Duration sign_most = milliseconds(2500);
-    /// After this many new heartbeats, that process is assumed to be running. Fewer could be old gossip.
+    /// After this many new heartbeats, the duplicate is assumed to be running. Fewer could be delayed gossip.
     static constexpr std::uint32_t signs_enough = 3;
     /// How long to wait for other members to learn of the announced incarnation.
     static constexpr Duration announced_most = seconds(1);
@@ -40,13 +40,13 @@ public:
         wire::Message message;
     };
 
-    /// `self` is this node's roster entry, and `seeds` are asked in addition to the addresses in the ledger. A node
-    /// that is alone, or is not a member of its ring, asks nobody.
+    /// `self` is this node's gossip entry. The `seeds` are asked in addition to the addresses in the node metadata. A
+    /// node that is alone, or is not a member of its ring, asks nobody.
     IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
                   const LastRun& last_run = {}, WallTime now = WallTime{0});
 
     std::vector<Letter> pump(Instant now);
-    /// Returns the messages to send in response. port::Heard describes `proven_name`.
+    /// Handles a message and returns the responses. `proven_name` is the name in the sender's certificate, if any.
     std::vector<Letter> hear(const wire::Sender& from, View proven_name, const wire::Message& message, Instant now);
     bool over(Instant now) const;
     Instant due() const { return ask_at_; }
@@ -59,14 +59,14 @@ public:
     std::string rival_at() const;
 
 private:
-    /// What a member remembers of this node.
+    /// One member's answer: its record of this node.
     struct Memory {
         wire::RosterEntry entry;
         std::uint32_t signs = 0;  ///< How often the member has reported a newer heartbeat since it was first asked.
     };
     enum class Finding : std::uint8_t {
         unknown,
-        same,       ///< No member knows more than this disk does.
+        same,       ///< No member has seen a later run of this node than the disk records.
         elsewhere,  ///< Like `same`, but the node was last heard at another address and announced no stop.
         older,      ///< This disk is an outdated copy.
     };
@@ -76,7 +76,7 @@ private:
     const Memory* latest() const;
     bool lives_elsewhere() const;
     bool is_complete() const { return memories_.size() + 1 >= state_.agreed.members().size(); }
-    /// Whether a member that kept running meanwhile has answered.
+    /// Whether any answer is from a member that is running, as opposed to one that is also just starting.
     bool has_witness() const;
 
     const ledger::State& state_;
@@ -87,12 +87,12 @@ private:
     std::map<NodeId, Memory> memories_;
     std::string duplicate_at_;  ///< The address from which another process with this identity has answered.
     Instant sign_{-1};          ///< When a member last reported a newer heartbeat for this identity.
-    std::map<NodeId, std::string> informed_;  ///< The address that each member knows for the new incarnation.
+    std::map<NodeId, std::string> informed_;  ///< For each member, the address at which it knows the new incarnation.
     WallTime own_showed_{0};                  ///< This node's clock when other members last heard from it.
     WallTime others_show_{0};                 ///< The latest time that another member's clock has shown.
     Epoch epoch_;                             ///< The latest epoch that another member has reported.
     bool announces_ = false;
-    Instant began_{-1};  ///< When the question began, and later when the announcement began.
+    Instant began_{-1};  ///< When this node began to ask, or later when it began to announce itself.
     Instant first_heard_{-1};
     Instant ask_at_{0};
 };

@@ -10,10 +10,10 @@
 namespace ashlar::node {
 
 std::map<std::string, tables::LoadedResolver> loaded_resolvers(const Parts& parts);
-/// A ring that names no replicator uses the one that the ledger records.
+/// Returns the loaded replicators. The one in the node metadata is the default for rings that do not name theirs.
 ring::Replicators loaded_replicators(const Parts& parts);
 member::Rules cluster_of(const Parts& parts);
-/// Returns this node's roster entry. Where the ledger and the configuration differ, the ledger wins.
+/// Returns this node's own gossip entry. Stored node metadata takes precedence over the configuration.
 wire::RosterEntry self_of(const Parts& parts);
 
 }  // namespace ashlar::node

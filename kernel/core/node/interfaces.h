@@ -67,7 +67,7 @@ struct Storage {
     Disk* disk;  ///< Where backups read checkpoints, or nullptr if there are none.
     const tables::MissingRanges& missing;
     tables::WriteObservers& observers;  ///< A module may add itself before the first step.
-    /// Returns a time at which all replicas of this node's partitions held everything that this node held.
+    /// Returns the latest time for which all data on this node is verified to be on the other replicas too.
     std::function<std::optional<Instant>()> in_sync_at;
 };
 

@@ -13,7 +13,7 @@
 
 namespace ashlar::node {
 
-/// The background work of the core, which the operators' modules inspect and start.
+/// The core's background components, which the admin modules use to report on background work and to start it.
 struct Controls {
     ledger::Changes& changes;
     request::SettingChanges& setting_changes;
@@ -37,7 +37,7 @@ struct ProtocolParts {
     tables::MissingRanges& missing;
     ledger::Changes& changes;
     request::SettingChanges::Propose propose;
-    /// Takes the current time and the time since which a change is wanted. See Consensus::has_turn.
+    /// Whether this node may now propose a metadata change. Takes the time now and when the change was first wanted.
     std::function<bool(Instant, Instant)> has_turn;
 };
 

@@ -1,5 +1,5 @@
-// What a node's watermark (watermark.h) says about the time before its start. The node uses it to tell how old its data
-// is when a member knows more about it than its disk does, and to tell the members how recent its own notes are.
+// What a node's watermark (watermark.h) records about its previous run. The node uses this to work out how old its data
+// is if its disk turns out to be an outdated copy, and to tell other members how recent its records of them are.
 #pragma once
 
 #include <algorithm>
@@ -9,17 +9,17 @@
 
 namespace ashlar::node {
 
-/// A start since which the node has not heard from all members. It may have started from an outdated copy then, so it
-/// keeps this record across further starts until those members have returned.
+/// A start of this node after which some members have not been heard from. Those members might still reveal that the
+/// node started from an outdated disk, so this record is kept across restarts until they have all returned.
 struct UnconfirmedStart {
     WallTime ran_until{0};          ///< LastRun::until as it was before the unconfirmed start.
     std::uint32_t life = 0;         ///< The incarnation before the unconfirmed start.
     std::uint32_t next_life = 0;    ///< The next incarnation that was announced, or `life` if there is none.
     std::uint64_t lease = 0;        ///< The counter lease before the unconfirmed start.
     std::uint64_t next_lease = 0;   ///< The next lease that the node took in the incarnation `life`.
-    std::vector<NodeId> unheard{};  ///< The members not heard from. If it is empty, there is no such start.
+    std::vector<NodeId> unheard{};  ///< The members not heard from since. Empty if no start is unconfirmed.
 
-    /// Whether the unconfirmed start skipped this incarnation or lease, so that only a lost run can have announced it.
+    /// Whether the unconfirmed start skipped this incarnation or lease, which is then from a run that the disk lacks.
     bool has_skipped(std::uint32_t noted_life, std::uint64_t noted_lease) const {
         if (unheard.empty()) return false;
         return noted_life == life ? lease < noted_lease && noted_lease < next_lease
@@ -29,7 +29,7 @@ struct UnconfirmedStart {
 
 struct LastRun {
     WallTime until{0};       ///< The node was still running at this time. It is 0 if there is no watermark.
-    bool is_latest = false;  ///< The node has not run since, as it would have under a release without watermarks.
+    bool is_latest = false;  ///< False if the node has run since `until` under a release without watermarks.
     UnconfirmedStart start{};
 
     /// The latest time at which this node can have exchanged data with a member, or 0 if that is unknown.

@@ -12,7 +12,7 @@ struct Overloaded : Handlers... {
 template <class... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
-/// Whether the event is part of ordinary request traffic, which need not wake the resting timers (timers.cc).
+/// Whether the event is ordinary request traffic, after which the background timers need not run (timers.cc).
 bool is_read_or_write(const port::Event& event) {
     if (const auto* heard = std::get_if<port::Heard>(&event))
         return wire::holds_one_of<wire::ReadRequest, wire::ReadResponse, wire::WriteRequest, wire::WriteResponse,
@@ -49,7 +49,7 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
                    [&](const port::Woken&) { armed = port::never; },
                    [&](const port::StopAsked&) { close(turn); },
                    [](const port::TurnEnded&) {},
-                   [](const port::Stall&) {},  // Node::step has handled it.
+                   [](const port::Stall&) {},  // Node::step has already handled this event.
                    [&](const port::BusyMeasured& busy) { publish_utilisation(turn.now.steady, busy); },
                },
                event);
@@ -63,8 +63,8 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const wire::Sender& sender = heard.from;
     const NodeId from = sender.node;
     const wire::Message& message = *heard.message;
-    // A node that a recovery has removed may hold deleted values, or writes that the cluster never saw. Such a node is
-    // only sent the current cluster metadata.
+    // A node that was removed in a recovery from a lost majority may hold deleted values, or writes that the cluster
+    // never saw. Its data messages are therefore answered only with the current cluster metadata.
     if (changes.state().agreed.has_lost(from) && !is_about_membership(message)) return consensus.give(turn, from);
     const auto answer = [&](const auto& m) { coordinator.hear(turn, from, m); };
     const auto ask = [&](const auto& m) { replica_server.hear(turn, from, m); };
@@ -79,7 +79,7 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const auto round = [&](const auto& m) { anti_entropy.hear(turn, from, m); };
     const auto round_answer = [&] { anti_entropy.hear_answer(turn, from, message); };
     std::visit(Overloaded{
-                   [](const wire::Greeting&) {},  // The host has handled it.
+                   [](const wire::Greeting&) {},  // The host has already handled this message.
                    // Client requests: reads and writes at replicas, and forwarded writes.
                    [&](const wire::ReadRequest& m) { ask(m); },
                    [&](const wire::WriteRequest& m) { ask(m); },
@@ -125,10 +125,10 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::GroupResponse&) { round_answer(); },
                    [&](const wire::ClearRequest& m) { round(m); },
                    [&](const wire::ClearResponse&) { round_answer(); },
-                   // `ashlar cluster plan balance`.
+                   // Load statistics for `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },
-                   // Changes of permissions.
+                   // The survey of members that accompanies a change of permissions.
                    [&](const wire::RightsRequest& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::RightsResponse& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::ModuleMessage& m) {

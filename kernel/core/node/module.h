@@ -15,7 +15,7 @@ namespace ashlar::node {
 
 /// When a module's pump() is called. Under load, most timers skip the turns that concern only reads and writes.
 enum class Pumped : std::uint8_t {
-    /// Before the coordinator, which therefore continues the module's reads in the same turn. Such a module may stir.
+    /// Before the coordinator, so that reads started by the module proceed in the same turn. See also `is_stirring_`.
     before_requests,
     /// In every turn, before the turn's writes are synced, and also while the node is stopping. Such a module learns of
     /// a lost connection before the coordinator does. This is meant for a request::TableProtocol.
@@ -29,15 +29,15 @@ public:
 
     virtual ~Module() = default;
 
-    /// Offers an admin call whose permissions the node has checked. A module that returns true must answer or refuse
-    /// the call, now or later.
+    /// Offers the module an admin call whose permissions have been checked. If the module returns true, it has accepted
+    /// the call and must answer or refuse it, now or later.
     virtual bool administer(const port::Turn&, const port::AdminRequest&) { return false; }
     /// Returns the module's own messages (wire/module_message.h), which the node passes to hear().
     virtual wire::MessageTypes messages() const { return {}; }
     virtual void hear(const port::Turn&, NodeId, const wire::Message&) {}
     /// Reports that the connection to a node has broken, so that its responses will not arrive.
     virtual void lost(const port::Turn&, NodeId) {}
-    /// Reports new cluster metadata. The catalogue already reflects it, and no write has been stored under it yet.
+    /// Reports new cluster metadata, after the table catalogue is updated and before any write uses the new metadata.
     virtual void decided(const port::Turn&, const ledger::Agreed& before, const ledger::Agreed& now) {}
     /// Reports that this node's disk is an outdated copy, so that the module's files lack the data of a later run. If
     /// that is already known at the start, Node::attach calls this.
@@ -55,7 +55,7 @@ public:
     bool is_stirring() const { return is_stirring_; }
 
 protected:
-    /// Asks for pump() without delay, because a read or a write has created work that due() has not reported yet.
+    /// Set this to have pump() called without delay, when a read or write has created work that due() did not report.
     bool is_stirring_ = false;
 };
 

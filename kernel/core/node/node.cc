@@ -11,7 +11,7 @@ namespace {
 
 /// A wake-up that is this late means that the node was paused, and not merely busy.
 constexpr Duration away_after = seconds(1);
-/// After a pause, this is enough time to read the requests that have piled up in the sockets.
+/// After the process was paused, requests are rejected for this long, which drains those queued in the sockets.
 constexpr Duration away_grace = milliseconds(250);
 
 }  // namespace
@@ -73,9 +73,9 @@ void Node::Components::note_stop(const port::Turn& turn, bool is_clean) {
 Node::Node(Parts parts) : components_(std::make_unique<Components>(std::move(parts))) {}
 Node::~Node() = default;
 
-/// Returns the wall-clock time for this step. If the clock was set back a little, the result stays at the time on which
-/// purge proofs were based. A step back of more than limits.clock_skew is probably a correction, and the node follows
-/// it instead of keeping the wrong time for hours. Catalogue::tombstones_from() then protects new tombstones.
+/// Returns the wall-clock time for this step. If the clock was set back a little, the result stays at the time that
+/// anti-entropy last used to permit purging tombstones. A step back of more than limits.clock_skew is probably a
+/// correction, so the node follows it. Catalogue::tombstones_from() then keeps new tombstones from being purged early.
 WallTime Node::Components::read_clock(const Now& now) {
     clock_watch.observe(now);
     if (catalogue.ring()->members.size() > 1) stamps.fall_back(now.wall);
@@ -98,7 +98,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
         components.quarantine.enter_as_outdated_copy(life);
     if (components.older_copy.is_proven() && !components.quarantine.is_active()) {
         components.quarantine.enter(components.older_copy.refusal());
-        // The members forget the evidence once they hear the current lease, so it is stored for the next start.
+        // Records that the disk is outdated, because the members may no longer be able to tell at the next start.
         components.watermarks.mark_outdated(turn);
     }
     if (components.quarantine.is_active()) return components.quarantine.step(turn, event);
@@ -112,7 +112,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
         components.awaited_hints.returned(turn);
         if (components.missing.needs_owned()) components.missing.keep_to(turn, components.catalogue.owned());
     }
-    // The node was paused, and its clients may have given up.
+    // A wake-up this late means that the process was paused, so the clients of queued requests may have given up.
     if (components.armed != port::never && components.armed + away_after < now.steady) {
         components.away_until = now.steady + away_grace;
         components.coordinator.was_away(components.away_until);
@@ -123,7 +123,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     bool pause = std::holds_alternative<port::TurnEnded>(event) || std::holds_alternative<port::Woken>(event);
     if (pause) components.pump(turn);
     if (components.stopping != Components::Stop::no) components.stop(turn);
-    // A turn ends with TurnEnded before the host waits, so the timers need not be asked after each event.
+    // The host always sends TurnEnded before it sleeps, so the next wake-up need not be computed after every event.
     if (pause) components.set_alarm(turn);
 }
 
@@ -161,7 +161,7 @@ const tables::TableUsage& Node::table_usage() const {
 
 Facts Node::facts() const {
     EngineStats engine = components_->parts.engine->stats();
-    // The status must show at once that the engine has stopped accepting writes.
+    // Refreshes the disk state, so that the status shows at once if the engine has stopped accepting writes.
     components_->note_disk(engine);
     const Components& components = *components_;
     // List all problems: one that repairs itself must not hide one that needs the operator.

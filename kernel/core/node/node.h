@@ -57,7 +57,7 @@ struct Parts {
     Log* log = nullptr;
     Meter* meter = nullptr;
     Random* random = nullptr;
-    const Joiner* summing = nullptr;  ///< Replaces the joiner that normalises entries for hashing. Only tests set it.
+    const Joiner* summing = nullptr;  ///< For tests only: replaces the joiner that normalises entries for hashing.
     Limits limits;
     member::Rules cluster;       ///< The settings for finding the other members.
     consensus::Rules consensus;  ///< The settings for agreeing on the first ring.
@@ -75,7 +75,7 @@ struct Facts {
     std::map<NodeId, handoff::Hints::Account> hints;  ///< The stored hints, by the replica that they are for.
     std::string problem;                              ///< The node's current problems, joined by "; ", or empty.
     repair::Convergence convergence;                  ///< How recently this node's partitions were verified in sync.
-    std::string failure;                    ///< Names the node that was rejected last and the reason, or is empty.
+    std::string failure;                              ///< Which peer this node last rejected and why, or empty.
     std::vector<ledger::Address> unheard;   ///< The ring members that have not been heard from since this start.
     bool needs_new_disk = false;            ///< A damaged block holds data that no other node has.
     bool serves_requests = true;            ///< False if the node is quarantined, or a recovery has removed it.

@@ -1,4 +1,4 @@
-// Handles a node that runs on an outdated copy of its disk, because no member could prove that at the start
+// Handles a node that has started from an outdated copy of its disk, which no member could prove in time to stop it
 // (remembered_identity.h).
 //
 // Such a node lacks the writes that it acknowledged after the copy was made. It therefore does not count towards read
@@ -24,11 +24,11 @@ public:
     OlderCopy(const RememberedIdentity& past, std::uint32_t life, const request::DotCounters& dots,
               Duration tombstone_grace, tables::MissingRanges& missing, Log& log);
 
-    /// Looks for an incarnation or lease that the disk lacks. Returns true if the message has no other purpose.
+    /// Checks gossip for evidence that this disk is outdated. Returns true if the message needs no further handling.
     bool hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self, WallTime now);
     void pump(const port::Turn& turn);
     bool is_found() const { return past_.is_older(); }
-    /// Whether the node must stop serving, as it would have refused to start had the members answered in time.
+    /// Whether the evidence of an outdated disk is so strong that the node must stop serving requests.
     bool is_proven() const { return is_proven_; }
     std::string refusal() const { return past_.refusal(); }
     /// Returns a warning for the status, or an empty string if the disk is current or has been repaired.

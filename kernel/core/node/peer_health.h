@@ -1,5 +1,5 @@
-// The health of other nodes according to gossip, for choosing replicas. A node that was never heard from is down. So is
-// one that a recovery has removed, because its data must not be read even if it runs again. Event loop only.
+// The health of other nodes according to gossip, for choosing replicas. A node counts as down if it was never heard
+// from, or if a recovery from a lost majority has removed it, since its data must not be read. Event loop only.
 #pragma once
 
 #include "ledger/ledger.h"

@@ -29,7 +29,7 @@ bool ProvenNames::admits(const port::Heard& heard, const Ring& ring, Instant now
     const NodeId sender = heard.from.node;
     View claimed;
     if (const auto* gossip = std::get_if<wire::GossipDelta>(heard.message)) claimed = own_name_in(*gossip, sender);
-    // A node may be renamed until it becomes a member of the ring.
+    // Ring members must use their recorded name. Other nodes may still be renamed, so their own gossip is trusted.
     if (claimed.empty() || ring.member(sender) != nullptr) {
         const View known = known_name(sender);
         if (!known.empty()) claimed = known;

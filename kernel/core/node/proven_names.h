@@ -2,7 +2,7 @@
 //
 // A ring member must keep the name that this node has recorded for it (address_book.h). Any other node has the name in
 // its roster entry, which only its own gossip can change. A compromised node therefore cannot vote, respond or write in
-// the name of another. Without TLS no name is proven, and every message is accepted. Event loop only.
+// the name of another. Without TLS there are no certificates, and every message is accepted. Event loop only.
 #pragma once
 
 #include "ashlar/host.h"

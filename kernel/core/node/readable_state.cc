@@ -9,7 +9,7 @@
 namespace ashlar::node {
 namespace {
 
-/// Formats of earlier protocols are checked when a move begins (server/planning/ring_changes.h).
+/// Metadata that needs an older protocol than this is checked when rebalancing starts (server/planning/ring_changes.h).
 constexpr std::uint8_t protocol_least = 5;
 
 }  // namespace

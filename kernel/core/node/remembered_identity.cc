@@ -10,7 +10,7 @@ namespace {
 
 constexpr View outdated_beginning = "the data directory is an outdated copy: other members have seen ";
 
-/// Says what the members have seen of the node, and where the disk ends.
+/// Returns an error text that contrasts the latest run that the members have seen with the latest run on this disk.
 std::string outdated_words(const RememberedIdentity& past, View consequence) {
     if (past.latest > past.known)
         return kit::text(outdated_beginning, "incarnation ", incarnation_text(past.latest),
@@ -24,7 +24,7 @@ std::string outdated_words(const RememberedIdentity& past, View consequence) {
 
 }  // namespace
 
-/// Both times were read while the two nodes ran together, so later changes of the clocks do not matter.
+/// The two nodes' times that are compared here were recorded while both ran, so later clock changes do not matter.
 void RememberedIdentity::add_evidence(const wire::RosterEntry& seen, WallTime now) {
     const UnconfirmedStart& start = last_run.start;
     const bool is_skipped = start.has_skipped(seen.incarnation, seen.counters);

@@ -30,26 +30,26 @@ struct RememberedIdentity {
     WallTime wall{0};
     Epoch epoch{};                   ///< The latest epoch that any member has reported.
     std::uint64_t lease = 0;         ///< The counter lease on the disk before this start.
-    std::uint64_t lost_lease = 0;    ///< A higher lease that a member has noted for the incarnation `known`, or 0.
-    std::uint32_t skipped_life = 0;  ///< An earlier incarnation in which a member has noted a lost run.
-    /// How much newer than this disk the data of the better-informed members is, or 0 if that is unknown.
+    std::uint64_t lost_lease = 0;    ///< A lease above `lease` that a member has recorded for `known`, or 0.
+    std::uint32_t skipped_life = 0;  ///< An earlier incarnation in which a member saw a run that this disk lacks.
+    /// How much newer the data of the members that report a later run is than this disk, or 0 if unknown.
     Duration members_lead{0};
     LastRun last_run{};
 
-    /// Whether a member knows an incarnation or a lease that this disk does not. Unless its note is wrong, the disk is
-    /// then an outdated copy.
+    /// Whether a member reports an incarnation or a counter lease of this node that the disk does not record. Unless
+    /// the member's record is wrong, the disk is then an outdated copy.
     bool is_older() const { return known != 0 && (latest > known || lost_lease != 0 || skipped_life != 0); }
     /// Records a member's entry for this node, which has an incarnation or a lease that the disk does not know.
     void add_evidence(const wire::RosterEntry& seen, WallTime now);
-    /// Whether the better-informed members may have purged tombstones that this disk lacks. A tombstone is purged a
-    /// whole grace period after every replica had it, and only by a node that has been running for that long. That node
-    /// has renewed its watermark after half of the period (watermark_writer.h).
+    /// Whether the members that report a later run may have purged tombstones that this disk lacks. A node purges a
+    /// tombstone only after running for a whole grace period since all replicas had it, and renews its watermark
+    /// halfway through that period (watermark_writer.h). A lead of half the grace period is therefore the threshold.
     bool may_lack_purged_tombstones(Duration tombstone_grace) const {
         return members_lead.us > 0 && members_lead.us >= tombstone_grace.us / 2;
     }
     /// Fails with conflict if the disk may lack tombstones that other members have purged.
     Result<void> check_age(Duration tombstone_grace) const;
-    /// What to keep in the watermark after this start, which has left the node metadata in `state`.
+    /// Returns the record of this start to save in the watermark. `state` is the node metadata after the start.
     UnconfirmedStart unconfirmed_start(const ledger::State& state) const;
     /// Returns the message for the operator of a node that keeps running although is_older() is true.
     std::string warning() const;
@@ -62,14 +62,14 @@ inline constexpr std::uint32_t no_incarnation = 0;
 
 /// Returns the sender's roster entry if the message asks what is remembered of the sender, and otherwise nullptr.
 const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire::Message& message);
-/// Builds the answer to a starting node. `known` is the roster's entry for that node, if there is one. An entry that
-/// only the ledger has gets heartbeat 0, and carries `last_contact` (see LastRun) in the field convergence_age, which
-/// every protocol has. If nothing is known, the asker's own entry is returned. `self` is included for its clock.
+/// Builds the answer to a starting node. `known` is that node's gossip entry, if there is one. Otherwise the stored
+/// record is sent with heartbeat 0, and with `last_contact` (see LastRun) in the field convergence_age, which every
+/// protocol has. If nothing is known, the asker's own entry is returned. `self` reports this node's clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
                          const wire::RosterEntry& self, WallTime last_contact);
-/// From this protocol on, a running node understands noted_lease().
+/// The first protocol version in which a running node understands the message that noted_lease() builds.
 inline constexpr std::uint8_t protocol_of_noted_leases = 15;
-/// Tells a member the incarnation and the lease that this node's ledger has for it, as an entry with heartbeat 0.
+/// Builds the message that tells a member which incarnation and counter lease this node has stored for it.
 wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact);
 /// Formats an incarnation. For example, "2.5" is start 5 of incarnation 2.
 std::string incarnation_text(std::uint32_t life);
@@ -77,7 +77,7 @@ std::string incarnation_text(std::uint32_t life);
 std::string older_copy_words(View remembered, View known);
 /// Returns text such as "versions up to 1048600 of incarnation 2.5".
 std::string lease_text(std::uint64_t lease, std::uint32_t life);
-/// Whether the ledger records an incarnation for every other member, which it does once all can read that format.
+/// Whether the node metadata records an incarnation for every other member, as it does once all support that format.
 bool lives_are_noted(const ledger::State& state);
 
 }  // namespace ashlar::node

@@ -23,8 +23,8 @@ bool holds_all(const base::TokenRanges& set, const TokenRange& tokens) {
     return range != set.end() && range->first <= tokens.first;
 }
 
-/// An engine may make the removal of a range or a damaged block durable before the dirty marks that precede it. The
-/// node metadata is stored first in both cases, and says that the range is missing or belongs to other nodes.
+/// Invalidates the saved buckets of ranges that are missing or now belong to other nodes. The engine may have removed
+/// such data before a crash without its buckets being marked dirty, but the node metadata is always stored first.
 void invalidate_removed(repair::SavedBuckets& saved, const tables::OwnedTokens& owned,
                         const tables::MissingRanges& missing) {
     std::vector<std::pair<TableId, TokenRange>> removed;

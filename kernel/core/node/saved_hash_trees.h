@@ -1,5 +1,5 @@
-// Restores the Merkle trees that a start has loaded (repair/hash_tree/tree_file.h), and logs the outcome. The buckets
-// that are not restored are stale, and are scanned when they are next compared.
+// Restores the Merkle trees from the file that was loaded at start-up (repair/hash_tree/tree_file.h), and logs the
+// outcome. Buckets that cannot be restored are marked stale, and are rebuilt by a scan when they are next compared.
 #pragma once
 
 #include "repair/hash_tree/forest.h"
@@ -10,10 +10,10 @@ namespace ashlar::node {
 
 struct Parts;
 
-/// The header under which this node saves its trees.
+/// Returns the file header with which this node saves its Merkle trees.
 repair::TreeHeader tree_header(const Parts& parts, const repair::HashTrees& forest);
 
-/// Call this before the first write, and before anything is asked of the trees.
+/// Call this before the first write, and before the Merkle trees are first used.
 void restore_hash_trees(const Parts& parts, WallTime now, tables::Catalogue& catalogue,
                         const tables::MissingRanges& missing, repair::HashTrees& forest);
 

@@ -7,8 +7,8 @@
 namespace ashlar::node {
 namespace {
 
-/// Under load there are tens of thousands of turns per second, and most concern only requests. The timers without
-/// `each_turn` rest. They run in the first turn after `timers_rest`, or after `timers_rest_most` if the node goes idle.
+/// Under load there are tens of thousands of turns per second, and most concern only requests. Timers without
+/// `each_turn` therefore skip turns for `timers_rest`. If no further turn comes, they run after `timers_rest_most`.
 constexpr Duration timers_rest = milliseconds(1);
 constexpr Duration timers_rest_most = milliseconds(20);
 
@@ -192,8 +192,8 @@ std::vector<wire::KeptHints> Node::Components::kept_hints() const {
     return out;
 }
 
-/// Whether all missing ranges are incoming ones that this node does not serve reads for yet. The result is cached until
-/// the ring changes or another range is marked, because filling a range cannot make it false.
+/// Whether all missing ranges are being moved to this node, and do not serve reads yet. The result is cached until the
+/// ring changes or another range is marked as missing, because filling a range cannot make it false.
 bool Node::Components::lacks_only_incoming() {
     const std::pair now{catalogue.ring()->epoch, missing.times_marked()};
     if (now != gaps_seen) gaps_are_incoming = !catalogue.is_read_here(missing.gaps());
@@ -201,9 +201,9 @@ bool Node::Components::lacks_only_incoming() {
     return gaps_are_incoming;
 }
 
-/// A leaving member is removed once it reports no hints. It therefore reports at least one while its last writes may
-/// still leave hints, and until the hints from before its start have been counted. It begins no writes once it knows
-/// that others own all partitions, so one check per epoch that finds none is enough.
+/// Whether this node is leaving the ring and may still hold or create hints. A leaving member is removed once it
+/// reports no hints, so it must report some until its last writes have finished and its stored hints are delivered. It
+/// starts no writes once it owns no partitions, so a negative result holds for the rest of the epoch.
 bool Node::Components::may_leave_hints() {
     const ledger::Agreed& agreed = changes.state().agreed;
     const bool leaves = agreed.move.any() && agreed.ring.member(members.self().node) == nullptr;
@@ -230,7 +230,7 @@ void Node::Components::note_disk(const EngineStats& stats) {
     if (figures.disk_nearly_full && stats.writable) self.disk = wire::DiskRoom::little;
 }
 
-/// Rewrites the ledger's file at once if it is lost, because no start would accept the engine's data without it.
+/// Rewrites the node metadata file if it has been lost, because the node could not restart with its data otherwise.
 void Node::Components::check_ledger(const port::Turn& turn) {
     if (turn.now.steady < ledger_look || !changes.idle()) return;
     ledger_look = turn.now.steady + seconds(5);

@@ -79,8 +79,8 @@ bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
            watermark.counter > (state.clean ? state.counter_used : state.counter_lease);
 }
 
-/// Reconstructs a start that left no watermark, as under a release before 0.12.0, and that no member answered. Such a
-/// start after a crash raises the lease by a whole block, so no later run can have announced a lease in between.
+/// Infers an unconfirmed start that wrote no watermark, as under releases before 0.12.0. Such a start after a crash
+/// raises the counter lease by a whole block, so the runs on this disk cannot have announced any lease in between.
 UnconfirmedStart unrecorded_start(const Watermark& last, const ledger::State& state, std::uint64_t block) {
     const std::uint32_t known = state.known_life();
     if (last.is_final || last.lease == 0 || last.life == state.life() || known > last.life) return {};
@@ -120,7 +120,7 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                       "directory instead; it will replace its old identity and be rebuilt from the other "
                       "replicas. If this copy's data is needed, remove the file `",
                       outdated_name, "` from node.data_directory to accept that risk"));
-    // The outer copy is written first, so an operator must have removed it to accept an outdated engine.
+    // The outer copy is always written first. If only the inner one exists, an operator has accepted an old engine.
     if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
     const Watermark& last = **outer;
     if (engine.applied() < last.synced)
@@ -161,7 +161,7 @@ Result<void> WatermarkFiles::write_both(const Watermark& watermark) const {
     return written ? write_watermark(engine_files_, watermark) : written;
 }
 
-/// The outer copy is kept, because it also records how old the data is.
+/// The outer watermark is edited instead of removed, because it also records how old the data is.
 Result<void> WatermarkFiles::detach_engine() const {
     if (auto removed = engine_files_.remove(watermark_name); !removed && removed.error().code != Code::not_found)
         return removed;

@@ -1,10 +1,10 @@
 // Detects a data directory whose parts are from different times or nodes, for example because engine/ is a volume of
 // its own and was restored alone.
 //
-// A watermark says how far the node had come: which writes its engine had synced, and which incarnation, version
-// counter and epoch it had reached. It is written only after all of that is durable, so neither the engine nor the
-// node metadata can ever be behind it unless they were replaced. There is one copy beside the node metadata, which
-// exposes an outdated engine, and one in engine/, which exposes outdated node metadata or the engine of another node.
+// A watermark records the node's progress: which writes its engine had synced, and which incarnation, version counter
+// and epoch it had reached. It is written only after all of that is durable, so neither the engine nor the node
+// metadata can ever be behind it unless they were replaced. There is one copy beside the node metadata, which exposes
+// an outdated engine, and one in engine/, which exposes outdated node metadata or the engine of another node.
 //
 // Earlier releases ignore both files. A watermark that is missing or from an earlier run therefore proves nothing about
 // the engine. A stop counts as clean only if its final watermarks were written. See docs/internals/disk.md for the
@@ -31,7 +31,7 @@ struct Watermark {
     bool is_final = false;  ///< The node was stopping, and made no further write.
     WallTime written;
     UnconfirmedStart start{};
-    std::uint64_t lease = 0;  ///< The counter lease. It is stored only if there is no unconfirmed start.
+    std::uint64_t lease = 0;  ///< The highest reserved version counter. Stored only if `start` is empty.
 
     static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final, WallTime now,
                         const UnconfirmedStart& start = {}) {
@@ -51,7 +51,7 @@ public:
     /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
     /// with conflict if one of them is outdated, and otherwise returns what start_incarnation() may assume.
     Result<EngineKeeps> check(const ledger::State& state, const StorageEngine& engine) const;
-    /// Reads the copy beside the node metadata. `block` is the number of counters that a start leases.
+    /// Returns what the outer watermark records of the last run. `block` is the number of counters that a start leases.
     Result<LastRun> last_run(const ledger::State& state, std::uint64_t block = lease_block) const;
     /// Writes both copies after start_incarnation(), if the disk allows it.
     void begin(const ledger::State& state, const StorageEngine& engine, WallTime now,
@@ -65,7 +65,7 @@ public:
     Result<void> write(const Watermark& watermark) const;
     /// Replaces both copies.
     Result<void> write_both(const Watermark& watermark) const;
-    /// Makes both copies say nothing about the engine, before it is replaced by one with other sequence numbers.
+    /// Detaches the watermarks from the engine, before it is replaced by one with different sequence numbers.
     Result<void> detach_engine() const;
 
 private:

@@ -14,10 +14,10 @@ Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
 void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (files_ == nullptr || turn.now.steady < not_before_) return;
     const bool has_writes = engine_.synced() != written_;
-    // A new lease is usually recorded together with the next writes.
+    // A new counter lease waits for one interval, so that it can usually be recorded together with the next writes.
     if (changes_.state().counter_lease == written_lease_) lease_at_ = turn.now.steady + interval;
     const bool has_new_lease = lease_at_ <= turn.now.steady;
-    // A member's return can also be followed by a purge, even without a write, so it schedules a renewal too.
+    // Tombstones may also be purged after a member returns, even without a write, so that schedules a renewal too.
     const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
     if (has_writes || has_news || idle_renewal_at_.us < 0)
         idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);

@@ -1,6 +1,6 @@
-// Keeps the watermarks (watermark.h) current while the node runs. After its last write, a node renews the watermark
-// once more when half of the tombstone grace period has passed, and then writes nothing while it is idle. So the
-// watermark of a node that has purged a tombstone is at least that much later than the tombstone.
+// Keeps the watermarks (watermark.h) current while the node runs. Half a tombstone grace period after its last write,
+// an idle node renews the watermark one more time. If a node has purged a tombstone, its watermark is therefore at
+// least half a grace period newer than the tombstone, which lets a node with an outdated disk detect the risk.
 #pragma once
 
 #include <functional>
@@ -14,10 +14,10 @@ namespace ashlar::node {
 
 class WatermarkWriter {
 public:
-    /// After a crash, an engine that was rolled back by less than this goes unnoticed. The node is a new actor then,
-    /// and anti-entropy restores the missing writes.
+    /// The shortest time between two watermarks. After a crash, an engine that was rolled back by less goes unnoticed,
+    /// but the node then writes under a new vector clock ID, and anti-entropy restores the missing writes.
     static constexpr Duration interval = seconds(5);
-    /// A lower bound for the idle renewal. The grace period of a real node is always longer than this.
+    /// The shortest delay before an idle node renews its watermark, however short the tombstone grace period is.
     static constexpr Duration idle_interval_min = seconds(60);
 
     /// `files` is nullptr if the engine keeps nothing across restarts.
@@ -28,8 +28,8 @@ public:
     void pump(const port::Turn& turn, Duration tombstone_grace);
     /// See WatermarkFiles::mark_outdated(). Nothing may be written afterwards.
     void mark_outdated(const port::Turn& turn);
-    /// Writes the final watermarks. Call it after the last sync, and before the shutdown is recorded as clean. It tells
-    /// `then` whether it has succeeded.
+    /// Writes the final watermarks, and calls `then` with true if that has succeeded. Call this after the last sync,
+    /// and before the shutdown is recorded as clean.
     void finish(const port::Turn& turn, std::function<void(const port::Turn&, bool)> then);
 
 private:

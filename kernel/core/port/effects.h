@@ -30,7 +30,7 @@ inline constexpr std::size_t work_queues = 6;
 struct Peer {
     NodeId node;   ///< On the background channel, 0 means any node at this address, such as a seed.
     View address;  ///< The host:port of the channel.
-    /// The newest protocol that both nodes are known to speak. The message may depend on it.
+    /// The newest protocol version that both nodes are known to speak, and which the message may therefore use.
     std::uint8_t protocol = wire::protocol_min;
 };
 

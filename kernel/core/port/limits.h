@@ -16,14 +16,14 @@ struct Limits {
     std::uint32_t batch_items = 1024;            ///< The maximum number of keys in a multi_get or multi_put.
     std::uint32_t page_entries = 1000;           ///< The default and maximum number of entries in a scan page.
     std::uint32_t page_bytes = 4 * 1024 * 1024;  ///< Ends a scan page. A multi_get may return four times as much.
-    std::uint64_t scan_bytes = 64ull << 20;      ///< For clients' scans, and as much again for other nodes' scans.
-    std::uint32_t requests_in_flight = 10'000;   ///< The maximum number that wait for the disk or for peers.
+    std::uint64_t scan_bytes = 64ull << 20;  ///< The memory for clients' scans. Other nodes' scans get the same amount.
+    std::uint32_t requests_in_flight = 10'000;  ///< The maximum number of requests waiting for the disk or peers.
     /// No backup starts with less free disk space, because its checkpoint retains files that compaction replaces.
     std::uint64_t backup_room_bytes = 0;
     std::uint64_t hint_bytes = 1ull << 30;  ///< The space for hints.
     std::uint64_t feed_bytes = 1ull << 30;  ///< The space for the change logs of all tables.
     std::uint32_t waits = 10'000;           ///< The maximum number of waiting watchers and followers.
-    std::uint32_t context_actors = 16;      ///< A causal context with more actors drops those that have ended.
+    std::uint32_t context_actors = 16;      ///< Above this many writer IDs, a causal context drops the retired ones.
     Duration clock_skew = seconds(60);      ///< The tolerated difference between the nodes' clocks.
     /// If a replica has not responded after this time, another one is asked as well.
     Duration speculative_read_after = milliseconds(50);
@@ -35,17 +35,17 @@ struct Limits {
     Duration write_interval = milliseconds(10);  ///< The longest that an unsynced write stays in process memory.
     Duration tombstone_grace = seconds(600);     ///< The minimum age for purging tombstones and request IDs.
     Duration convergence_target = seconds(60);   ///< The target for the time since replicas were last verified in sync.
-    std::uint32_t survey_from = 16;              ///< From this many members on, purges share one survey. Not a setting.
-    DayWindow repair_window;                     ///< The time of day at which routine anti-entropy may start.
-    Duration verify_interval = seconds(3600);    ///< The minimum time for one pass that rereads all data.
+    std::uint32_t survey_from = 16;  ///< In clusters of this size, nodes share their purge checks. Not a setting.
+    DayWindow repair_window;         ///< The time of day at which routine anti-entropy may start.
+    Duration verify_interval = seconds(3600);  ///< The minimum time for one pass that rereads all data.
     std::uint64_t verify_bytes_per_second = 1 << 20;
-    std::uint64_t rebalance_bytes_per_second = 32 << 20;  ///< Moving data never yields to clients below this rate.
+    std::uint64_t rebalance_bytes_per_second = 32 << 20;  ///< The rate that rebalancing keeps despite client load.
     Duration tree_save_interval = seconds(2);             ///< How often the changed Merkle tree buckets are saved.
     std::uint32_t tree_lookups = 16;       ///< How many threads may look up written keys for the trees; not a setting.
     std::uint32_t keys_per_bucket = 1000;  ///< The approximate number of keys in a Merkle tree leaf.
-    std::uint32_t tracked_keys_most = 32'768;    ///< Writes that may queue for the Merkle trees. Not a setting.
-    std::uint32_t keys_fetched_whole = 64;       ///< A token with more keys is repaired key by key.
-    std::uint32_t group_keys_warn = 100'000;     ///< The status warns of a key group with this many keys.
+    std::uint32_t tracked_keys_most = 32'768;  ///< Writes that may queue for the Merkle trees. Not a setting.
+    std::uint32_t keys_fetched_whole = 64;     ///< A token with more keys is repaired key by key instead of as a whole.
+    std::uint32_t group_keys_warn = 100'000;   ///< The status warns of a key group with this many keys.
     std::uint64_t group_bytes_warn = 100 << 20;  ///< The status warns of a key group of this size.
 };
 

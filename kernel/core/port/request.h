@@ -95,7 +95,7 @@ struct Followed {
     std::optional<std::uint32_t> snapshot_milli;
 };
 
-/// The options that only mirrors use. RequestOptions in ashlar.thrift describes them.
+/// The request options for mirroring a table to another cluster. RequestOptions in ashlar.thrift describes them.
 struct Mirroring {
     WallTime until{0};
     std::uint32_t term = 0;
@@ -155,7 +155,7 @@ struct Timing {
     Duration waited{0};
 };
 
-/// The replica counts that a request achieved. Every reply and every failure reports them.
+/// How many replicas took part in a request, and how many were needed. Every reply and failure reports this.
 struct Achieved {
     std::uint32_t answered = 0;
     std::uint32_t owners = 0;

@@ -32,7 +32,7 @@ struct FormerRing {
     bool operator==(const FormerRing&) const = default;
 };
 
-/// A run of partitions in the same state of a move. It extends from `first` to just before the next span.
+/// A range of adjacent partitions that are at the same stage of a move. It extends from `first` to the next span.
 struct RingSpan {
     static constexpr std::uint32_t wanted = ~std::uint32_t{0};
 
@@ -48,7 +48,7 @@ struct RingSpan {
 
 struct RingMove {
     static constexpr std::size_t former_max = 8;
-    /// Nodes before protocol 5 can read at most this many former rings, and no span with a superseded destination.
+    /// Nodes older than protocol 5 can read at most this many former rings, and only spans that move to `wanted`.
     static constexpr std::size_t former_max_before_5 = 3;
 
     std::vector<FormerRing> former;  ///< Oldest first. If it is empty, nothing moves and all fields are empty.
@@ -63,7 +63,7 @@ struct RingMove {
     std::size_t next_of(const RingSpan& span) const {
         return span.towards == RingSpan::wanted ? former.size() : span.towards;
     }
-    /// Returns the epoch of the last step, if all partitions follow the wanted ring.
+    /// Returns the epoch in which the move finished, or nothing if some partition still follows a former ring.
     std::optional<Epoch> finished_in() const {
         std::optional<Epoch> last;
         for (const RingSpan& span : spans) {
@@ -75,7 +75,7 @@ struct RingMove {
     bool operator==(const RingMove&) const = default;
 };
 
-/// Merges neighbouring spans that are in the same state.
+/// Merges neighbouring spans whose ring, stage, epoch and destination are equal.
 inline void join_spans(RingMove& move) {
     const auto alike = [](const RingSpan& a, const RingSpan& b) {
         return a.layout == b.layout && a.stage == b.stage && a.term == b.term && a.towards == b.towards;

@@ -22,7 +22,7 @@ struct User {
     // access::Guard caches the user's permissions here, so that checking a request takes one array lookup.
     mutable std::uint64_t known_in = 0;
     mutable const kit::Rights* by_table = nullptr;
-    /// The number that request::ClientNames has given this client. Reset it to 0 after changing a name above.
+    /// The number that request::ClientNames has assigned to this client. Reset it to 0 after changing a field above.
     mutable std::uint32_t client_number = 0;
 };
 
@@ -36,7 +36,7 @@ struct Need {
     kit::Rights rights;
     std::string what;     ///< Describes the call so that it can follow "may not", as in "drop table 'carts'".
     std::string table{};  ///< The table, if the permission is to read or write.
-    /// The call is served even just after a pause of the node, because a late execution does no harm.
+    /// The call is served even if it was queued while the process was paused, because running it late is harmless.
     bool may_be_late = false;
     /// The history and the audit log show `what` in front of the changes that the call has made.
     bool explains_changes = false;

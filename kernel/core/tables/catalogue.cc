@@ -28,7 +28,7 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
     ring_ = topology_->ring();
     loads_.follow(topology_->layouts().back());
     std::ranges::sort(tables_, {}, &port::Table::name);
-    // The old placements keep their lists in the cache until the new ones have taken them over.
+    // The old placements are kept alive meanwhile, so that the new ones can reuse their cached preference lists.
     const std::vector<ServedTable> previous = std::exchange(served_, {});
     by_id_.clear();
     std::vector<std::pair<std::vector<Replication>, std::size_t>> alike;

@@ -50,7 +50,7 @@ struct ServedTable {
 /// The parts of the cluster metadata that serial tables need (ledger/agreed.h).
 struct SerialState {
     bool any = false;
-    Epoch term;  ///< Every epoch begins a new term.
+    Epoch term;  ///< The current epoch. Serial tables elect their leaders anew in each.
     Epoch owned_since;
     WallTime purged_before{0};
 };
@@ -75,10 +75,10 @@ public:
     [[gnu::always_inline]] ServedTable& at(TableId id, kit::SourceLine where = kit::SourceLine::here()) {
         return kit::existing(find(id), "a table is not used after it was dropped", where);
     }
-    /// Whether this node serves reads of the token. If so, it holds every version that its current actor has created
-    /// there, because it becomes a new actor whenever it starts to serve more tokens (tables/ownership_change.h).
+    /// Whether this node serves reads of the token. If so, it holds every version there that has its current writer ID
+    /// (actor), because it takes a new ID whenever it starts to serve more tokens (tables/ownership_change.h).
     bool is_read_here(const ServedTable& table, Token token) const;
-    /// Whether this node serves reads of any token in these gaps, in the tables that each gap concerns.
+    /// Whether this node serves reads of any token in these missing ranges, in the tables that each range applies to.
     bool is_read_here(const std::vector<ledger::Gap>& gaps);
     /// Whether this node serves reads of these tokens and has all of their data, so that its responses count towards R.
     /// All of `tokens` must have the same replicas. Call this before the read begins, because the answer can change.
@@ -90,8 +90,8 @@ public:
     /// Whether the partitioner has the capability keeps_key_order.
     bool keeps_order() const { return keeps_order_; }
     void keep_order(bool keeps) { keeps_order_ = keeps; }
-    /// Returns the token's replicas in preference order, followed by its next replicas (Placement::holders). The result
-    /// is empty if there is no such table.
+    /// Returns the token's replicas in preference order, followed by those to which it is moving (Placement::holders).
+    /// The result is empty if there is no such table.
     std::vector<NodeId> owners(TableId table, Token token);
     /// Whether the node is a ring member that has not been force-removed. Before the first ring, any node qualifies.
     bool may_own(NodeId node) const {
@@ -113,19 +113,19 @@ public:
         return std::ranges::any_of(state.tables, [this](const port::Table& table) { return is_serial(table); });
     }
     const SerialState& serial() const { return serial_; }
-    /// Returns the time up to which a table's tombstones may be purged, given the permit `proven`. A serial table is
-    /// also limited by the purge time on which the members have agreed.
+    /// Returns the time up to which a table's tombstones may be purged, given that anti-entropy allows it up to
+    /// `proven`. A serial table is also limited by the purge time on which the members have agreed.
     WallTime purge_limit(TableId table, WallTime proven) const;
-    /// Notes that tombstones up to `proven` could be purged. For a serial table, this node proposes that time.
+    /// Notes that tombstones up to `proven` are safe to purge. For serial tables, this node will propose that time.
     void want_purge(TableId table, WallTime proven);
     WallTime wanted_purge() const { return wanted_purge_; }
     void withdraw_purge() { wanted_purge_ = WallTime{0}; }
-    /// Records that this node took part in a proof that may permit a purge up to `floor`.
+    /// Records that this node took part in a comparison of replicas that may allow purging tombstones up to `floor`.
     void note_purge_proof(WallTime floor) { tombstones_from_ = std::max(tombstones_from_, floor); }
     /// Returns the earliest time for a new tombstone. An earlier one could be purged before all replicas have it.
     WallTime tombstones_from() const { return tombstones_from_; }
     OwnedTokens owned();
-    /// Describes for the operator what data in these tokens has no other replica, or returns an empty string if none.
+    /// Describes for the operator which data in these tokens exists only on this node, or returns an empty string.
     std::string owned_alone(const TokenRange& tokens, const StorageEngine& engine);
     /// Returns the table and first token of every partition for which `engine` may hold entries.
     std::vector<std::pair<TableId, Token>> partitions(const StorageEngine& engine) const;
@@ -137,16 +137,16 @@ public:
     /// Fails unless every replicator that `state` uses can place a table with this replication.
     Result<void> check_placed(const ledger::Agreed& state, const Replication& replication) const;
     const ring::Replicators& replicators() const { return replicators_; }
-    /// Returns the replicator of the wanted ring.
+    /// Returns the replicator of the newest ring, which is the target of any rebalancing.
     const Replicator& replicator() const {
         return replicators_.of(topology_->replicator(topology_->layouts().size() - 1));
     }
-    /// Returns this replica's request counts for the partitions of the wanted ring.
+    /// Returns this replica's request counts for each partition of the newest ring.
     ring::PartitionLoads& loads() { return loads_; }
     const ring::PartitionLoads& loads() const { return loads_; }
     TableUsage& usage() { return usage_; }
     const TableUsage& usage() const { return usage_; }
-    /// Counts a listing that begins with this key as one read of the key's group.
+    /// Counts a scan that begins with this key as one read of its key group, for the load statistics.
     void count_list(EntryKey first);
     NodeId self() const { return seat_.self; }
     const ring::Seat& seat() const { return seat_; }

@@ -14,7 +14,7 @@ Error malformed_records() {
     return fail(Code::corrupt, "the entry's request ID records are malformed");
 }
 
-/// `held` contains the sorted hashes of the dots of all versions in the entry.
+/// Whether this version's request also created one that was since replaced. `held` has the entry's sorted dot hashes.
 bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& records,
                   const std::vector<std::uint64_t>& held) {
     if (version.kind != VersionKind::value || !version.request.given()) return false;
@@ -76,7 +76,7 @@ Bytes DeduplicatingResolver::without_duplicates(const RequestRecords& records, V
         version = kit::StoredVersion{version.dot, VersionKind::removed, version.wall, {}, {}, version.extra, {}};
         ++duplicates;
     }
-    // Two overwrites that were both retried may each have replaced the other, which must not leave the key empty.
+    // If every version is a duplicate, two retried overwrites have replaced each other. All stay, or the key is lost.
     if (duplicates == 0 || duplicates == parts->versions.size()) return {};
     Bytes out = kit::write_entry(parts->head, parts->context, parts->versions);
     // The plugin's `extra` bytes may be invalid in a tombstone, in which case the duplicates stay.
@@ -99,7 +99,7 @@ Result<Bytes> DeduplicatingResolver::update(View held, const Change& change,
             made = look_through(*plain, change);
         }
     }
-    // Siblings may be versions of one write, of which a client has seen only one, so their records are kept.
+    // Siblings may be duplicates of one write, of which a client has seen only one, so no records are dropped yet.
     const WallTime horizon = made.values > 1 ? WallTime{0} : recording.horizon;
     if (!recording.adds || !made.dot) return records.changed_before(nullptr, horizon, *plain);
     const NewRecord record{fingerprint_of(change.request, change.remove, change.value), *made.dot, recording.now,

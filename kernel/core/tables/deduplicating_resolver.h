@@ -1,7 +1,7 @@
 // Wraps a conflict resolver plugin, so that a write that was applied twice counts as one write.
 //
-// A client that gets no reply retries at another node, and both nodes may apply the write, under two dots. A later
-// writer may have seen and replaced only one of them. A value is therefore a *duplicate* if the entry's request records
+// A client without a reply retries at another node, and both nodes may apply the write, under two dots. A later writer
+// may have seen and replaced only one of them. A value is therefore a *duplicate* if the entry's request records
 // (request_records.h) show that its request also created a version that has been replaced. Reads hide a duplicate, and
 // the next write or settle() turns it into a tombstone. join() never does, because the records that it sees depend on
 // the order of the joins, and its result must not.
@@ -20,7 +20,7 @@ struct Recording {
     bool adds = false;      ///< The write adds a record of its own request.
     bool in_doubt = false;  ///< See NewRecord::in_doubt.
     WallTime now{0};
-    /// Older records can be dropped, because the stored entry has all duplicates of their writes. 0 if unknown.
+    /// Records before this time can be dropped, because all duplicates of their writes have arrived. 0 if unknown.
     WallTime horizon{0};
 };
 
@@ -38,7 +38,7 @@ public:
     Result<void> check(View entry) const noexcept override;
 
 private:
-    /// Returns `plain` with each duplicate replaced by a tombstone, or no bytes if it has no duplicate.
+    /// Returns the entry `plain` with each duplicate replaced by a tombstone, or no bytes if it has no duplicate.
     Bytes without_duplicates(const RequestRecords& records, View plain) const;
 
     const ConflictResolver& plugin_;

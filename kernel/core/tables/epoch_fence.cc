@@ -25,8 +25,8 @@ Result<ServedTable*> EpochFence::admit(const port::Turn& turn, NodeId from, Epoc
     const Epoch mine = catalogue_.term(tokens);
     if (auto same = compare(turn, from, asked, mine); !same) return same.error();
     ServedTable* served = catalogue_.find(table);
-    // During rebalancing, a table can be newer than the term of a partition. One of the two nodes has then missed its
-    // creation or its drop.
+    // During rebalancing, two nodes can agree on a partition's replicas although one has missed the creation or the
+    // drop of the table. This node therefore fetches the other's metadata, and the sender retries.
     if (served == nullptr && catalogue_.topology().moves()) {
         if (exchange_ != nullptr) exchange_->catch_up(turn, from);
         return fail(Code::conflict,

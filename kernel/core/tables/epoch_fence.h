@@ -16,9 +16,9 @@ namespace ashlar::tables {
 /// Exchanges the cluster metadata between nodes. It is implemented in kernel/core/consensus.
 class StateExchange {
 public:
-    /// Sends this node's metadata to a node that is behind.
+    /// Sends this node's cluster metadata to a node that has an older epoch.
     virtual void give(const port::Turn& turn, NodeId to) = 0;
-    /// Requests the metadata from a node that is ahead.
+    /// Requests the cluster metadata from a node that has a newer epoch.
     virtual void catch_up(const port::Turn& turn, NodeId from) = 0;
 
 protected:
@@ -31,12 +31,12 @@ public:
     /// `exchange` must outlive this object. Until this is called, a mismatch triggers no exchange of metadata.
     void connect(StateExchange& exchange) { exchange_ = &exchange; }
 
-    /// Returns the table if both nodes are in the same term. Fails with not_found if there is no such table.
+    /// Returns the table if both nodes agree on the replicas of `tokens`. Fails with not_found for an unknown table.
     Result<ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch asked, TableId table,
                                const TokenRange& tokens) const;
     /// Admits a request about many partitions and tables, for which both nodes must have the same ring epoch.
     Result<void> admit_epoch(const port::Turn& turn, NodeId from, Epoch asked) const;
-    /// Admits a request for a serial table, where even an epoch that changes only settings begins a new term.
+    /// Admits a request for a serial table, for which both nodes must have exactly the same metadata epoch.
     Result<void> admit_serial_term(const port::Turn& turn, NodeId from, Epoch asked) const {
         return compare(turn, from, asked, catalogue_.serial().term);
     }

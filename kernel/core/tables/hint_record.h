@@ -5,7 +5,7 @@
 //
 // `pending` is the engine's sequence number of the latest write that the replica lacks, and `delivered` that of the
 // latest one it has acknowledged. `bytes` is the size of the write, so that a start can count hints without reading
-// their entries. Records join by maximum, so `delivered` can be written blindly and repeatedly. Sequence numbers never
+// their entries. Records merge by maximum, so `delivered` can be written blindly and repeatedly. Sequence numbers never
 // fall behind a durable record, because the log becomes durable in order. A delivered record may disappear at any time,
 // which at worst causes an entry to be sent again.
 //
@@ -31,7 +31,7 @@ namespace ashlar::tables {
 inline constexpr TableId hint_table{0xffff'fff0};
 /// All hints share one token and are sorted by replica, so a start finds them with one short scan.
 inline constexpr Token hint_token = 0;
-/// The records with this token are not hints, but the dirty marks of repair/hash_tree/saved_buckets.h.
+/// Records with this token are not hints. They mark outdated Merkle tree buckets (repair/hash_tree/saved_buckets.h).
 inline constexpr Token dirty_mark_token = 1;
 /// The first bytes of every record, like a resolver's tag in an entry.
 inline std::uint32_t hint_tag() {
@@ -56,7 +56,7 @@ struct HintRecord {
 Bytes encode_hint_key(const HintKey& hint);
 std::optional<HintKey> decode_hint_key(View bytes);
 
-/// A record begins like an entry, so that the joiner recognises it by its tag.
+/// Encodes a hint record. It begins with a tag like any entry, by which EntryJoiner recognises it.
 Bytes encode_hint(const HintRecord& record);
 Result<HintRecord> decode_hint(View entry);
 Result<Bytes> join_hints(View a, View b);
@@ -64,11 +64,11 @@ Result<Bytes> join_hints(View a, View b);
 /// The write of one hint record. It owns the bytes to which write() points.
 class HintWrite {
 public:
-    /// Records that the replica lacks `entry`. `sequence` is the number that the engine will give the batch with both.
+    /// Records that the replica lacks `entry`. `sequence` is the engine's number for the batch with entry and hint.
     static HintWrite pending(const HintKey& hint, View entry, Sequence sequence) {
         return HintWrite(encode_hint_key(hint), HintRecord{sequence, 0, hint.key.key.size() + entry.size()});
     }
-    /// Marks that `owner` lacks writes somewhere in `tokens`.
+    /// Records that the replica `owner` lacks writes somewhere in `tokens`, when there is no space for a full hint.
     static HintWrite mark(NodeId owner, TableId table, const TokenRange& tokens, Sequence sequence) {
         return HintWrite(encode_hint_key({owner, EntryKey{tokens.first, table, {}}}),
                          HintRecord{sequence, 0, tokens.last});

@@ -14,7 +14,7 @@ public:
     /// Fails with overloaded if there is no space. The write has not been acknowledged yet, so the coordinator can ask
     /// the next fallback node.
     virtual Result<void> admit(const HintWrite& record) = 0;
-    /// Counts a record that has been applied.
+    /// Counts a hint that the engine has stored.
     virtual void kept(NodeId owner, const HintWrite& record) = 0;
     /// Stores a hint for a replica that did not acknowledge this entry, and the entry too unless it is already `held`.
     /// The hint counts towards no quorum, so if there is no space it is dropped, and a metric records that.

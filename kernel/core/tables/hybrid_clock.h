@@ -2,8 +2,8 @@
 // seen.
 //
 // Each timestamp is later than all that this node has issued, read, joined or seen in a client's context. A write
-// therefore beats the one that it saw, even if this node's clock is behind. A foreign timestamp advances the clock by
-// at most limits.clock_skew. One beyond that bound is still accepted, because the replicas must converge and its key
+// therefore beats the one that it saw, even if this node's clock is behind. Another node's timestamp advances the clock
+// by at most limits.clock_skew. One beyond that bound is still accepted, because the replicas must converge and its key
 // must stay writable. Only writes that build on it get later timestamps, and the operator is told that a clock is
 // wrong. Event loop only.
 //
@@ -32,14 +32,14 @@ public:
     WallTime next(WallTime wall, WallTime after);
     /// Advances the clock past the timestamps of an entry that this replica holds or receives.
     void observe(const Reading& reading, WallTime wall);
-    /// Advances the clock past a timestamp that another coordinator has admitted, unless it is beyond the bound.
+    /// Advances the clock past another node's timestamp, unless that is more than limits.clock_skew ahead.
     void observe_stamp(WallTime stamp, WallTime wall);
     /// Advances the clock past a context's timestamp. Fails with invalid_request if no clock can have issued it.
     Result<void> admit(WallTime stamp, WallTime wall);
-    /// Whether stored timestamps are known to lie beyond the bound. A write must then read its key first, or it could
-    /// lose to an earlier write.
+    /// Whether stored timestamps are known to be more than limits.clock_skew in the future. A write must then read its
+    /// key first, or it could lose to an earlier write.
     bool knows_stamps_ahead(WallTime wall) const;
-    /// Follows a wall clock that was set back by more than the bound, because the other nodes never followed it ahead.
+    /// Resets this clock after the wall clock was set back by more than limits.clock_skew, to rejoin the other nodes.
     void fall_back(WallTime wall);
     /// Logs a warning, once, if a clock is wrong.
     void pump(const port::Turn& turn);
@@ -51,7 +51,7 @@ private:
     Log& log_;
     WallTime last_{0};
     WallTime fell_from_{0};
-    WallTime farthest_{0};  ///< The latest timestamp that was beyond the bound when it was seen.
+    WallTime farthest_{0};  ///< The latest timestamp that was too far in the future when it was seen.
     NodeId maker_;          ///< The node that issued `farthest_`.
     std::string problem_;
 };

@@ -12,21 +12,21 @@
 
 namespace ashlar::tables {
 
-/// Returns the topology of a state, from the cache if it is already in use.
+/// Returns the rings and moves that this cluster metadata describes, from the cache if they are already in use.
 std::shared_ptr<const ring::Topology> topology_of(const ledger::Agreed& state, const ring::Replicators& replicators);
-/// Returns the replication of a table in each layout of a topology.
+/// Returns a table's replication in each ring of a rebalancing: the former rings and the new one.
 std::vector<Replication> replications_of(const port::Table& table, const port::RingMove& move);
 
 class ListPreparation {
 public:
-    /// The second argument keeps the lists in the cache for as long as it is held.
+    /// The callback of prepare(). The preference lists stay cached for as long as its second argument is held.
     using Then = std::function<void(const port::Turn&, std::shared_ptr<const void>)>;
 
     ListPreparation(const ring::Replicators& replicators, port::Works& works)
         : replicators_(replicators), works_(works) {}
 
-    /// Calls `then` once all lists of the state are ready, which may be at once. Calls complete in the order in which
-    /// they were made. All replicators that the state names must be loaded.
+    /// Calls `then` once all preference lists for `state` are ready, which may be at once. Calls complete in the order
+    /// in which they were made. All replicators that `state` names must be loaded.
     void prepare(const port::Turn& turn, const ledger::Agreed& state, Then then);
 
 private:

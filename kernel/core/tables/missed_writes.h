@@ -11,9 +11,9 @@ namespace ashlar::tables {
 
 class MissedWrites {
 public:
-    /// Whether the stored hints have been counted since the start, and none is left.
+    /// Whether this node has finished counting its stored hints after starting, and all have been delivered.
     virtual bool all_delivered() const = 0;
-    /// Whether all hints that can be read have been delivered.
+    /// Whether all hints have been delivered, apart from any that are unreadable.
     virtual bool readable_are_delivered() const = 0;
     /// Reports that a block that may have held hints was discarded. `partitions` lists the table and first token of
     /// every partition that those hints may have been for.

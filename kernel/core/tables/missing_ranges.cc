@@ -65,7 +65,7 @@ void MissingRanges::note_marked(const std::vector<ledger::Gap>& gaps) {
     marks_.erase(marks_.begin());
 }
 
-/// A round that began before a range was marked cannot fill that range, but still counts for other ranges.
+/// Whether these tokens may have been marked as missing after a repair round began, which then cannot have filled them.
 bool MissingRanges::marked_since(std::uint32_t known, const TokenRange& tokens) const {
     if (known == times_marked()) return false;
     if (known < marks_from_ || marks_.empty() || marks_.back().times_marked != times_marked()) return true;
@@ -101,7 +101,7 @@ void MissingRanges::keep_to(const port::Turn& turn, OwnedTokens owned) {
     close_filled(turn, {TokenRange{}});
 }
 
-/// Removes filled ranges from the ledger. This fails if a range has been marked meanwhile, because it may overlap them.
+/// Clears the marks of repaired ranges in the node metadata. Fails if a new mark, which may overlap them, came first.
 void MissingRanges::close_filled(const port::Turn& turn, const base::TokenRanges& tokens) {
     if (!knows_owned_) return;
     std::vector<ledger::Gap> closed;
@@ -122,7 +122,7 @@ void MissingRanges::close_filled(const port::Turn& turn, const base::TokenRanges
         },
         [this](const port::Turn&, const Result<void>& outcome) {
             is_counted_ = false;
-            // No round will report these ranges again, so the next keep_to() retries.
+            // Anti-entropy will not report these ranges again, so after a failure the next keep_to() retries.
             if (!outcome) knows_owned_ = false;
         });
 }

@@ -8,14 +8,14 @@
 namespace ashlar::tables {
 
 struct OwnershipChange {
-    /// The tokens of which the node newly is or will be a replica, and whose data it therefore lacks.
+    /// The tokens for which this node has become or is becoming a replica, and whose data it therefore lacks.
     std::vector<ledger::Gap> to_fill;
-    /// The node serves reads of additional tokens. Versions that it once created there may now be held only by others,
-    /// so it becomes a new actor (Change::complete_through).
+    /// The node serves reads of additional tokens. Versions that it once created there may now be held only by other
+    /// nodes, so it must take a new writer ID (actor). See Change::complete_through.
     bool reads_more = false;
 };
 
-/// `before` must have a ring.
+/// Compares this node's ranges in two versions of the cluster metadata. `before` must have a ring.
 OwnershipChange ownership_change(const ring::Replicators& replicators, const ring::Seat& seat,
                                  const ledger::Agreed& before, const ledger::Agreed& now);
 

@@ -9,9 +9,9 @@ namespace ashlar::tables {
 namespace {
 
 constexpr Duration look_pause = seconds(1);
-/// A new epoch makes all nodes recheck their requests in flight, so one is proposed only rarely.
+/// The tombstone grace periods between two proposals. A new epoch makes all nodes recheck their requests in flight.
 constexpr std::int64_t graces_between_cuts = 4;
-/// Each comparison polls all members, so only this many partitions are started at once.
+/// The most partitions whose comparison is started at once, because each comparison polls all members.
 constexpr std::size_t due_most = 64;
 
 }  // namespace
@@ -59,7 +59,7 @@ void PastActors::note_proof(const Place& partition, Instant began) {
     if (known != wanted_.end() && ended_before(began)) known->second.is_proven = true;
 }
 
-/// Whether all writes of the earlier actors had ended at `moment`.
+/// Whether all writes under writer IDs (actors) from before `named_from_` had finished at `moment`.
 bool PastActors::ended_before(Instant moment) const {
     return followed_ != port::never && followed_ + limits_.tombstone_grace <= moment;
 }
@@ -93,7 +93,7 @@ void PastActors::pump(const port::Turn& turn) {
     }
     if (named_from_.value == 0 || followed_ != port::never || turn.now.steady < look_at_) return;
     look_at_ = turn.now.steady + look_pause;
-    // During rebalancing, nodes outside the wanted ring still take part, so the check waits until it has ended.
+    // During rebalancing, nodes outside the new ring may still write, so the check waits until it has ended.
     if (!agreed.move.any() && all_follow()) followed_ = turn.now.steady;
 }
 

@@ -1,5 +1,5 @@
-// Determines which actors will never write again, so that causal contexts can drop them
-// (docs/internals/decisions/039-contexts-forget-past-actors.md).
+// Determines which actors, the writer IDs in vector clocks, will never write again, so that causal contexts can drop
+// them (docs/internals/decisions/039-contexts-forget-past-actors.md).
 //
 // Every crash, join and removal leaves behind actors that create no more versions. They are dropped in four steps:
 //
@@ -33,10 +33,10 @@ public:
     PastActors(const ledger::Changes& changes, const member::Members& members, const port::Limits& limits)
         : changes_(changes), members_(members), limits_(limits) {}
 
-    /// Returns the value for Change::past, or 0 if there is no proof yet. It is valid for a write that reads this
-    /// node's entry after this call, provided that the node has all data of the partition.
+    /// Returns the epoch before which actors can be dropped (Change::past), or 0 if step 3 is incomplete. It is valid
+    /// for a write that reads this node's entry after this call, provided that the node has all data of the partition.
     std::uint64_t proven(Instant now, const Place& partition) const;
-    /// Whether the entry has enough actors for dropping them to be worthwhile. If so, any missing proof is requested.
+    /// Whether the entry's vector clock is long enough to be worth shortening. If so, step 3 is scheduled if needed.
     bool has_many_actors(const Place& partition, View entry);
 
     /// Returns the partitions to compare now, for step 3.
@@ -59,7 +59,7 @@ private:
         Instant next{0};  ///< When the partition may be compared again.
         bool is_proven = false;
     };
-    /// Each wanted partition takes about 80 bytes.
+    /// The most partitions that are tracked in `wanted_`. Each takes about 80 bytes.
     static constexpr std::size_t wanted_most = 65'536;
 
     bool ended_before(Instant moment) const;

@@ -2,8 +2,8 @@
 // docs/internals/decisions/066-a-repeated-write-is-one-write.md, and "Request records" in docs/internals/disk.md.
 //
 // A record says which request created which version, and remains when that version is replaced. The records of two
-// entries are joined independently of their versions. The result has the later horizon and, for each list, the newest
-// records of the union that are not before it. This join is commutative, associative and idempotent.
+// entries are merged independently of their versions. The result has the later horizon and, for each list, the newest
+// records of the union that are not before it. This merge is commutative, associative and idempotent.
 #pragma once
 
 #include <array>
@@ -41,7 +41,7 @@ struct NewRecord {
 /// A view of an entry's records. The entry must outlive it.
 class RequestRecords {
 public:
-    /// An entry remembers this many of its latest writes, and this many of its earliest writes that are in doubt.
+    /// An entry keeps the records of this many latest writes, and of this many earliest with NewRecord::in_doubt.
     static constexpr std::size_t latest_most = 32, in_doubt_most = 64;
 
     /// Accepts any bytes. An entry that does not begin with records has none.
@@ -57,7 +57,7 @@ public:
 
     /// Returns `plain` prefixed with these records.
     Bytes before(View plain) const;
-    /// Returns `plain` prefixed with the join of these records and `other`.
+    /// Returns `plain` prefixed with the merge of these records and `other`.
     Bytes joined_before(const RequestRecords& other, View plain) const;
     /// Returns `plain` prefixed with these records, plus `record` if given, minus those from before `horizon`.
     Bytes changed_before(const NewRecord* record, WallTime horizon, View plain) const;

@@ -1,4 +1,4 @@
-// Finds the protocol of a member, even one that has been down since before this node started.
+// Finds the protocol version of a member, even one that has been down since before this node started.
 #pragma once
 
 #include <algorithm>

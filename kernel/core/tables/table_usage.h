@@ -31,7 +31,7 @@ public:
     void set(TableId table, std::uint64_t bytes) { bytes_[table] = bytes; }
     void forget(TableId table) { bytes_.erase(table); }
 
-    /// A mirror target is never full, because it must have room for whatever its source holds.
+    /// Whether the table has reached its quota. A mirror target never has, as it must hold whatever its source holds.
     bool is_full(const port::Table& table) const {
         return table.quota_bytes != 0 && !table.mirror_target && of(table.id).value_or(0) >= table.quota_bytes;
     }

@@ -11,7 +11,7 @@
 
 namespace ashlar::wire {
 
-/// The maximum number of nodes in a roster or in any other list.
+/// The maximum number of nodes in a gossip message or in any other list of nodes.
 inline constexpr std::size_t members_max = 4096;
 /// The maximum number of entries in a page and of siblings in a response. It is the ceiling of limits.page_entries.
 inline constexpr std::size_t lines_max = 100'000;

@@ -1,4 +1,4 @@
-// Encodes and decodes a list of heartbeat marks.
+// Encodes and decodes a list of HeartbeatMark, the compact form of gossip digests in large clusters.
 //
 // The bytes are those of any other list of fields: a count, and for each mark the node and four varints. The list has
 // its own code because a node of a large cluster handles thousands of marks a second.
@@ -14,7 +14,7 @@ namespace ashlar::wire {
 
 std::size_t heartbeats_bytes(const std::vector<HeartbeatMark>& marks);
 void write_heartbeats(const std::vector<HeartbeatMark>& marks, kit::Writer& out);
-/// Marks `in` as failed unless the nodes are strictly ascending and every version that a mark implies is at least 0.
+/// Decodes the list. Marks `in` as failed if the nodes are not strictly ascending, or an age exceeds its heartbeat.
 void read_heartbeats(kit::Reader& in, std::vector<HeartbeatMark>& marks);
 
 }  // namespace ashlar::wire

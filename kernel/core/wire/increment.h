@@ -19,7 +19,7 @@ struct Increment {
 };
 
 struct IncrementResult {
-    /// The numbers are those of the Thrift API, and request records store them. Other requests have the outcome `none`.
+    /// The numbers match the Thrift API, and are stored on disk. Requests other than increments have `none`.
     enum class Outcome : std::uint8_t { none, applied, out_of_bounds, overflow, not_a_number, missing };
     Outcome outcome = Outcome::none;
     std::int64_t value = 0;  ///< The key's value after the request, or 0 if it holds no number.

@@ -22,7 +22,7 @@
 
 namespace ashlar::wire {
 
-/// The first message in each direction of a link. It carries what frame headers lack, and must precede all others.
+/// The first message in each direction of a connection between nodes. It identifies the cluster and the protocols.
 struct Greeting {
     std::string cluster;  ///< The setting cluster.name, so that an error can name both clusters.
     std::string name;     ///< The setting node.name.
@@ -45,7 +45,7 @@ struct ReadResponse {
     Fault fault;
     View entry;                ///< Empty if the key has no entry, or if only a digest was requested.
     std::uint64_t digest = 0;  ///< The hash of the entry, or 0 if there is none.
-    bool complete = true;      ///< The sender is a replica with the whole range, so even an empty response counts.
+    bool complete = true;      ///< The sender is a replica with complete data, so even "not found" counts.
     bool returned = false;     ///< The sender was down recently, and may await hints (handoff/awaited_hints.h).
     Waited waited = {};
 };
@@ -78,9 +78,9 @@ struct ScanRequest {
     std::uint32_t bytes_max = 0;
     Duration left{0};
     // Since protocol 11.
-    bool list = false;  ///< The scan is a list of contiguous keys, which is usually short (request/scan/key_window.h).
-    View stop = {};     ///< If not empty, a list ends before this key or, in reverse, after it.
-    bool digest = false;  ///< Only the hash of a list's lines is wanted.
+    bool list = false;    ///< The scan reads only contiguous keys (request/scan/key_window.h).
+    View stop = {};       ///< If not empty, such a scan ends before this key or, in reverse, after it.
+    bool digest = false;  ///< Only the hash of the entries of such a scan is wanted.
 };
 struct ScanResponse {
     Ref ref;
@@ -90,7 +90,7 @@ struct ScanResponse {
     bool complete = true;   ///< See ReadResponse::complete.
     bool returned = false;  ///< See ReadResponse::returned.
     // Since protocol 11.
-    std::uint64_t digest = 0;  ///< If not 0, it is sent instead of the lines (request/scan/range_read.h).
+    std::uint64_t digest = 0;  ///< If not 0, the hash of the entries, which is sent instead of them.
     Waited waited = {};
 };
 /// Whether a failed write may have been applied.
@@ -170,9 +170,9 @@ struct GossipDigest {
     std::vector<HeartbeatMark> heartbeats{};  ///< Replaces `marks` in large clusters. Sorted by node.
 };
 struct GossipDelta {
-    std::vector<RosterEntry> entries;         ///< The entries that are newer than the digest's.
-    std::vector<RosterMark> wanted;           ///< The entries to send back, because the digest's were newer.
-    std::vector<HeartbeatMark> heartbeats{};  ///< Those that exceed the digest's, sorted by node.
+    std::vector<RosterEntry> entries;         ///< The entries that are newer than those in the digest.
+    std::vector<RosterMark> wanted;           ///< The entries to send back, because the digest shows newer ones.
+    std::vector<HeartbeatMark> heartbeats{};  ///< The heartbeats that exceed the digest's, sorted by node.
 };
 struct Probe {
     Ref ref;
@@ -198,7 +198,7 @@ struct Prepare {
     std::uint64_t voters = 0;  ///< A hash of the voters. An acceptor with a different list refuses.
     // Since protocol 13.
     Ballot known{};              ///< The proposer has this ballot's value, so it needs only a newer one.
-    std::vector<NodeId> lost{};  ///< For a recovery, the nodes that it force-removes, sorted.
+    std::vector<NodeId> lost{};  ///< For a recovery from a lost majority, the nodes to remove, sorted.
 };
 struct Promise {
     Epoch epoch;
@@ -221,7 +221,7 @@ struct Accepted {
     Ballot promised;
 };
 inline constexpr std::uint8_t protocol_of_decisions = 13;
-/// The value of this ballot's Accept was decided. A node that lacks the value sends a StateRequest.
+/// Announces that the value proposed under this ballot was chosen. A node that lacks the value sends a StateRequest.
 struct Decided {
     Epoch epoch;
     Ballot ballot;
@@ -317,7 +317,7 @@ struct RightsResponse {
     std::vector<std::string> users;  ///< The users that have connected since the sender started.
 };
 
-// The messages of a node that is back after being down, on the background channel.
+// The messages with which a node that was down finds out whether hints for it remain, on the background channel.
 
 /// Asks whether the receiver still holds hints for the sender.
 struct HintsRequest {
@@ -325,7 +325,7 @@ struct HintsRequest {
 };
 struct HintsResponse {
     Ref ref;
-    bool none = false;  ///< The responder has no hints for the asker, and stores no more because it sees it as up.
+    bool none = false;  ///< The responder has no hints for the asker, and sees it as up, so will add none.
 };
 
 /// codec.cc lists the numbers and names of the core's messages in the same order.

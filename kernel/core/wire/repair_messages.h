@@ -30,12 +30,12 @@ struct HashRequest {
     Epoch epoch;
     TableId table;
     WallTime as_of{0};
-    WallTime forget_before{0};  ///< The sender's purge permit, or 0 if it has none.
-    bool by_token = false;      ///< Asks for a hash per token of a single piece, instead of one per piece.
+    WallTime forget_before{0};  ///< The time before which the sender may purge tombstones, or 0.
+    bool by_token = false;      ///< Asks for a hash per token of a single range, instead of one per range.
     bool proof = false;         ///< The receiver responds only once all hashed entries are synced.
     std::vector<TokenRange> pieces;
-    // Since protocol 11.
-    /// If not 0, the only piece is a single token, and its keys in `within` are hashed in slices of this many bits.
+    // Since protocol 11. If not 0, `pieces` is a single token. Its keys in `within` are grouped by this many top bits
+    // of their hash, and each group is hashed separately.
     std::uint8_t slice_bits = 0;
     KeySlices within = {};
 };
@@ -50,17 +50,17 @@ struct TokenSum {
 struct HashResponse {
     Ref ref;
     Fault fault;
-    std::vector<PieceSum> pieces;  ///< One for each requested piece. Empty with `by_token`.
+    std::vector<PieceSum> pieces;  ///< One hash for each requested range. Empty with `by_token`.
     std::vector<TokenSum> tokens;  ///< With `by_token`, the tokens that have entries, sorted.
     Token through = 0;             ///< With `by_token`, the last token that the response covers.
-    WallTime forget_before{0};     ///< The sender's purge permit. If it exceeds the request's, no hashes are sent.
+    WallTime forget_before{0};     ///< As in the request. If it is later than the request's, no hashes are sent.
     bool clear = false;            ///< The sender has no hint, for any node, that could bring back an older version.
     WallTime wall{0};              ///< The sender's clock. No version that it creates from now on is older.
     std::uint32_t load_milli = 0;
     // Since protocol 11.
     std::uint8_t slice_bits = 0;  ///< As requested. If not 0, `tokens` holds slices instead of tokens.
 };
-/// Asks for the entries of these pieces in the engine's order, as many as fit into one message.
+/// Asks for the entries of these token ranges in the engine's order, as many as fit into one message.
 struct FetchRequest {
     Ref ref;
     Epoch epoch;
@@ -84,7 +84,7 @@ struct FetchResponse {
     std::uint32_t too_large = 0;  ///< The number of entries that were left out because they exceed a frame.
     std::uint32_t load_milli = 0;
 };
-/// Entries that the receiver joins with its own. It acknowledges them once they are synced.
+/// Entries that the receiver merges with its own. It acknowledges them once they are synced.
 struct PushEntries {
     Ref ref;
     Epoch epoch;
@@ -104,7 +104,7 @@ struct SyncResult {
     TokenRange tokens;
     Duration age{0};            ///< The time since the round began.
     WallTime forget_before{0};  ///< Tombstones from before this time may be purged. 0 permits no purge.
-    bool proven = true;         ///< If false, the message says only that the sender repairs this partition.
+    bool proven = true;         ///< If false, the message only announces that the sender repairs this partition.
 };
 
 // Comparisons of partition groups, which consist of the partitions of all tables that have the same replicas.
@@ -151,7 +151,7 @@ struct GroupResult {
 };
 
 inline constexpr std::uint8_t protocol_of_clear_surveys = 13;
-/// Asks whether a member is clear: it has no hints, and holds nothing outside its own partitions.
+/// Asks before a tombstone purge whether a member is *clear*: it has no hints, and no data outside its own partitions.
 struct ClearRequest {
     Ref ref;
     Epoch epoch;          ///< The epoch of the sender's ring.

@@ -44,7 +44,7 @@ struct LargeGroup {
     std::uint64_t bytes = 0;
     bool operator==(const LargeGroup&) const = default;
 };
-/// The maximum number of large groups in a roster entry, and the maximum length of their names.
+/// The maximum number of large key groups in a gossip entry, and the maximum length of their names.
 inline constexpr std::size_t large_groups_max = 3, group_name_bytes_max = 128;
 /// The number of hints that a node stores for one replica.
 struct KeptHints {
@@ -69,13 +69,13 @@ struct LoadedFormat {
 };
 /// The maximum length of RosterEntry::formats.
 inline constexpr std::size_t loaded_formats_max = 256;
-/// The version of a node's roster entry that the sender holds.
+/// Identifies the version of a node's gossip entry that the sender holds.
 struct RosterMark {
     NodeId node;
     std::uint32_t incarnation = 0;
     std::uint64_t heartbeat = 0;
 };
-/// From this protocol on, heartbeats can travel without their entries.
+/// From this protocol on, gossip can carry a node's heartbeat without the rest of its entry.
 inline constexpr std::uint8_t protocol_of_heartbeat_marks = 13;
 /// The highest heartbeat of a node that the sender has heard of, and the version of the node's entry that it holds. The
 /// version of an entry is the heartbeat of its last significant change (member/own_news.h).
@@ -91,7 +91,7 @@ inline constexpr std::uint8_t protocol_of_alarms = 15;
 /// A problem that only the affected node can observe, and that the status of every node should show. Each is one bit
 /// of RosterEntry::alarms. Unknown bits are passed on and otherwise ignored.
 enum class Alarm : std::uint32_t {
-    reported = 1,          ///< Not a problem. Without this bit, the others are unknown.
+    reported = 1,          ///< Not a problem. It shows that the node reports alarms at all.
     disk_hangs = 2,        ///< A sync has not completed for several seconds.
     connections_full = 4,  ///< New clients are being refused because of limits.connections.
 };
@@ -130,7 +130,7 @@ struct RosterEntry {
     JoinMode join = JoinMode::unset;  ///< Applies only until the node is in a ring.
     Epoch joint_proven;               ///< The epoch as of which the node's moving partitions were all verified in sync.
     std::uint64_t data_bytes = 0;     ///< The size of the node's SSTables and commit log.
-    /// Like `refilling_milli`, for data that the node receives ahead of a move while other nodes still serve it.
+    /// Like `refilling_milli`, for the data that the node receives during rebalancing while others still serve it.
     std::uint32_t filling_milli = 0;
     HotKey hot_key;
     // Since protocol 5.

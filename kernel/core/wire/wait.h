@@ -29,7 +29,7 @@ constexpr View name_of(WaitCause cause) {
     return wait_cause_names[static_cast<std::size_t>(cause)];
 }
 
-/// A node ID of 0 stands for the node that holds or sends the value.
+/// The cause and the length of a wait. A node ID of 0 stands for the node that holds or sends this value.
 struct Wait {
     WaitCause cause = WaitCause::none;
     NodeId node = {};

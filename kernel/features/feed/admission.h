@@ -6,8 +6,8 @@
 
 namespace ashlar::feed {
 
-/// Returns the position at which the call begins: the client's position, narrowed to the requested share, or a new one.
-/// Fails with conflict if the position belongs to another feed.
+/// Returns the feed position at which the call begins: the client's position, narrowed to the requested share of the
+/// ring, or a new position. Fails with conflict if the client's position belongs to another feed.
 Result<Position> admit_position(const Parts& parts, const tables::ServedTable& table, const port::Request& request);
 
 }  // namespace ashlar::feed

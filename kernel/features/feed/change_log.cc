@@ -13,7 +13,7 @@ namespace {
 
 /// A record is its token, its time and the length of its key, followed by the key.
 constexpr std::size_t record_time_at = 8, record_length_at = 16, record_head_bytes = 20;
-/// The first number is below 2^62 and a jump below 2^40, so the numbers last for millions of starts.
+/// A log starts at a random number below 2^62 and skips under 2^40 per restart, which allows millions of restarts.
 constexpr int first_shift = 2, jump_shift = 24;
 
 }  // namespace

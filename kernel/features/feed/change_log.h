@@ -1,9 +1,9 @@
 // One node's change log of one table: a record of token, time and key for each write that it has stored as a replica.
 // This is a plain value, and change_logs.h moves its segments to and from the disk.
 //
-// Records are numbered, and a cursor is the number of the next record to read. A new log begins at a random number,
-// and the numbers jump by a random amount at every start of the node. A cursor from another log, or from a run that a
-// restored disk has forgotten, therefore does not fit.
+// Records are numbered, and a cursor is the number of the next record to read. A new log begins at a random number, and
+// the numbers jump by a random amount at every start of the node. A cursor from another log, or from a run that a
+// restored disk has forgotten, is therefore recognised as invalid.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,7 @@
 
 namespace ashlar::feed {
 
-/// Consecutive records. Only the last segment of a log grows, and it has no file.
+/// A series of consecutive records of a change log. Only the last segment of a log grows, and it has no file.
 struct Segment {
     std::uint64_t first = 0;
     std::uint32_t records = 0;
@@ -31,13 +31,13 @@ struct Segment {
 
 class ChangeLog {
 public:
-    /// The cursors of one run of the node, with both ends included.
+    /// The range of record numbers from one start of the node until its stop. Both ends are valid cursors.
     struct Run {
         std::uint64_t first = 0, end = 0;
     };
-    /// The part that survives a clean stop.
+    /// The part of a change log that is saved across a clean stop.
     struct State {
-        /// The node may have stored writes without a record up to this epoch, but not in a later one.
+        /// The log is complete for all writes after this epoch. Earlier writes may have no record.
         Epoch unrecorded_through;
         bool has_dropped = false;
         std::deque<Run> runs;  ///< Oldest first, and never empty.
@@ -49,20 +49,20 @@ public:
     /// Continues a log after a clean stop.
     ChangeLog(std::uint64_t random, State saved);
 
-    /// Returns the number of bytes that the record takes.
+    /// Appends a record of a write, and returns the number of bytes that the record takes.
     std::size_t append(Token token, WallTime now, View key);
     /// The size of the segment that is growing.
     std::uint64_t open_bytes() const;
     void close_segment();
-    /// Removes the oldest segment, which must exist. Cursors before its end no longer fit.
+    /// Removes the oldest segment, which must exist. Cursors before its end become invalid.
     Segment drop_oldest();
 
     std::uint64_t end() const { return state_.runs.back().end; }
     /// Whether the log has every record from this cursor on.
     bool fits(std::uint64_t cursor) const;
-    /// Returns the first cursor, if the log has a record of every write that the node has stored after `epoch`.
+    /// Returns the log's first cursor, or nothing if the log lacks a record of some write stored after `epoch`.
     std::optional<std::uint64_t> complete_after(Epoch epoch) const;
-    /// Returns the segment with the next record at or after a cursor that fits, or nullptr at the end of the log.
+    /// Returns the segment with the next record at or after a valid cursor, or nullptr at the end of the log.
     Segment* segment_at(std::uint64_t cursor);
     std::uint64_t bytes() const { return bytes_; }
     const State& state() const { return state_; }
@@ -73,8 +73,8 @@ private:
     std::uint64_t bytes_ = 0;
 };
 
-/// Adds the segment's records of `tokens` from `out.next` on to `out`, until that has `limit` records, and advances
-/// `out.next`. The keys point into the segment's data, which must be in memory.
+/// Appends to `out` the segment's records that lie in `tokens`, starting at `out.next`, which it advances. It stops
+/// when `out` has `limit` records. The keys point into the segment's data, which must be in memory.
 void read_records(const Segment& segment, const TokenRange& tokens, WallTime now, std::size_t limit, LogResponse& out);
 
 }  // namespace ashlar::feed

@@ -12,11 +12,11 @@ namespace ashlar::feed {
 namespace {
 
 constexpr std::uint64_t segment_bytes_most = 256 * 1024;
-/// A small limits.feed_bytes makes the segments smaller, so that it is still divided into this many.
+/// If limits.feed_bytes is small, the segment size is reduced so that at least this many segments fit.
 constexpr std::uint64_t segments_least = 16;
 /// These bound the memory of closed segments: those that wait for a slow disk, and those that followers may read next.
 constexpr std::size_t segments_unwritten_most = 64, segments_cached_most = 32;
-/// An idle log gains a run at every start. One with more runs than this begins again.
+/// Every restart adds a ChangeLog::Run, even to an idle log. A log with more runs than this is started afresh.
 constexpr std::size_t log_runs_most = 10'000;
 
 }  // namespace
@@ -67,7 +67,7 @@ bool ChangeLogs::follow(const ledger::Agreed& before, const ledger::Agreed& now)
 
 void ChangeLogs::begin_again(const ledger::Agreed& state) {
     while (!logs_.empty()) drop_log(logs_.begin()->first);
-    // The lost run of the node may have known later epochs than this one does.
+    // The new logs claim completeness for no epoch, because the lost run may have reached later epochs than this one.
     adopt(state, Epoch{~std::uint64_t{0}});
 }
 
@@ -118,7 +118,7 @@ void ChangeLogs::drop_log(TableId table) {
     logs_.erase(table);
 }
 
-/// The largest log gives way, so that a busy table does not shorten the history of a quiet one.
+/// Drops segments to meet the limits. The largest log loses first, so a busy table cannot evict a quiet one's history.
 void ChangeLogs::keep_within_limits() {
     for (; unwritten_.size() > segments_unwritten_most; unwritten_.pop_front()) drop_through(unwritten_.front());
     for (; bytes_ > limits_.feed_bytes; evictions_.add()) {
@@ -130,7 +130,7 @@ void ChangeLogs::keep_within_limits() {
 void ChangeLogs::drop_expired(WallTime now) {
     for (auto& [table, kept] : logs_) {
         while (!kept.log.segments().empty()) {
-            // Records from a clock that was ahead would otherwise stay until that time has come.
+            // A timestamp in the future is reset to now, or records from a fast clock would be kept too long.
             WallTime& newest = kept.log.segments().front().newest;
             newest = std::min(newest, now);
             if (now < newest + kept.retention) break;
@@ -207,7 +207,7 @@ void ChangeLogs::write_next(const port::Turn& turn) {
     works_.start(turn, port::WorkQueue::maintain, base::work_of(write), done);
 }
 
-/// A file that cannot be removed now is removed at the next start.
+/// Deletes the files of dropped segments. A file that cannot be deleted now is deleted at the next start.
 void ChangeLogs::remove_dropped(const port::Turn& turn) {
     const auto remove = [files = files_, names = std::exchange(dropped_, {})] {
         for (const SegmentName& name : names) (void)files->remove(name.table, name.first);

@@ -23,12 +23,12 @@ public:
     ChangeLogs(LogFiles* files, port::Works& works, const port::Limits& limits, Log& log, Meter& meter,
                std::uint64_t run_id);
 
-    /// Continues the logs of the last run if it ended cleanly, and begins the others.
+    /// Continues the saved logs if the node stopped cleanly, and starts empty logs for the other tables with a feed.
     void open(const ledger::Agreed& state);
-    /// Begins and drops logs as the tables require. A change of the replication factor begins a new log. Returns
+    /// Creates and drops logs to match new table settings. A change of the replication factor starts a new log. Returns
     /// true if a log was dropped.
     bool follow(const ledger::Agreed& before, const ledger::Agreed& now);
-    /// Begins all logs again, because the node may have lost writes that they record.
+    /// Replaces all logs with empty ones, because the node may have lost writes that they record.
     void begin_again(const ledger::Agreed& state);
 
     bool any() const { return !logs_.empty(); }
@@ -77,7 +77,7 @@ private:
     std::deque<SegmentName> unwritten_;  ///< Closed segments without a file, oldest first. Some may have been dropped.
     std::deque<SegmentName> cached_;     ///< Segments with a file that are also in memory.
     std::vector<SegmentName> dropped_;   ///< Files that have yet to be removed.
-    bool is_working_ = false;            ///< Files are written and removed by one piece of work at a time.
+    bool is_working_ = false;            ///< A file write or removal is in progress. Only one runs at a time.
     bool is_failing_ = false;
     bool is_sealed_ = false;
     Instant next_expiry_{0};

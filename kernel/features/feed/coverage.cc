@@ -6,7 +6,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Whether `test` holds for the first token of any partition of the share of which one of `members` is a replica.
+/// Whether `test` holds for any partition in `share` that has one of `members` as a replica. It gets the first token.
 template <class Test>
 bool any_partition_of(std::span<const NodeId> members, const TokenRange& share, ring::Placement& placement, Test test) {
     for (const NodeId node : members) {
@@ -18,7 +18,7 @@ bool any_partition_of(std::span<const NodeId> members, const TokenRange& share, 
     return false;
 }
 
-/// Whether the replicas in `absent` can acknowledge a write at a level that may ask for less than the feed's quorum.
+/// Whether the `absent` replicas alone can acknowledge a write at the level `write`, which may be less than a quorum.
 bool can_acknowledge(std::span<const NodeId> absent, const Consistency& write, Token token,
                      ring::Placement& placement) {
     const std::span<const NodeId> owners = placement.owners(token);
@@ -54,7 +54,7 @@ Result<std::uint32_t> smallest_quorum(ring::Placement& placement, const ring::To
 bool may_share_partition(const MissingLogs& missing, std::size_t count, const Position& position,
                          const ledger::Agreed& state, ring::Placement& placement) {
     if (missing.members.size() + position.lost_logs < count) return false;
-    // The rings in between are not known, so any members may have shared a partition.
+    // If the ring has changed since the records were missed, assume that any members may have shared a partition.
     if (state.move.any() || position.lost_logs != 0 || missing.since < state.ring_epoch()) return true;
     const auto is_missing = [&missing](NodeId node) { return std::ranges::binary_search(missing.members, node); };
     return any_partition_of(missing.members, position.tokens, placement, [&](Token token) {
@@ -68,7 +68,7 @@ bool covers_all_writes(std::span<const FetchedLog> logs, const Position& positio
     std::vector<NodeId> unreachable;
     for (std::size_t place = 0; place < logs.size(); ++place) {
         const LogCursor& cursor = position.logs[place];
-        // A later epoch may have members whose logs the position does not list.
+        // If a member reports a later epoch, there may be new members whose logs the position does not list.
         if (logs[place].is_fetched() && position.epoch < logs[place].epoch) return false;
         if (!logs[place].is_fetched()) unreachable.push_back(cursor.node);
         if (cursor.has_gap() && !cursor.is_bridged)

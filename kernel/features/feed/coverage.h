@@ -1,8 +1,8 @@
-// Decides whether the change logs that were read can vouch for those that were not. These are pure functions.
+// Decides whether a follower has seen every write although some change logs were not read. These are pure functions.
 //
 // Every replica that has acknowledged a write has recorded it. A follower has therefore been given the keys of all
-// acknowledged writes if, in each partition of its share, the members whose logs it lacks are too few to acknowledge a
-// write by themselves.
+// acknowledged writes if, in each partition that it follows, the members whose logs it lacks are too few to acknowledge
+// a write by themselves.
 #pragma once
 
 #include <algorithm>
@@ -28,8 +28,8 @@ struct MissingLogs {
 /// be served.
 Result<std::uint32_t> smallest_quorum(ring::Placement& placement, const ring::Topology& topology, Level level);
 
-/// Whether at least `count` of these members, and of those that have left with unread records, may have been replicas
-/// of one partition in the position's share.
+/// Whether one of the partitions that `position` follows may have had at least `count` replicas with unread records:
+/// the `missing` members, and those that have left the cluster.
 bool may_share_partition(const MissingLogs& missing, std::size_t count, const Position& position,
                          const ledger::Agreed& state, ring::Placement& placement);
 

@@ -7,9 +7,9 @@
 namespace ashlar::feed {
 namespace {
 
-/// A jump of this node's clock is distrusted for one to two of these windows.
+/// After this node's clock has jumped forward, the earlier time is used for one to two of these windows.
 constexpr Duration jump_window = seconds(600);
-/// Readings take time to travel by gossip, so a clock that seems slower by less than this is taken to agree.
+/// Gossip delays clock readings, so a member's clock that seems slower by less than this is treated as correct.
 constexpr Duration gossip_delay_most = seconds(5);
 
 Duration lead_over_steady(WallTime wall, Instant steady) {

@@ -19,9 +19,9 @@ public:
     WallTime read(const Now& now) const;
 
 private:
-    // Each clock is kept as its lead over this node's monotonic clock, which no jump affects.
+    // Each wall clock is stored as its offset from this node's monotonic clock, which never jumps.
     static constexpr Duration unknown{INT64_MAX};
-    Duration own_ = unknown, own_before_ = unknown;  ///< The lowest lead in the current window and in the previous one.
+    Duration own_ = unknown, own_before_ = unknown;  ///< This node's lowest offset in this and the previous window.
     Instant window_ends_{0};
     Duration members_ = unknown;
 };

@@ -6,7 +6,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Followers may exceed limits.waits by a fraction of it, with a fixed minimum, so that watches cannot stall them.
+/// Followers may exceed limits.waits by 1/`followers_part`, or by `followers_least`, so watches cannot crowd them out.
 constexpr std::size_t followers_part = 20, followers_least = 16;
 
 }  // namespace
@@ -30,7 +30,7 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
         hear(turn, to, message);
         return true;
     }
-    // A notice that ends all subscriptions is retried until it has been sent, so it can wait for the node to return.
+    // A notice that ends all subscriptions is not sent to a node that is down. It is retried until the node returns.
     const auto* notice = wire::get_if<WriteNotice>(message);
     if (notice != nullptr && notice->table.value == 0 && parts_.health.state(to) == PeerState::down) return false;
     const port::Peer peer = parts_.members.peer(to, port::Channel::link);
@@ -59,8 +59,8 @@ void Feed::serve(const port::Turn& turn, tables::ServedTable& table, const port:
         watches_.serve(turn, table, request, wait);
 }
 
-/// Only a replica records a write. That leaves out what a fallback node keeps for another, and the data that a
-/// partition's next replicas receive before they take writes, all of which the present replicas have recorded.
+/// Only a replica records a write in its change log. Writes stored as a fallback node, and data copied ahead of a move
+/// during rebalancing, are left out, because the current replicas record them.
 void Feed::written(std::span<const Write> batch) {
     for (const Write& write : batch) {
         const EntryKey& key = write.key;

@@ -21,8 +21,8 @@ public:
     /// `files` must be loaded already. If it is nullptr, the change logs stay in memory.
     Feed(Parts parts, LogFiles* files);
 
-    /// A node that lags behind may not know the follower's table or permissions yet, and a permanent error would end
-    /// the follower.
+    /// Tells a follower to retry if its position is from an epoch that this node has not reached. The node may not know
+    /// the table or permissions yet, and a permanent error would make the follower give up.
     bool defers(const port::Turn& turn, const port::Request& request) override {
         return followers_.defers(turn, request);
     }
@@ -34,7 +34,7 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void lost(const port::Turn& turn, NodeId peer) override;
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) override;
-    /// Discards the logs, because they lack the records of a later run.
+    /// Discards the change logs, because a disk that was restored from a copy lacks the later records.
     void disk_is_outdated() override;
     void pump(const port::Turn& turn) override;
     Instant due() const override { return std::min({subscriptions_.due(), watches_.due(), followers_.due()}); }

@@ -11,18 +11,18 @@
 namespace ashlar::feed {
 namespace {
 
-/// Each attempt may hold a page in memory.
+/// The most pages that are built at once, because each is held in memory.
 constexpr std::size_t attempts_most = 16;
 /// One call begins at most this many reads in a turn, and all calls together use at most a quarter of
 /// limits.requests_in_flight, so that other clients are neither delayed nor rejected.
 constexpr std::size_t reads_at_once_most = 256, in_flight_part = 4;
-/// A waiting call tries again this often while some member cannot send it a notice, or has a gap that may be repaired.
+/// A waiting call polls this often while some member cannot notify it of writes, or has a log gap that awaits repair.
 constexpr Duration attempt_pause = seconds(1);
 /// Right after a feed was switched on, the first call waits this long for all members to learn of it.
 constexpr Duration not_ready_pause = milliseconds(50), not_ready_most = seconds(1);
-/// A call that may not wait still pauses this long if it could do nothing, so that its client does not spin.
+/// Even a non-waiting call pauses this long if it could make no progress, so that its client does not spin.
 constexpr Duration stalled_pause = milliseconds(100);
-/// A follower that has not caught up is never told a lag that it could round to 0.
+/// The smallest lag that is reported to a follower that has not caught up, so that it cannot be rounded to 0.
 constexpr Duration lag_least = milliseconds(1);
 
 std::uint32_t count_unreachable(const std::vector<FetchedLog>& logs) {
@@ -40,16 +40,16 @@ Error too_few_logs() {
                 "the feed must begin with a snapshot, but too many nodes are unreachable; `ashlar status` shows them");
 }
 
-/// A read can fail with the error of any one replica, such as a table that this replica does not know yet. A follower
-/// would mistake that code for a permanent failure of its own call, and give up.
+/// Turns the error of a read into a retryable one. A replica may report, for example, a table that it does not know
+/// yet, and the follower would mistake that for a permanent failure of its own call, and give up.
 Error as_retryable(Error error) {
     if (error.code != Code::timed_out && error.code != Code::overloaded) error.code = Code::unavailable;
     return error;
 }
 
-/// Returns the last token that a snapshot may list from its present place on, or nothing if it must pause. The next
-/// replicas of a partition that was already moving when the snapshot began may hold writes that were recorded before
-/// that, and that a scan will find only once those replicas are read.
+/// Returns the last token up to which a snapshot may continue listing keys, or nothing if it must pause. It pauses at a
+/// partition that was already being handed over when the snapshot began, because the new replicas may hold writes from
+/// before the snapshot, which a scan finds only once reads have switched to those replicas.
 std::optional<Token> listable_through(const Position& position, const ledger::Agreed& state) {
     if (state.epoch() < position.snapshot->began) return std::nullopt;
     const Token from = position.snapshot->after.token;
@@ -81,7 +81,7 @@ bool Followers::defers(const port::Turn& turn, const port::Request& request) {
     return true;
 }
 
-/// Whether all nodes at which the position may be used understand held and bridged cursors.
+/// Whether all members understand positions that use LogCursor::held or LogCursor::is_bridged.
 bool Followers::may_extend(const Position& position) const {
     return std::ranges::all_of(position.logs, [this](const LogCursor& log) {
         return tables::spoken_protocol(log.node, parts_.members, parts_.changes.state().addresses) >=
@@ -200,8 +200,8 @@ void Followers::judge_logs(const port::Turn& turn, Call& call, tables::ServedTab
     list_keys(turn, call, table);
 }
 
-/// Moves the cursors to the ends of the logs. Returns false, and changes nothing, if so many members are unreachable
-/// that the snapshot would have to begin again at once.
+/// Starts a snapshot, and moves the cursors to the ends of the logs. Returns false, and changes nothing, if so many
+/// members are unreachable that the snapshot would have to be restarted at once.
 bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
     Position next = call.position;
     Epoch began = next.epoch;
@@ -232,7 +232,7 @@ bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
 void Followers::list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table) {
     const Position& position = call.position;
     call.stage = Call::Stage::listing;
-    // A snapshot that has to begin again must not end, because its end would claim that the follower is complete.
+    // A snapshot that must be restarted lists no more keys, because finishing it would claim that nothing is missing.
     const bool lists = position.snapshot && !position.needs_snapshot;
     const bool is_past_share = lists && position.tokens.last < position.snapshot->after.token;
     if (is_past_share) call.listing.emplace();
@@ -272,7 +272,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     const PageBuilder::Page page = call.page->finish(position);
     const std::uint32_t unreachable = count_unreachable(logs);
     const bool is_cut_off = 2 * std::size_t{unreachable} >= logs.size();
-    // While nodes are down, held keys are expected to stay unreadable, so the call waits for changes to other keys.
+    // While nodes are down, a key that could not be read will fail again, so the call waits for other changes instead.
     const bool expects_failure = page.is_held && unreachable != 0 && !is_cut_off && call.waits;
     if (const auto& failure = call.page->failure() && !expects_failure ? call.page->failure() : call.listing_failure;
         failure && !page.has_moved)
@@ -302,7 +302,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     if (followed.is_caught_up && std::ranges::any_of(position.logs, &LogCursor::has_gap) && may_extend(position))
         for (std::size_t place = 0; place < logs.size(); ++place)
             if (logs[place].is_fetched()) position.logs[place].is_bridged = position.logs[place].has_gap();
-    // A position with new members is returned at once, so that the follower stores it before any of them can leave.
+    // A position whose member list has changed is returned at once, so that it is stored before a new member can leave.
     if (page.has_moved || position.epoch != call.given_epoch || position.epoch != parts_.agreed().epoch()) {
         parts_.guard.charge(position.table, page.changes.size());
         delivered_.add(static_cast<std::int64_t>(page.changes.size()));
@@ -317,7 +317,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     wait(now, call, followed);
 }
 
-/// Nodes keep no state for followers, so this is only the time for which this node has been unable to read a log.
+/// Estimates the lag due to unreachable members, as the longest time for which this node could not read such a log.
 Duration Followers::lag_of_missing_logs(Instant now, const Call& call) const {
     Instant since = now;
     for (std::size_t place = 0; place < call.fetch->logs.size(); ++place)
@@ -388,7 +388,7 @@ void Followers::look_at(Instant when, Call& call) {
     timers_.emplace(when, call.id);
 }
 
-/// Returns the call to which a read belongs, or nullptr if it has ended.
+/// Counts a read as finished. Returns the call to which it belongs, or nullptr if that call has ended.
 Followers::Call* Followers::finish_read(port::Ticket ticket) {
     --reads_;
     const auto found = calls_.find(static_cast<std::uint32_t>(ticket.value >> 32));
@@ -439,8 +439,8 @@ void Followers::hear(Instant now, NodeId from, const WriteNotice& notice) {
     }
 }
 
-/// Only a member that had promised a notice wakes the calls. Any other is asked again after `attempt_pause` anyway, and
-/// one that is failing may break its connection at each attempt.
+/// Handles a lost connection. Calls are woken only if the member was to notify this node of writes. Other members are
+/// polled every `attempt_pause` anyway, and a failing one would otherwise wake the calls at each attempt.
 void Followers::lost(Instant now, NodeId node) {
     logs_.lost(node);
     if (logs_.has_promise(node)) hear(now, node, WriteNotice{});

@@ -1,8 +1,8 @@
 // Serves the call `changes`. Event loop only.
 //
-// A call makes one or more attempts at a page. An attempt fetches the members' records, decides whether a snapshot must
-// begin (gap_rules.h), lists the next keys of a snapshot, and reads the keys of the page. If there is nothing to
-// deliver, the call waits for a notice and tries again. Results only mark a call as due, and pump() moves it on.
+// A call makes one or more attempts to build a page. An attempt fetches the members' records, decides whether to begin
+// a snapshot (gap_rules.h), lists the snapshot's next keys, and reads the page's keys. With nothing to deliver, the
+// call waits for a write and tries again. Responses only mark a call as due, and pump() continues it.
 #pragma once
 
 #include <deque>
@@ -29,7 +29,7 @@ public:
     void hear(Instant now, NodeId from, const LogResponse& response) { logs_.hear(now, from, response); }
     void hear(Instant now, NodeId from, const WriteNotice& notice);
     void lost(Instant now, NodeId node);
-    /// Ends all waits, so that the next calls are judged by the present cluster metadata.
+    /// Ends all waits, so that the followers call again and are checked against the current cluster metadata.
     void end_waits(const port::Turn& turn);
     /// Fails all calls, because the node is stopping.
     void close(const port::Turn& turn);
@@ -54,8 +54,8 @@ private:
         Stage stage = Stage::due;
         Instant timer = port::never;
         Instant deadline{0};                ///< The deadline of the current attempt.
-        Instant notified_at = port::never;  ///< The first notice since the present attempt began.
-        bool may_heal = false;              ///< The attempt began after all gaps that it may close were repaired.
+        Instant notified_at = port::never;  ///< When a write was first reported during the current attempt.
+        bool may_heal = false;  ///< The attempt began after the logs' gaps were repaired, so it may clear them.
         std::shared_ptr<Fetch> fetch;
         Token listed_through = 0;
         std::optional<Listing> listing;
@@ -99,8 +99,8 @@ private:
     std::map<std::uint32_t, Call> calls_;
     std::set<std::pair<Instant, std::uint32_t>> timers_;
     std::set<std::pair<LogClient::Share, std::uint32_t>> by_share_;
-    std::map<LogClient::Share, Instant> gathering_;  ///< Until when the notices of a share's latest write may arrive.
-    std::deque<std::uint32_t> queue_;                ///< Calls that wait for their turn. Some may have ended.
+    std::map<LogClient::Share, Instant> gathering_;  ///< Until when more replicas may report each share's last write.
+    std::deque<std::uint32_t> queue_;  ///< Calls that wait until fewer attempts are running. Some may have ended.
     std::uint32_t last_id_ = 0;
     std::size_t attempts_ = 0, reads_ = 0;  ///< The number of attempts in progress.
     Instant next_expiry_{0};

@@ -7,7 +7,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Whether the log has dropped the record at which its cursor is held.
+/// Whether the log has discarded the record from which it must be reread (LogCursor::held).
 bool has_lost_held(const Fetch& fetch, std::size_t place) {
     return !fetch.held.empty() && fetch.held[place].has_gap;
 }
@@ -44,7 +44,7 @@ void follow_members(Position& position, const ledger::Agreed& state) {
         const auto log = known.extract(member.node);
         position.logs.push_back(log.empty() ? LogCursor{member.node, LogCursor::State::joined, 0, position.epoch}
                                             : log.mapped());
-        // A force-removed member may have been the only one to hold a write, whether or not it still responds.
+        // A force-removed member counts as a gap even if it responds, as it may have held the only copy of a write.
         if (std::ranges::binary_search(state.move.dead, member.node)) note_gap(position.logs.back(), 0);
     }
     position.lost_logs += static_cast<std::uint32_t>(known.size());
@@ -75,7 +75,7 @@ void note_repairs(Position& position, const Fetch& fetch, bool heals) {
             cursor.state = LogCursor::State::complete;
             cursor.is_bridged = false;
         }
-        // The report concerns the gap that the request named, and not one that this attempt has found.
+        // The member's report of a repair applies only to the gap named in the request, not to one just found.
         if (fetch.logs[place].is_gap_repaired && cursor.state == LogCursor::State::gap && !has_lost_held(fetch, place))
             cursor.state = LogCursor::State::repaired;
     }

@@ -1,10 +1,10 @@
 // Decides when a follower may have missed a change, so that it needs a snapshot. These are pure functions.
 //
-// Every write eventually reaches all replicas of its key, and each of them records it. If the records of one replica
-// are missed, the read that follows the last of the other records still finds the write, because any quorum includes
-// one of those replicas. Two gaps among the replicas of a partition can hide a write, and so can one gap where a quorum
-// is a single replica. A gap stops counting once its writes have reached all replicas and all logs have then been read
-// to their ends.
+// Every write eventually reaches all replicas of its key, and each of them records it. If one replica's records are
+// missed (a *gap*), the read after the last of the other records still finds the write, because any quorum includes one
+// of those replicas. Two gaps among the replicas of a partition can hide a write, and so can one gap where a quorum is
+// a single replica. A gap stops counting once its writes have reached all replicas and all logs have then been read to
+// their ends.
 #pragma once
 
 #include "features/feed/log_client.h"
@@ -14,16 +14,16 @@
 
 namespace ashlar::feed {
 
-/// Brings the position's members up to date. `state` must be at least as recent as the position.
+/// Updates the position's list of members to match `state`, which must be at least as recent as the position.
 void follow_members(Position& position, const ledger::Agreed& state);
 /// Records that the log's records since its cursor are lost. Reading resumes at `end`, or at an unknown place if it is
 /// 0.
 void note_gap(LogCursor& log, std::uint64_t end);
 /// Whether a quorum at this level is a single replica in any ring that is in use. Fails if the level cannot be served.
 Result<bool> is_unreplicated(ring::Placement& placement, const ring::Topology& topology, Level level);
-/// Ends the gaps that were repaired, if `heals`, and notes those that `fetch` reports as repaired.
+/// If `heals`, clears the gaps that were repaired earlier. Then marks the gaps that `fetch` reports as repaired.
 void note_repairs(Position& position, const Fetch& fetch, bool heals);
-/// Notes the gaps that `fetch` has revealed.
+/// Marks the cursors whose logs, according to `fetch`, no longer have the records that the follower needs.
 void note_gaps(Position& position, const Fetch& fetch);
 bool may_have_missed_changes(const Position& position, const ledger::Agreed& state, ring::Placement& placement);
 

@@ -8,7 +8,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// A new epoch normally reaches all members well within this time, so that no survey is needed.
+/// A new epoch normally reaches all members well within this time, so they are asked for their epochs only afterwards.
 constexpr Duration epoch_spreads_within = seconds(3);
 constexpr std::size_t doubted_positions_most = 4096;
 constexpr Duration doubt_kept = seconds(60);
@@ -39,7 +39,7 @@ Error LaterEpochs::judge(const port::Turn& turn, const Position& position) {
     return fail(Code::unavailable, origin + ", which this node has not reached yet; try again in a second");
 }
 
-/// The response to a request for the end of a log tells the member's epoch, even if it has no such log.
+/// Asks all members for their epochs by requesting the end of their change logs. Even those without a log report it.
 void LaterEpochs::begin_survey(const port::Turn& turn, const Position& position) {
     const ledger::Agreed& state = parts_.agreed();
     Position everybody;
@@ -56,7 +56,7 @@ void LaterEpochs::end_survey(Instant now) {
     const std::shared_ptr<Fetch> survey = std::exchange(survey_, nullptr);
     silent_ = static_cast<std::size_t>(std::ranges::count(survey->logs, Epoch{}, &FetchedLog::epoch));
     if (silent_ != 0 || survey->logs.empty()) return;
-    // If a member is ahead of this node, it may know of further members, which were not asked.
+    // If a member is ahead of this node, there may be new members that were not asked, so the survey proves nothing.
     const Epoch newest = std::ranges::max_element(survey->logs, {}, &FetchedLog::epoch)->epoch;
     if (surveyed_in_ < newest) return;
     confirmed_ = newest;

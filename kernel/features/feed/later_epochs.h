@@ -16,7 +16,7 @@ class LaterEpochs {
 public:
     LaterEpochs(const Parts& parts, LogClient& logs) : parts_(parts), logs_(logs) {}
 
-    /// Returns the error for a call with such a position, which is a conflict if the cluster has lost its epoch.
+    /// Returns the error for such a position: retryable, or conflict if the cluster was restored to an earlier epoch.
     Error judge(const port::Turn& turn, const Position& position);
 
 private:
@@ -25,7 +25,7 @@ private:
 
     const Parts& parts_;
     LogClient& logs_;
-    std::map<std::uint64_t, Instant> first_seen_;  ///< By the hash of the position.
+    std::map<std::uint64_t, Instant> first_seen_;  ///< When each position was first seen, by its hash.
     std::shared_ptr<Fetch> survey_;
     Instant survey_began_{0};
     Epoch surveyed_in_;

@@ -6,9 +6,9 @@ namespace ashlar::feed {
 namespace {
 
 constexpr Duration silent_member_pause = seconds(1);
-/// A member that is an epoch behind is asked again soon, because a position must show that it was read in its last one.
+/// A member that is an epoch behind is polled this often, so that positions soon record that it has caught up.
 constexpr Duration lagging_member_pause = milliseconds(200);
-/// With many members, each is asked for its part of this many pages, but for at least `records_asked_least` records.
+/// In a large cluster, the members together are asked for this many pages, but each for `records_asked_least` or more.
 constexpr std::size_t pages_asked = 8, records_asked_least = 64;
 constexpr std::uint32_t held_records_asked = 128;
 constexpr std::size_t promises_most = 200'000;
@@ -18,7 +18,7 @@ LogRequest request_for(const Position& position, const LogCursor& cursor) {
     LogRequest request;
     request.table = position.table;
     request.tokens = position.tokens;
-    // A member that has "joined after epoch 0" belongs to a position that has not been begun yet.
+    // A cursor in state `joined` with epoch 0 belongs to a new position, which starts at the end of the log.
     const bool has_joined = cursor.state == LogCursor::State::joined && cursor.epoch.value != 0;
     request.from = cursor.next != 0 ? From::cursor : has_joined ? From::beginning : From::end;
     request.cursor = cursor.next;
@@ -71,7 +71,7 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
             options.limit, std::max(records_asked_least, pages_asked * options.limit / asked.size())));
         ask(turn, request, {out, &out->logs[place], cursor.node, share, request.cursor, now, on_complete});
     }
-    // These records are fetched in vain for as long as their first key cannot be read, so few are asked for.
+    // Also rereads the logs from each key that could not be read. Few records are requested, as it may fail again.
     for (const std::size_t place : held) {
         const LogCursor& cursor = position.logs[place];
         LogRequest request = request_for(position, {cursor.node, LogCursor::State::complete, cursor.held});
@@ -112,8 +112,8 @@ void LogClient::give_up(Instant now, Fetch& fetch) {
     fetch.awaited = 0;
 }
 
-/// The range of cursors grows only by what this response shows. That no notice has arrived since an earlier promise
-/// proves nothing, because a notice can be lost.
+/// Records a member's promise to report its next record. The range known to be empty grows only by what this response
+/// shows. The absence of notices since an earlier promise proves nothing, because a notice can be lost.
 void LogClient::keep_promise(const Pending& pending, FetchedLog& log) {
     if (quiet_.size() >= promises_most) return;
     Quiet& quiet = quiet_[{pending.node, pending.share}];

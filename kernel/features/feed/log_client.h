@@ -1,7 +1,7 @@
 // Fetches records from the change logs of the members, for all followers that call this node. Event loop only.
 //
-// A member whose log has been read to its end promises a notice of its next record. Until that arrives, no follower of
-// the same share has to ask it again, so the messages follow the number of writes and not the size of the cluster.
+// A member whose log has been read to its end promises to report its next record. Until then, followers of the same
+// tokens need not poll it, so the traffic grows with the number of writes and not with the size of the cluster.
 #pragma once
 
 #include <map>
@@ -30,17 +30,17 @@ struct FetchedLog {
     std::uint64_t next = 0, end = 0;
     Instant next_at{0};
     std::vector<Record> records;
-    /// Until this time, a notice reports the next record, if no notice has arrived in the meantime.
+    /// Until this time, the member will send a notice of its next record, so it need not be polled.
     Instant quiet_until{0};
 
     bool is_fetched() const { return state == State::fetched; }
 };
 
-/// The logs of all members of a position, in its order.
+/// The records fetched from all members of a position, in the order of Position::logs.
 struct Fetch {
     std::vector<FetchedLog> logs;
-    /// For a cursor that is held, the records from there on, as if the log ended at the cursor's `next`. This is empty
-    /// if no cursor is held.
+    /// For each cursor with LogCursor::held set, the records from `held` up to `next`, which are read again. This is
+    /// empty if there is no such cursor.
     std::vector<FetchedLog> held;
     std::size_t awaited = 0;
 };
@@ -56,14 +56,14 @@ public:
 
     LogClient(const Parts& parts, const Send& send) : parts_(parts), send_(send) {}
 
-    /// Asks the members. `on_complete` is called when the last response arrives, possibly before this returns.
+    /// Requests records from the members. `on_complete` is called after the last response, possibly before the return.
     std::shared_ptr<Fetch> fetch(const port::Turn& turn, const Position& position, const Options& options,
                                  std::function<void()> on_complete);
     /// Stops waiting for the members that have not responded. Later fetches do not wait for them until they do.
     void give_up(Instant now, Fetch& fetch);
 
     void hear(Instant now, NodeId from, const LogResponse& response);
-    /// A notice without a table concerns all shares.
+    /// Handles a member's notice of a write. A notice without a table applies to all tables and tokens.
     void hear(NodeId from, const WriteNotice& notice);
     void lost(NodeId node);
     bool has_promise(NodeId node) const;
@@ -73,7 +73,7 @@ public:
     Instant unread_since(NodeId node) const;
 
 private:
-    /// A member has no record of the share between two cursors, and will send a notice of the next one.
+    /// A range of a member's log without records for the followed tokens. The member will report its next such record.
     struct Quiet {
         std::uint64_t from = 0, end = 0;
         Epoch epoch;
@@ -87,7 +87,7 @@ private:
         std::uint64_t cursor = 0;
         Instant sent;
         std::function<void()> on_complete;
-        std::uint64_t until = 0;  ///< For the records of a held cursor, where they end.
+        std::uint64_t until = 0;  ///< For records that are read again (LogCursor::held), where they end.
     };
     void ask(const port::Turn& turn, LogRequest request, const Pending& pending);
     bool answer_from_promise(Instant now, const Share& share, const LogCursor& cursor, FetchedLog& log) const;

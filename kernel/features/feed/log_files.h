@@ -1,5 +1,5 @@
-// The directory `feed` beside the ledger: one file for each closed segment of a change log and, after a clean stop,
-// the seal that lists them.
+// The directory `feed` in the data directory. It has one file for each closed segment of a change log and, after a
+// clean stop, the *seal*, which is a file that lists them.
 //
 // A start removes the seal durably before the node serves. After a crash there is none, so the logs begin again, which
 // is how followers learn that records may be missing. All methods block.
@@ -29,7 +29,7 @@ public:
     Logs taken() { return std::exchange(taken_, {}); }
 
     Result<void> write(TableId table, const Segment& segment);
-    /// Fails with corrupt if the file is not what was written.
+    /// Reads a segment's file. Fails with corrupt if its contents differ from what was written.
     Result<Bytes> read(TableId table, const Segment& segment);
     Result<void> remove(TableId table, std::uint64_t first);
     /// Writes the segments that have no file yet, and then the seal. All segments must be closed.

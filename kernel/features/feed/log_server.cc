@@ -5,7 +5,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// One request examines no further segment after this many bytes, whether or not their records concern it.
+/// A request stops reading further segments after this many bytes, even if none of their records matched its tokens.
 constexpr std::uint64_t examined_bytes_most = 256 * 1024;
 constexpr std::size_t segment_loads_most = 32;
 

@@ -15,15 +15,15 @@ public:
         : parts_(parts), send_(send), logs_(logs), subscriptions_(subscriptions) {}
 
     void hear(const port::Turn& turn, NodeId from, const LogRequest& request);
-    /// Forgets what anti-entropy has verified, because some logs may have begun again.
+    /// Forgets which records anti-entropy has replicated, because some logs may have been started afresh.
     void forget_repairs();
     void close() { is_closed_ = true; }
 
 private:
-    /// Relates the times of anti-entropy to the cursors of one log.
+    /// Tracks how far into one change log anti-entropy has replicated the writes.
     struct Repairs {
-        std::uint64_t through = 0;  ///< All replicas hold what this node held when its log ended here.
-        std::optional<std::pair<Instant, std::uint64_t>> awaited;  ///< A time, and the end of the log at that time.
+        std::uint64_t through = 0;  ///< The writes before this cursor have reached all replicas.
+        std::optional<std::pair<Instant, std::uint64_t>> awaited;  ///< A time, and the log's end at that time.
     };
     bool is_repaired(Instant now, TableId table, const ChangeLog& log, std::uint64_t gap_end);
     void refuse(const port::Turn& turn, NodeId from, wire::Ref ref, const Error& error);

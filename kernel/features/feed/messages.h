@@ -12,7 +12,7 @@ namespace ashlar::feed {
 
 inline constexpr std::uint8_t protocol_of_feeds = 14;
 inline constexpr std::uint32_t log_records_max = 4096;
-/// A node relies on a subscription for this long after it has asked for it. The other node keeps it somewhat longer.
+/// A subscriber relies on a subscription for this long after requesting it. The replica keeps it somewhat longer.
 inline constexpr Duration subscription_time = seconds(30);
 
 /// Asks a member for the records in its change log of a table that concern some tokens.
@@ -36,7 +36,7 @@ struct LogRequest {
 
 struct LogRecord {
     std::uint64_t number = 0;
-    Duration age{0};  ///< An age does not depend on how well the clocks of the two nodes agree.
+    Duration age{0};  ///< The record's age, which unlike a timestamp is not affected by clock skew.
     View key;
 };
 
@@ -44,7 +44,7 @@ struct LogResponse {
     wire::Ref ref;
     wire::Fault fault;
     Epoch epoch;
-    bool has_gap = false;  ///< The log no longer has the requested place, so `next` is its end.
+    bool has_gap = false;  ///< The log no longer has the requested cursor, so `next` is its end.
     /// All replicas hold everything that this member held when its log ended at LogRequest::gap_end.
     bool is_gap_repaired = false;
     bool is_subscribed = false;
@@ -70,7 +70,7 @@ struct WatchResponse {
     static const wire::MessageType type;
 };
 
-/// Ends a subscription. Without a table, it ends all of the receiver's subscriptions at the sender.
+/// Reports a write, which ends the subscription. Without a table, it ends all of the receiver's subscriptions.
 struct WriteNotice {
     TableId table;
     TokenRange tokens;

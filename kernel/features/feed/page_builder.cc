@@ -7,7 +7,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// The first keys show how large the values are, and which logs are held back.
+/// The size of the first batch of reads, which shows how large the values are and which keys cannot be read.
 constexpr std::size_t first_keys_most = 32;
 /// Upper bounds of what the client protocols add to a change, and to each of its versions.
 constexpr std::size_t change_overhead = 32, changed_version_overhead = 96;
@@ -43,7 +43,7 @@ void PageBuilder::add(View key, std::vector<std::size_t>& numbers) {
     keys_.push_back({key});
 }
 
-/// The keys at which cursors are held are read on their own, so that the keys behind them are not read in vain.
+/// Chooses the keys that failed earlier. They are retried first, since rereading later records is useless if they fail.
 std::vector<std::size_t> PageBuilder::choose_held_keys(std::size_t most) {
     std::vector<std::size_t> numbers;
     for (const FetchedLog& log : fetch_->held)
@@ -60,7 +60,7 @@ std::vector<std::size_t> PageBuilder::choose(std::size_t most) {
     if (!std::exchange(has_tried_held_, true)) numbers = choose_held_keys(most);
     if (!numbers.empty()) return numbers;
 
-    // Once the fetched records of a longer log are used up, newer ones of other logs wait for the next page. The
+    // Once a log's fetched records are used up and it has more, newer records of other logs wait for the next page. All
     // replicas' records of one write then tend to fall into the same page, which delivers the key only once.
     bool takes_records = true;
     using Head = std::pair<Instant, std::size_t>;
@@ -118,7 +118,7 @@ void PageBuilder::found(std::size_t number, const port::ReplyItem& item) {
 }
 
 void PageBuilder::failed(std::size_t number, const Error& error) {
-    // An overloaded node would fail the following keys as well.
+    // A key is not skipped if the node is overloaded, because the following keys would fail as well.
     keys_[number].state = error.code == Code::overloaded ? Key::State::unread : Key::State::passed;
     if (!failure_) failure_ = error;
 }
@@ -126,7 +126,7 @@ void PageBuilder::failed(std::size_t number, const Error& error) {
 void PageBuilder::finish_snapshot(Position& position, Page& page) {
     const std::vector<request::ScanPlace>& keys = listing_->keys;
     (void)is_open(keys, listed_);
-    // The end of the snapshot tells the follower which keys do not exist.
+    // Keys without a value are not delivered, because the follower infers at the snapshot's end that they are absent.
     for (std::size_t i = 0; i < listed_.read; ++i)
         if (Key& key = *find(keys[i].key); !key.versions.empty()) key.is_delivered = true;
     const bool is_whole = listed_.read == keys.size();
@@ -139,7 +139,7 @@ void PageBuilder::finish_snapshot(Position& position, Page& page) {
     position.snapshot_first = position.snapshot && !position.snapshot_first;
 }
 
-/// Delivers the keys that the lane has read, and returns the cursor behind them.
+/// Marks the keys that were read for this lane as delivered, and returns the cursor after their records.
 std::uint64_t PageBuilder::finish_lane(Lane& lane, Page& page) {
     const FetchedLog& log = *lane.log;
     (void)is_open(log.records, lane.progress, lane.passes);

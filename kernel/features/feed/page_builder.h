@@ -1,4 +1,4 @@
-// Chooses the keys of one page from the fetched records and the snapshot's listing, collects their states, and works
+// Chooses the keys of one page from the fetched records and the snapshot's listing, collects their values, and works
 // out how far the cursors may advance. This is a plain value: followers.h does the reads.
 //
 // A cursor passes a record only if the page delivers its key, and the key is always read after the record was fetched.
@@ -27,21 +27,21 @@ public:
     struct Bounds {
         std::size_t keys = 0;
         std::size_t bytes = 0;
-        bool may_hold = false;  ///< Otherwise a cursor stops at a key that cannot be read.
+        bool may_hold = false;  ///< A cursor may skip an unreadable key (LogCursor::held).
     };
     struct Page {
         std::vector<port::ReplyItem> changes;  ///< These point into the builder.
         bool snapshot_ends = false;
         bool has_moved = false;              ///< A cursor has passed a record, or the snapshot has advanced.
         bool is_at_end = true;               ///< All logs that were fetched have been read to their ends.
-        bool is_held = false;                ///< The cursor of a log that was fetched is held.
-        std::optional<Instant> oldest = {};  ///< The time of the oldest record that remains.
+        bool is_held = false;                ///< A fetched log has a key that is still unreadable (LogCursor::held).
+        std::optional<Instant> oldest = {};  ///< The time of the oldest record that was not delivered.
     };
 
     PageBuilder(std::shared_ptr<const Fetch> fetch, std::optional<Listing> listing, bool snapshot_first, Bounds bounds);
 
-    /// Chooses up to `most` further keys, oldest record first, and returns their numbers. The results of all earlier
-    /// keys must be known. Returns none if the page is complete.
+    /// Chooses up to `most` further keys to read, oldest record first, and returns their indexes. The results of all
+    /// earlier keys must be known. Returns no keys if the page is complete.
     std::vector<std::size_t> choose(std::size_t most);
     bool is_empty() const { return keys_.empty(); }
     View key(std::size_t number) const { return keys_[number].key; }
@@ -63,18 +63,18 @@ private:
         std::vector<port::ReplyVersion> versions = {};  ///< These point into `values`.
         Bytes context = {};
     };
-    /// How far the keys of a log or of the listing have been chosen, and how far all of them have been read.
+    /// For one log or the snapshot's listing: how many of its keys have been chosen, and how many have been read.
     struct Progress {
         std::size_t chosen = 0, read = 0;
     };
-    /// The records after a cursor's `next`, or those from where it is held.
+    /// A sequence of records from one log: either the new records, or those that are read again (LogCursor::held).
     struct Lane {
         const FetchedLog* log = nullptr;
-        bool passes = false;  ///< A key that cannot be read does not stop it.
+        bool passes = false;  ///< The lane continues past a key that cannot be read.
         Progress progress = {};
     };
     Key* find(View key);
-    /// Advances `progress.read`, and returns false if a key that could not be read stands in its way.
+    /// Advances `progress.read` past the keys that have been read. Returns false if an unreadable key blocks it.
     template <class Items>
     bool is_open(const Items& items, Progress& progress, bool passes = false);
     std::vector<std::size_t> choose_held_keys(std::size_t most);
@@ -89,7 +89,7 @@ private:
     Bounds bounds_;
     std::vector<Lane> lanes_;  ///< One for each of Fetch::logs, followed by one for each of Fetch::held.
     bool has_tried_held_ = false;
-    std::size_t certain_ = 0;  ///< This key is certain to advance a cursor, so it is kept even if the page is full.
+    std::size_t certain_ = 0;  ///< The index of a key that guarantees progress, and is kept even on a full page.
     Progress listed_;
     std::deque<Key> keys_;
     std::map<View, std::size_t> numbers_;

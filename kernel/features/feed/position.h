@@ -29,7 +29,7 @@ struct LogCursor {
     Epoch gap_since = {};       ///< The missed records are from this epoch or later.
     /// The first record before `next` whose key could not be read, or 0. The log is read again from there.
     std::uint64_t held = 0;
-    /// The follower has caught up since the gap, so the other logs have named the acknowledged writes in it.
+    /// The follower has caught up since the gap, so the other logs have supplied the gap's acknowledged writes.
     bool is_bridged = false;
     bool has_gap() const { return state >= State::gap; }
     bool operator==(const LogCursor&) const = default;
@@ -50,7 +50,7 @@ struct Position {
     Epoch epoch;                  ///< The epoch whose members `logs` lists.
     std::vector<LogCursor> logs;  ///< Sorted by node.
     std::uint32_t lost_logs = 0;  ///< The number of members that have left with records that were not read.
-    /// At some time since all logs were last read to their ends, a quorum was a single replica.
+    /// Since all logs were last read to their ends, one replica was a quorum at some time, so one gap can hide a write.
     bool was_unreplicated = false;
     bool needs_snapshot = false;  ///< A snapshot is due, but too many members are unreachable to begin it.
     bool is_behind = false;       ///< The last page did not reach the end of the logs.
@@ -69,7 +69,7 @@ Bytes encode_position(const Position& position);
 /// Fails with invalid_request if the bytes are not a position.
 Result<Position> decode_position(View bytes);
 
-/// Returns the tokens of share number `share` of `shares`, counting from 1. Fails with invalid_request.
+/// Divides the ring into `shares` equal ranges, and returns number `share`, counted from 1. Fails with invalid_request.
 Result<TokenRange> tokens_of_share(std::int32_t share, std::int32_t shares);
 /// Restricts a position to some of its tokens.
 void narrow(Position& position, const TokenRange& tokens);

@@ -1,4 +1,4 @@
-// The counter that the feed and the client port share, since each has a limit for waiting clients.
+// Returns the metric of rejected waiting calls. The feed and the client port share it, since both limit such calls.
 #pragma once
 
 #include "ashlar/host.h"

@@ -8,7 +8,7 @@ namespace {
 constexpr Duration subscription_margin = seconds(10);
 constexpr Duration reset_pause = milliseconds(500);
 constexpr std::size_t subscriptions_most = 200'000;
-/// Every write to a table is compared with all subscriptions to its shares.
+/// The most subscriptions to token ranges of one table, because every write to the table is compared with all of them.
 constexpr std::size_t share_subscriptions_most = 1024;
 
 }  // namespace

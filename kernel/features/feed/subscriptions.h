@@ -1,6 +1,6 @@
-// The nodes that want a notice of this replica's next write to a watched token or to a followed share. Event loop only.
+// The nodes that want a notice of this replica's next write to a watched token or a followed range. Event loop only.
 //
-// A subscription ends with its first notice, so a node that nobody asks sends nothing.
+// A subscription ends with its first notice, so a replica sends no further messages unless the subscriber renews it.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ public:
     void notify_watches(TableId table, Token token);
     void notify_shares(TableId table, Token token);
     void notify_everyone();
-    /// A notice may have been lost with the connection, so the node is told that all its subscriptions have ended.
+    /// Handles a lost connection. A notice may have been lost, so the node is told that all its subscriptions ended.
     void lost(Instant now, NodeId node);
 
     bool has_notices() const { return !notices_.empty(); }

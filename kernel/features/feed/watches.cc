@@ -8,8 +8,8 @@
 namespace ashlar::feed {
 namespace {
 
-/// The writes of a replica without a subscription go unnoticed, so its watchers read again after this time. A replica
-/// of an earlier release is likely to take writes, while one that is unreachable is not.
+/// If a replica could not be subscribed to, its writes go unnoticed, so watchers are told to read again after this
+/// time. The pause is short for a replica of an earlier release, which takes writes, and longer for an unreachable one.
 constexpr Duration older_replica_pause = seconds(1), absent_replica_pause = seconds(5);
 /// The subscriptions of a token are kept this long for a client that is reading and will wait again.
 constexpr Duration unwatched_time = seconds(5);
@@ -50,7 +50,7 @@ void Watches::serve(const port::Turn& turn, tables::ServedTable& table, const po
     look_at(turn.now.steady, key, topic);
 }
 
-/// Subscribes again at the replicas that have sent a notice or, once the topic has expired, at all of them.
+/// Subscribes again at the replicas that have reported a write or, once the subscriptions have expired, at all of them.
 void Watches::begin_round(const port::Turn& turn, const Key& key, Topic& topic) {
     const Instant now = turn.now.steady;
     if (topic.expires <= now) {
@@ -89,7 +89,7 @@ void Watches::hear(NodeId from, const WatchResponse& response) {
 void Watches::notify(Instant now, NodeId from, const Key& key, Topic& topic) {
     const auto replica = std::ranges::find(topic.replicas, from, &Replica::node);
     if (replica == topic.replicas.end() || replica->state == Replica::State::absent) return;
-    // A node that is failing may break its connection at each attempt, which must not wake the clients each time.
+    // A replica that fails before it confirms the subscription wakes no clients, because it may fail at every attempt.
     if (replica->state == Replica::State::asked) {
         replica->state = Replica::State::absent;
         topic.expires = std::min(topic.expires, now + older_replica_pause);
@@ -166,7 +166,7 @@ void Watches::pump(const port::Turn& turn) {
 }
 
 void Watches::end_all(const port::Turn& turn) {
-    // No round has this mark, so the next wait subscribes before the client reads.
+    // The clients get a mark that matches no subscription round, so that their next wait subscribes afresh.
     const std::uint64_t unknown = parts_.run_id;
     for (const auto& [key, topic] : std::exchange(topics_, {}))
         for (const Waiter& waiter : topic.waiters) answer(turn, waiter.ticket, unknown, true);

@@ -1,9 +1,9 @@
 // Serves wait_for_write. Event loop only.
 //
-// For each watched token, this node subscribes at the token's replicas, however many clients watch it. A mark names one
-// round of such subscriptions, and is given out only when the round is complete. Every write that a replica stores
-// afterwards causes a notice, which begins the next round. A client that reads after it has received a mark, and then
-// waits with that mark, therefore misses no write.
+// For each watched token, this node subscribes at the token's replicas, however many clients watch it. A *mark*
+// identifies one round of such subscriptions, and clients get it only when the round is complete. Every write that a
+// replica stores afterwards causes a notice, which begins the next round. A client that reads after it has received a
+// mark, and then waits with that mark, therefore misses no write.
 #pragma once
 
 #include <map>
@@ -21,9 +21,9 @@ public:
 
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait);
     void hear(NodeId from, const WatchResponse& response);
-    /// A notice without a table also stands for a lost connection.
+    /// Handles a replica's notice of a write. A notice without a table is also used to report a lost connection.
     void hear(Instant now, NodeId from, const WriteNotice& notice);
-    /// Ends all waits, so that the clients read again and are judged by the present cluster metadata.
+    /// Ends all waits, so that the clients read again and are checked against the current cluster metadata.
     void end_all(const port::Turn& turn);
 
     void pump(const port::Turn& turn);
@@ -47,8 +47,8 @@ private:
         std::vector<Replica> replicas;
         std::vector<Waiter> waiters;
         Instant asked_until{0};          ///< Replicas that have not responded by then count as absent.
-        Instant wakes_at = port::never;  ///< When the next round is due because of a notice.
-        Instant expires{0};              ///< When the next round must ask all replicas.
+        Instant wakes_at = port::never;  ///< When the watchers are woken, after a replica has reported a write.
+        Instant expires{0};              ///< When the subscriptions at all replicas must be renewed.
         Instant used_at{0};
         Instant timer = port::never;
     };

@@ -11,18 +11,18 @@
 
 namespace ashlar::serial {
 
-/// `stored` is the key's value, if it has one. Only canonical decimal text is a number, so that an increment by zero
-/// never changes the bytes.
+/// Computes an increment of `stored`, the key's value if it has one. Only canonical decimal text counts as a number, so
+/// that an increment by zero never changes the bytes.
 wire::IncrementResult add_to_counter(std::optional<View> stored, const wire::Increment& increment);
 
-/// Identifies the arguments of an increment. It is never 0, and its outcome bits are clear.
+/// Returns a hash of an increment's arguments. It is never 0, and the bits that store the outcome are clear.
 std::uint32_t fingerprint_of(const wire::Increment& increment);
 /// The record's fingerprint without the outcome of an increment.
 std::uint32_t fingerprint_of(const kit::SerialRecord& record);
 
-/// `record` must have the fingerprint of an increment.
+/// Stores an increment's result in its request record, which must already have the increment's fingerprint.
 void store_result(const wire::IncrementResult& result, kit::SerialRecord& record);
-/// The outcome is `none` for the record of any other request.
+/// Returns the result that store_result() has stored. The outcome is `none` if the request was not an increment.
 wire::IncrementResult stored_result(const kit::SerialRecord& record);
 
 }  // namespace ashlar::serial

@@ -11,21 +11,21 @@ namespace ashlar::serial {
 namespace {
 
 constexpr std::size_t past_spans_usual = 3, past_spans_max = 8, current_spans_max = 64;
-/// Each episode of a wrong clock leaves a span that is far from the others, and a leader cannot tell in which of the
-/// gaps the true time lies. Gaps of this length are therefore closed only when there are more than `past_spans_max`.
+/// Each episode of a wrong clock leaves a span that is far from the others, and the true time may lie in any gap
+/// between spans. Spans this far apart are therefore merged only when there are more than `past_spans_max`.
 constexpr Duration long_span_gap = seconds(3'600);
-/// This corresponds to about ten IDs, at which a filter wrongly claims 1.6% of the other IDs in its span.
+/// The most bits set in a span's Bloom filter. That is about ten IDs, and gives a false positive rate of 1.6%.
 constexpr int filter_bits_max = 30;
-/// Spans that are closer than this are merged. It is also how long a span stays current after its time has come.
+/// Spans that are closer than this are merged. A span also counts as current for this long after its last time.
 constexpr Duration span_gap_least = seconds(10);
-/// Ordinary skew between a client and the leader must not enlarge the entries of busy keys.
+/// An ID that is ahead of the leader's clock by less than this is ordinary skew, and does not count as from the future.
 constexpr Duration usual_client_lead = seconds(1);
 
-// A pseudo-record has these flags and the filter in place of the ID, and two 48-bit times in milliseconds in place of
-// the time and the fingerprint.
+// A span is stored like a request record: these flags and the filter replace the ID, and two 48-bit times in
+// milliseconds replace the time and the fingerprint.
 constexpr std::uint8_t span_is_first = 1, span_of_retries = 2, span_was_ahead = 4;
 
-/// A real record of a refusal always belongs to a retry, so any other refusal is a span.
+/// Whether a record encodes a span. Spans look like refused first attempts, for which no real record is ever stored.
 bool is_span(const kit::SerialRecord& record) {
     return record.outcome == kit::SerialRecord::Outcome::refused && !record.repeated;
 }
@@ -154,7 +154,7 @@ void ForgottenIds::add(Spans& spans, const Span& one) const {
     enforce_limits(spans.sorted);
 }
 
-/// Current spans are merged only while their filter stays selective.
+/// Merges spans that are close in time. Current spans are merged only while their Bloom filter stays selective.
 void ForgottenIds::merge_neighbours(std::vector<Span>& spans) const {
     std::size_t kept = 0;
     for (std::size_t i = 1; i < spans.size(); ++i) {
@@ -176,7 +176,7 @@ void ForgottenIds::enforce_limits(std::vector<Span>& spans) const {
         return static_cast<std::size_t>(
             std::ranges::count_if(spans, [&](const Span& span) { return is_current(span) == current; }));
     };
-    // If the leader's clock has jumped ahead, the true time lies in a gap that is long for its age. Such gaps stay.
+    // If the leader's clock has jumped ahead, the true time lies in a gap that is long for its age, so those are kept.
     const auto gap_for_its_age = [this](const Span& a, const Span& b) -> std::optional<double> {
         if (is_current(a) || is_current(b)) return std::nullopt;
         return static_cast<double>(b.first.us - a.last.us) /

@@ -1,9 +1,9 @@
 // A bounded summary of the request IDs whose records a key of a serial table has dropped.
 //
-// The summary may claim an ID that it was never given, but it never denies one. It consists of spans of ID times, each
-// with a small Bloom filter. A single high-water mark would be enough for safety, but one ID from a clock that is hours
-// fast would then cover the IDs of all other clients for hours. The leader's clock decides only which spans are merged,
-// so a wrong clock can make the summary less precise, but not wrong.
+// The summary may claim an ID that it was never given, but it never denies one. IDs contain a timestamp, and the
+// summary consists of time spans, each with a small Bloom filter. A single high-water mark would be enough for safety,
+// but one ID from a clock that is hours fast would then cover the IDs of all other clients for hours. The leader's
+// clock decides only which spans are merged, so a wrong clock can make the summary less precise, but not wrong.
 //
 // The entry keeps the high-water marks too. The spans are stored as pseudo-records in front of the real records. A
 // leader that does not know them drops the first span before any real record, and the marks alone apply from then on.
@@ -18,21 +18,21 @@ namespace ashlar::serial {
 
 class ForgottenIds {
 public:
-    /// Takes the spans out of `entry.records`, which then holds only real records.
+    /// Reads the summary from the front of `entry.records` and removes it there, which leaves only real records.
     ForgottenIds(kit::SerialEntry& entry, WallTime now);
 
     /// Whether a record with this ID may have been dropped.
     bool may_hold(const RequestId& id) const { return all_.may_hold(id); }
     /// Like may_hold(), but counts only the records of retries and of `settle`.
     bool may_hold_retry(const RequestId& id) const { return retries_.may_hold(id); }
-    /// False if so many retries with IDs ahead of the clock were dropped that more would block other clients' writes.
+    /// Whether another retry with an ID from the future can be remembered without blocking other clients' writes.
     bool has_room_for_retry_ahead() const;
 
     void add(const RequestId& id, bool was_retry);
     /// Sets the entry's high-water marks, and appends the spans to `records`.
     void store(kit::SerialEntry& entry, Bytes& records) const;
 
-    /// How many bytes at the front of an entry's records are spans.
+    /// Returns how many bytes at the front of an entry's records belong to this summary.
     static std::size_t bytes_in(View records);
 
 private:

@@ -9,14 +9,14 @@
 namespace ashlar::serial {
 namespace {
 
-/// An unmarked ID that is further than this from the clock may hold no timestamp, because libraries before API version
-/// 7 draw all sixteen bytes at random.
+/// A request ID without the mark of mark_as_timed() is assumed to hold no timestamp if it is further than this from the
+/// clock, because libraries before API version 7 choose all sixteen bytes at random.
 constexpr Duration id_time_span = seconds(86'400);
-/// The time of an unmarked ID is remembered up to this far ahead, because a leader with another clock may accept it.
+/// An unmarked ID up to this far in the future is still treated as a timestamp, since another leader's clock may agree.
 constexpr Duration id_lead_remembered = seconds(366 * 86'400);
 /// An entry that is further ahead of the clock than this was written under a wrong clock.
 constexpr Duration wrong_clock_lead = seconds(60);
-/// An entry keeps at most this many retry records to retain the anchor before them (record_history.h).
+/// The most records of retries that an entry keeps in order to retain the last first attempt (see find_anchor()).
 constexpr std::size_t anchor_distance_max = 4 * KeyChanges::records_max;
 
 bool is_marked_as_timed(const RequestId& id) {
@@ -53,7 +53,7 @@ SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
 KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                        const RecordHistory::Log* history)
     : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch), history_(history) {
-    // Other replicas may have purged such a value already, even if it has not expired by this leader's clock.
+    // A value that expired before the agreed purge time is expired whatever this clock shows, as it may be purged.
     if (entry_.is_over(times_.purged_before) && entry_.last_time() < times_.purged_before) expire_now();
     expire();
 }
@@ -73,7 +73,7 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     using Noted = kit::SerialRecord::Outcome;
     if (asked.kind == Kind::get) {
         SerialResponse out = shown(Outcome::done, !asked.without_value);
-        // A mirror tells a removed key from a lost one by its last writer. The writer 1 stands for none.
+        // Reports the last writer even without a value, so a mirror can tell a removed key from a lost one. 1 is none.
         if (entry_.writer > 1) out.writer = entry_.writer;
         return out;
     }
@@ -106,7 +106,7 @@ SerialResponse KeyChanges::increment(const SerialRequest& asked, Bytes& digits) 
     SerialResponse out;
     out.result = add_to_counter(had_value ? std::optional(entry_.value) : std::nullopt, asked.increment);
     const bool is_number = had_value && out.result.outcome != wire::IncrementResult::Outcome::not_a_number;
-    // A rate limiter would otherwise stay closed for ever, so this also applies if the increment is refused.
+    // A counter without a TTL gets one even if the increment is refused, or a rate limiter would block for ever.
     if (is_number && asked.increment.adds_ttl && entry_.expires.us == 0) restart_ttl(asked);
     if (out.result.outcome != wire::IncrementResult::Outcome::applied) {
         if (had_value) out.expires = entry_.expires;
@@ -114,7 +114,7 @@ SerialResponse KeyChanges::increment(const SerialRequest& asked, Bytes& digits) 
         out.outcome = SerialResponse::Outcome::refused;
         return out;
     }
-    // An existing counter can grow by only a few digits, so it keeps counting in a full table.
+    // A table over its quota rejects only new counters, because an existing one can grow by just a few digits.
     if (!growth_refusal_.empty() && !had_value) return serial_failure(Code::no_space, growth_refusal_, false);
     digits = std::to_string(out.result.value);
     write(asked, digits, had_value ? entry_.expires : expiry_of(asked));
@@ -124,8 +124,8 @@ SerialResponse KeyChanges::increment(const SerialRequest& asked, Bytes& digits) 
     return out;
 }
 
-/// A counter keeps the expiry time that it was created with. If a fast clock set that time, a rate limiter would stay
-/// closed long after the clock was corrected, so the TTL of the request then starts again.
+/// Restarts a counter's TTL if a fast clock has set its expiry time. A counter normally keeps its first expiry time, so
+/// a rate limiter would otherwise block long after the clock was corrected.
 void KeyChanges::correct_expiry(const SerialRequest& asked) {
     const bool is_from_fast_clock = entry_.time > times_.now + wrong_clock_lead && entry_.expires > entry_.time;
     if (!entry_.has_value || !is_from_fast_clock || asked.ttl.us == 0 || entry_.expires <= expiry_of(asked)) return;
@@ -149,7 +149,7 @@ SerialResponse KeyChanges::shown(SerialResponse::Outcome outcome, bool with_valu
     return out;
 }
 
-/// Returns the response to a request that has or may have arrived before, or nothing if the request is new.
+/// Returns the response to a request that has or may have been seen before, or nothing if the request is new.
 std::optional<SerialResponse> KeyChanges::recall(const SerialRequest& asked) const {
     if (const auto record = find_record(entry_.records, asked.request)) return as_recorded(asked, *record);
     bool may_be_forgotten = may_have_dropped(asked);
@@ -161,8 +161,8 @@ std::optional<SerialResponse> KeyChanges::recall(const SerialRequest& asked) con
     return check_age(asked, may_be_forgotten);
 }
 
-/// A retry is compared with all dropped records. A first attempt is compared only with those of retries, because only
-/// its own retry can have overtaken it. Clients that queue for a busy key are therefore not rejected.
+/// Whether this request's record may have been dropped. A first attempt can only have been overtaken by its own retry,
+/// so it is checked only against dropped retries. Clients that queue for a busy key are therefore not rejected.
 bool KeyChanges::may_have_dropped(const SerialRequest& asked) const {
     return asked.repeated ? forgotten_.may_hold(asked.request) : forgotten_.may_hold_retry(asked.request);
 }
@@ -189,7 +189,7 @@ bool KeyChanges::may_be_timed(const RequestId& id) const {
     return is_marked_as_timed(id) || kit::time_of(id) <= std::max(times_.now, entry_.time) + id_lead_remembered;
 }
 
-/// Refuses a request without a record if its record may have been dropped or purged.
+/// Rejects a request that has no record, if it is so old that its record may have been dropped or purged.
 std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, bool may_be_forgotten) const {
     const WallTime made = kit::time_of(asked.request);
     const bool is_marked = is_marked_as_timed(asked.request);
@@ -264,16 +264,16 @@ void KeyChanges::note(const SerialRequest& asked, kit::SerialRecord::Outcome out
     changed_ = true;
 }
 
-/// How many of the latest records a replica needs to continue its RecordHistory: those of this round, and those back
-/// to the anchor of the previous entry.
+/// Returns how many of the latest records the entry must keep so that replicas can extend their RecordHistory: those of
+/// this round, and those back to the previous entry's last first attempt (find_anchor()).
 std::size_t KeyChanges::records_needed() const {
     const std::size_t earlier = entry_.record_count() - noted_;
     const auto anchor = find_anchor(entry_.records.substr(0, earlier * kit::SerialRecord::bytes));
     return noted_ + (anchor && earlier - *anchor <= anchor_distance_max ? earlier - *anchor : 0);
 }
 
-/// Drops the oldest records first. Among young records, those of retries go last, because forgetting one causes first
-/// attempts to be rejected.
+/// Drops the entry's surplus request records, oldest first. Among recent records, those of retries are dropped last,
+/// because forgetting one can cause first attempts to be rejected.
 void KeyChanges::forget_records() {
     if (noted_ == 0) return;
     const std::size_t needed = records_needed();
@@ -302,8 +302,8 @@ Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
     forget_records();
     entry_.ballot = ballot;
     ++entry_.step;
-    // A tombstone is always later than the purge time of its term. A tombstone that may be purged is therefore from an
-    // earlier term, whose writes are no longer accepted.
+    // A tombstone gets a time after the current epoch's purge time. Any tombstone that may be purged is therefore from
+    // an earlier epoch, whose writes replicas no longer accept.
     if (!entry_.has_value) {
         entry_.time = next_time();
         entry_.writer = std::max<std::uint64_t>(entry_.writer, 1);

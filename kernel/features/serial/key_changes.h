@@ -1,7 +1,7 @@
 // Applies a series of requests to one key of a serial table, and computes the response to each.
 //
-// A request whose ID has a record gets the response that it got before. A retry leaves a record even if it changes
-// nothing, because its first attempt could otherwise still arrive and be applied.
+// The entry records the request IDs of recent writes, and a retry with such an ID gets the original response. A retry
+// leaves a record even if it changes nothing, or else its first attempt could still arrive and be applied.
 #pragma once
 
 #include <optional>
@@ -22,13 +22,13 @@ inline void mark_as_timed(RequestId& id) {
 
 class KeyChanges {
 public:
-    /// An entry always keeps `records_least` records, and up to `records_max` while they are younger than `young`. The
-    /// records of the latest round are always kept.
+    /// An entry always keeps `records_least` request records, and up to `records_max` while they are younger than
+    /// `young`. The records of the latest round of requests are always kept.
     static constexpr std::size_t records_least = 8, records_max = RecordHistory::busy_from;
     static constexpr Duration young = seconds(10);
 
-    /// `latest` and all requests must outlive this object and its responses. `scratch` is a buffer for the records.
-    /// `history`, if given, is the log of `latest`.
+    /// `latest` is the key's current entry. It and all requests must outlive this object and its responses. `scratch`
+    /// is a buffer for the records. `history`, if given, holds the older records that `latest` has dropped.
     KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                const RecordHistory::Log* history = nullptr);
 
@@ -36,7 +36,7 @@ public:
     void reject_growth(View message) { growth_refusal_ = message; }
     /// Expires the value, whatever the clock shows.
     void expire_now();
-    /// Returns the response without its reference and replica counts. `may_have_landed` is set if the value changed.
+    /// Applies a request. The response lacks its `ref` and replica counts, and has `may_have_landed` if it wrote.
     SerialResponse apply(const SerialRequest& asked);
     /// Like apply(), for an increment. `digits` receives the new value, and must outlive this object and its responses.
     SerialResponse increment(const SerialRequest& asked, Bytes& digits);
@@ -69,7 +69,7 @@ private:
     Bytes& records_;
     const RecordHistory::Log* history_;
     View growth_refusal_;
-    std::size_t noted_ = 0;  ///< Records added in this round. If there are any, `records_` has all records.
+    std::size_t noted_ = 0;  ///< The records added in this round. If not 0, `records_` holds all records.
     bool changed_ = false;
 };
 

@@ -7,10 +7,10 @@ namespace ashlar::serial {
 
 struct LeaderTimes {
     WallTime now{0};
-    /// Every purged entry is older than this, and every new write is later. It never decreases, so it stays ahead of
-    /// `now` after clocks that were fast for a long time have been corrected.
+    /// The agreed purge time: every purged entry is older, and every new write is later. It never decreases, so it
+    /// stays ahead of `now` after clocks that were fast for a long time have been corrected.
     WallTime purged_before{0};
-    /// No write may be earlier, because a purge up to this time may be agreed later.
+    /// The earliest time for a new write, because the members may later agree to purge up to this time.
     WallTime writes_from{0};
     /// Request IDs with times in (recent_from, recent_until] are too recent to have been purged.
     WallTime recent_from{0}, recent_until{0};

@@ -32,7 +32,7 @@ struct SerialRequest {
     std::uint64_t writer = 0;
     WallTime time{0};
     RequestId request;
-    bool repeated = false;  ///< An earlier attempt may have reached a leader, or may still.
+    bool repeated = false;  ///< An earlier attempt may have reached a leader, or may still arrive.
     bool without_value = false;
     Duration ttl{0};
     WallTime expires{0};  ///< If set, the exact expiry time, which overrides `ttl`.
@@ -50,7 +50,7 @@ struct SerialResponse {
         done,
         refused,    ///< The write is not applied, because its condition failed or `settle` has ruled it out.
         failed,     ///< The request has failed with `fault`, which goes to the client.
-        again,      ///< The terms or ballots differed, so the sender should retry shortly.
+        again,      ///< The epochs or ballots differed, so the sender should retry shortly.
         elsewhere,  ///< This node cannot lead now, so the sender should ask the next replica.
         working,    ///< The leader is alive, but has no outcome yet.
     };

@@ -9,7 +9,7 @@
 namespace ashlar::serial {
 namespace {
 
-/// Rounds rise by one with each change of leader, so the lease is rarely written except after a start.
+/// How many Paxos round numbers are reserved at once. Each change of leader uses one, so a block lasts a long time.
 constexpr std::uint64_t round_lease_block = 1 << 20;
 constexpr Duration propose_pause = seconds(1);
 
@@ -54,7 +54,7 @@ std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn&
     return {};
 }
 
-/// Checks that the stored lease covers `round`, and renews the lease when half of it is used.
+/// Checks that `round` is among the durably reserved round numbers, and reserves more when half of them are used.
 std::optional<SerialPromises::Refusal> SerialPromises::lease(const port::Turn& turn, std::uint64_t round) {
     if (round >= static_cast<std::uint64_t>(kit::SerialEntry::number_max) / 2)
         return Refusal{fail(Code::corrupt, "a ballot has an impossibly high round number")};
@@ -87,7 +87,7 @@ void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialB
     if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
 }
 
-/// Each purge starts an epoch, after which every key must be read again, so there is at most one per grace period.
+/// Whether to propose a later purge time. At most once per grace period, since a new epoch makes leaders reread keys.
 bool SerialPromises::wants_purge() const {
     return catalogue_.wanted_purge() > catalogue_.serial().purged_before + limits_.tombstone_grace;
 }
@@ -99,8 +99,8 @@ void SerialPromises::watch_purge_time(const Now& now) {
     purge_.was_ahead = purge_.was_ahead || purge_.lead > limits_.clock_skew;
 }
 
-/// A purge time covers only entries that were written before it was agreed. If it is ahead of the clock, its value says
-/// nothing about the request IDs of today, but those made since this node learned of it cannot have been purged.
+/// A purge affects only entries written before it was agreed. If the purge time is ahead of the clock, new request IDs
+/// would seem to be purged, so the IDs created since this node learned of that time are exempted.
 LeaderTimes SerialPromises::times(const Now& now, WallTime purged_before) {
     watch_purge_time(now);
     LeaderTimes out{now.wall, purged_before, catalogue_.tombstones_from()};
@@ -122,7 +122,7 @@ void SerialPromises::pump(const port::Turn& turn) {
     if (catalogue_.wanted_purge() > turn.now.wall) catalogue_.withdraw_purge();
     // The ranges stay marked as missing until the new epoch, so that a restart does not forget the loss.
     missing_.hold(catalogue_.serial().any && has_lost());
-    // Without a serial table nothing was promised. A node without missing ranges was repaired in the current epoch.
+    // No new epoch is needed if there is no serial table, and so no promise, and no range is missing any more.
     if (!catalogue_.serial().any && !missing_.any()) {
         may_have_lost_ = false;
         losses_seen_ = missing_.losses();
@@ -134,7 +134,7 @@ void SerialPromises::pump(const port::Turn& turn) {
         losses_seen_ = losses;
     };
     propose_at_ = turn.now.steady + propose_pause;
-    // A node without a vote serves no reads, and another epoch begins before it does.
+    // A node that is not a metadata voter serves no reads yet, and needs a new epoch before it does anyway.
     if (!std::ranges::binary_search(changes_.state().agreed.voters(), catalogue_.self())) return make_up();
     if (!has_lost() && !has_turn_(turn.now.steady, purge_wanted_at_)) return;
     is_proposing_ = true;

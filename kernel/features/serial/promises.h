@@ -1,11 +1,11 @@
-// Tracks the highest ballot that this node has promised for each partition of a serial table, and which it leads.
+// Tracks the highest Paxos ballot that this node has promised for each serial table partition, and which ones it leads.
 //
-// Promises are kept in memory. The ledger holds a lease, which is a round number above all of them, and after a start
+// Promises are kept in memory. The node metadata holds a *lease*, a round number above all of them, and after a restart
 // no round up to the lease is accepted. A promise therefore needs no sync of its own and no garbage collection.
-// Promises from earlier terms are dropped, because requests from those terms are rejected anyway.
+// Promises from earlier epochs (*terms*) are dropped, because requests from those epochs are rejected anyway.
 //
 // A node that has lost data may also have lost its lease, or votes that are still being counted. It does not vote again
-// until it has obtained a new epoch, which is later than all terms in which it made promises. Event loop only.
+// until it has obtained a new epoch, which is later than all epochs in which it made promises. Event loop only.
 #pragma once
 
 #include <functional>
@@ -24,7 +24,7 @@ class SerialPromises {
 public:
     using Edit = std::function<Result<void>(ledger::Agreed&)>;
     using Propose = std::function<void(const port::Turn&, Edit, ledger::Changes::Then)>;
-    /// Takes the current time and the time since which a change is wanted. See Consensus::has_turn.
+    /// Whether this node may now propose a metadata change. Takes the time now and when the change was first wanted.
     using HasTurn = std::function<bool(Instant, Instant)>;
     /// The reason why a ballot was not promised.
     struct Refusal {
@@ -35,14 +35,14 @@ public:
     SerialPromises(ledger::Changes& changes, tables::Catalogue& catalogue, tables::MissingRanges& missing,
                    const port::Limits& limits, Meter& meter, Propose propose, HasTurn has_turn);
 
-    /// Returns nothing if the ballot is now promised. The caller must have rejected any later term.
+    /// Promises a ballot and returns nothing, or returns why not. The caller must have rejected any later epoch.
     std::optional<Refusal> promise(const port::Turn& turn, TableId table, Token token, const kit::SerialBallot& ballot);
     /// Returns the ballot under which this node leads, or a new one if it does not lead. Pass it to promise() next.
     kit::SerialBallot ballot_to_lead(TableId table, Token token);
     /// Gives up `ballot`, because a replica has promised a higher round or a write under it was not confirmed.
     void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen = 0);
 
-    /// Returns the times for a round that began when the agreed purge time was `purged_before`.
+    /// Returns the time limits for judging the requests of a round that began with the purge time `purged_before`.
     LeaderTimes times(const Now& now, WallTime purged_before);
     /// Returns a warning for the status if the agreed purge time is ahead of the clock, or else an empty string.
     std::string problem() const;

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t record_bytes = kit::SerialRecord::bytes;
 
-/// Replaces the records after the log's anchor with those after it in `records`. Returns false if `records` lacks it.
+/// Extends `log` with an entry's `records`, joining them at the log's anchor. Returns false if `records` lacks it.
 bool extend_log(Bytes& log, View records) {
     const std::optional<std::size_t> anchor = find_anchor(log);
     if (!anchor) return false;
@@ -61,7 +61,7 @@ const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::
     return &log;
 }
 
-/// Drops a quarter of the key's share at once, so that the cost of moving the rest is spread over many requests.
+/// Trims an oversized log to three quarters of its limit, which spreads the cost of copying over many requests.
 void RecordHistory::trim(Log& log) const {
     const std::size_t share = records_shared / logs_.size(), count = log.records.size() / record_bytes;
     if (count <= share) return;

@@ -10,9 +10,9 @@ namespace {
 
 /// The leader sends Outcome::working this often, so that the node that forwarded a request does not consider it silent.
 constexpr Duration working_every{SilentNodes::after.us / 2};
-/// A step that takes longer may never end, as in a network partition, so another replica should then try to lead.
+/// If a step takes longer, as in a network partition, Outcome::working stops so that another replica tries to lead.
 constexpr Duration working_most = seconds(1);
-/// The cap on the remaining time that another node can request.
+/// The longest timeout that this node accepts for a request from another node.
 constexpr Duration serial_left_most = seconds(3600);
 
 /// Returns false for times from a faulty node that are large enough to overflow.
@@ -135,7 +135,7 @@ void SerialLeader::pump(const port::Turn& turn) {
 
 void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     const Instant now = turn.now.steady;
-    // If a response still comes, its longer wait replaces this one.
+    // Records the unanswered replicas as silent for the slow log. A later response replaces that with its own cause.
     for (const Voter& voter : round.votes.voters)
         if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
             round.waits.note(turn, voter.asked, wire::WaitCause::silent, voter.node);
@@ -163,7 +163,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
 
 void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
     if (parts_.catalogue.serial().any) parts_.silent.note(peer, turn.now.steady);
-    // The names are collected first, because rounds that begin during the loop use the next connection.
+    // The rounds are listed first, so that those that begin during the loop, on a new connection, are not failed.
     std::vector<base::SlotId> names;
     for (const auto& [key, id] : by_key_) names.push_back(name_of(rounds_.at(id)));
     for (const base::SlotId name : names) {
@@ -191,8 +191,8 @@ void SerialLeader::reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outc
     respond(turn, to, response);
 }
 
-/// A request queues for at most one round, and whatever slows its own round has usually slowed that one too. The queue
-/// is therefore named only if it took much longer.
+/// Returns a request's longest wait for the slow log. Queueing is reported only if it took much longer than the
+/// request's own round, because whatever slowed that round has usually slowed the round in front of it too.
 wire::Waited SerialLeader::account_for(const port::Turn& turn, const Round& round, const Asked& asked) {
     const wire::Wait &before = asked.waits.longest(), &during = round.waits.longest();
     const std::int64_t margin = before.cause == wire::WaitCause::queue ? 4 : 1;
@@ -220,7 +220,7 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
 
 void SerialLeader::give_up(const port::Turn& turn, Round& round, const Error& error) {
     const bool has_written = round.step == Step::writing;
-    // This node's entry now has its ballot, and keeping the ballot would imply that a majority has stored the entry.
+    // After a failed write the leader gives up its ballot, or it would assume that a majority holds its own entry.
     if (has_written) parts_.promises.stop_leading(round.table, round.token, round.ballot);
     const Outcome outcome = error.code == Code::conflict    ? Outcome::again
                             : error.code == Code::not_found ? Outcome::failed

@@ -36,7 +36,7 @@ public:
     /// `run_id` is a random number drawn at this start.
     SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t run_id, AnswerHere answer_here);
 
-    /// `from` may be this node.
+    /// Queues a client's request for its key. `from` is the node that the client asked, which may be this node.
     void hear(const port::Turn& turn, NodeId from, const SerialRequest& request);
     void hear(const port::Turn& turn, NodeId from, const SerialVote& vote);
     /// Handles the loss of the connection to a node.
@@ -56,7 +56,7 @@ private:
         NodeId from;
         Instant until;
         SerialResponse answer;
-        request::Waits waits = {};  ///< The waits before the request's round begins.
+        request::Waits waits = {};  ///< What the request waited for before its round began.
     };
     enum class Step : std::uint8_t { looking_up, reading, confirming, writing };
     /// A key with pending requests, and the state of its current round.
@@ -67,8 +67,8 @@ private:
         Bytes key;
         std::vector<Asked> waiting, served;
         kit::SerialBallot ballot;
-        Epoch owned_since;       ///< Agreed::owned_since in the ballot's term.
-        WallTime purged_before;  ///< Agreed::purged_before in the ballot's term.
+        Epoch owned_since;       ///< Agreed::owned_since in the ballot's epoch.
+        WallTime purged_before;  ///< Agreed::purged_before in the ballot's epoch.
         Step step = Step::looking_up;
         std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;
@@ -76,7 +76,7 @@ private:
         Bytes latest;  ///< The latest entry found so far, or empty.
         std::uint64_t own_digest = 0;
         Error trouble;              ///< The error of a replica that has failed.
-        std::string quota_refusal;  ///< Holds the message of the answers that a full table causes.
+        std::string quota_refusal;  ///< The error text for writes that are rejected by the table's quota.
         request::Waits waits;
 
         EntryKey entry_key() const { return EntryKey{token, table, key}; }
@@ -89,7 +89,7 @@ private:
     // Defined in serial_leader.cc.
     Result<void> admit(const port::Turn& turn, NodeId from, const SerialRequest& request) const;
     Round& round_of(const EntryKey& key);
-    /// Returns the round whose current step has this name, or nullptr.
+    /// Returns the round that is waiting for the step with this ID (name_of()), or nullptr.
     Round* find(base::SlotId name);
     void begin_step(const port::Turn& turn, Round& round, Step step);
     void look_at(const port::Turn& turn, Round& round);
@@ -139,7 +139,7 @@ private:
     SteadyExpiry steady_expiry_;
     Bytes records_;  ///< A buffer for KeyChanges.
     std::size_t waiting_ = 0;
-    base::FairSlots shares_;  ///< Each table's share of `waiting_`.
+    base::FairSlots shares_;  ///< How many of the `waiting_` requests each table has.
     std::uint32_t steps_;
     bool closed_ = false;
 };

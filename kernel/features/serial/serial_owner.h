@@ -32,7 +32,7 @@ private:
         void clear() { *this = Asked{}; }
     };
 
-    /// Returns nullptr, after sending the rejection, if the request is not admitted.
+    /// Checks a leader's request and returns its table. If it fails the check, sends the rejection and returns nullptr.
     tables::ServedTable* admit(const port::Turn& turn, wire::Ref ref, const kit::SerialBallot& ballot,
                                const EntryKey& key);
     void refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& error, std::uint64_t promised = 0);

@@ -32,7 +32,7 @@ struct SerialParts {
     bool send(const port::Turn& turn, NodeId to, const wire::Message& message) const {
         return turn.effects.send(members.peer(to, port::Channel::link), port::Channel::link, message);
     }
-    /// Returns the serial table that another node's message refers to. Fails unless both nodes are in the same term.
+    /// Returns the serial table that another node's message refers to. Fails unless both nodes are in the same epoch.
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch term, TableId id) const {
         if (auto same = fence.admit_serial_term(turn, from, term); !same) return same.error();
         tables::ServedTable* table = catalogue.find(id);

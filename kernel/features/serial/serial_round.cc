@@ -16,7 +16,7 @@ std::uint64_t serial_digest(View entry) {
     return entry.empty() ? 0 : kit::hash64(entry);
 }
 
-/// Returns nullopt if the bytes are malformed. No bytes at all yield the empty entry of a key that was never written.
+/// Decodes an entry, or returns nullopt if it is malformed. Empty input yields the entry of a key never written.
 std::optional<kit::SerialEntry> open_or_none(View entry) {
     return entry.empty() ? kit::SerialEntry{} : kit::open_serial(entry);
 }
@@ -85,7 +85,7 @@ void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const
         note_failure(round, voter, fail(Code::unavailable, "a replica of the key cannot be reached"));
 }
 
-/// A conflict is transient and worth a retry, so it takes precedence over the errors of other replicas.
+/// Records a replica's failure. A conflict is worth a retry, so it takes precedence over the errors of other replicas.
 void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) {
     voter.state = Voter::State::no;
     if (round.trouble.detail.empty() || round.trouble.code != Code::conflict) round.trouble = error;
@@ -93,7 +93,7 @@ void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) 
 
 void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_complete) {
     begin_step(turn, round, Step::reading);
-    // An entry is returned without a rewrite only if it is on all disks. A writing round need not wait for that.
+    // A read can skip rewriting the entry only if all replicas have synced it, so only read-only rounds ask for that.
     const bool only_reads = std::ranges::all_of(
         round.served, [](const Asked& asked) { return asked.request.kind == SerialRequest::Kind::get; });
     const bool wants_sync = only_reads && !round.latest.empty();
@@ -143,7 +143,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialVote& v
     Voter* voter = round == nullptr ? nullptr : round->votes.find(from);
     if (voter == nullptr || voter->state != Voter::State::asked) return;
     round->waits.note_response(turn, voter->asked, from, vote.waited, parts_.members);
-    // The round may still be won with the others. The next one has a higher ballot.
+    // A replica has promised a higher ballot. This round may still succeed, but the next needs a higher ballot.
     if (vote.promised != 0) parts_.promises.stop_leading(round->table, round->token, round->ballot, vote.promised);
     if (vote.fault.none())
         parts_.silent.voted(from);
@@ -184,7 +184,7 @@ void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const r
 void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     if (round.votes.is_won(round.majority()))
         return round.step == Step::reading ? conclude_read(turn, round) : answer(turn, round);
-    // A conflict ends quickly, so retrying the round is faster than waiting for a silent replica.
+    // After a conflict, silent replicas count as failed, because retrying the round is faster than waiting for them.
     if (!round.trouble.detail.empty() && round.trouble.code == Code::conflict)
         for (Voter& voter : round.votes.voters)
             if (voter.state == Voter::State::asked && parts_.silent.is(voter.node, turn.now.steady))
@@ -203,12 +203,12 @@ void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     give_up(turn, round, error);
 }
 
-/// A majority may hold its entry only as anti-entropy copies, while another replica holds a later leader's entry that
-/// the next leader could find instead. An entry is therefore returned without a rewrite only if all replicas hold it,
-/// and no former replica can bring a later one. An absent key needs no proof, because a write that turns up later was
-/// never read.
+/// Finishes the read step. A majority may hold its entry only as anti-entropy copies, while another replica holds a
+/// later leader's entry that the next leader could find instead. An entry is therefore returned without being rewritten
+/// only if all replicas hold it, and no former replica can supply a later one. An absent key is never rewritten,
+/// because a write that turns up later cannot have been read before.
 void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
-    // Even a write waits for all replicas, because one that runs on an outdated disk may not know that it lacks data.
+    // Waits briefly for all replicas, even for a write, since one on an outdated disk may not know that it lacks data.
     const bool waits = std::ranges::any_of(round.votes.voters, [&](const Voter& voter) {
         return voter.state == Voter::State::asked && turn.now.steady < round.step_began + SilentNodes::after &&
                !parts_.silent.is(voter.node, turn.now.steady);
@@ -255,7 +255,7 @@ void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) 
     write(turn, round, changes.finish(round.ballot));
 }
 
-/// The leader writes its own copy first, because the next round builds on it and a rebuilding replica must find it.
+/// Writes the entry to the replicas, the leader's own copy first: the next round and rebuilding replicas rely on it.
 void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entry) {
     if (closed_) return give_up(turn, round, fail(Code::closed, "the leader of the key is stopping"));
     if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))

@@ -13,7 +13,7 @@ using request::Stage;
 
 namespace {
 
-/// Pauses after a conflict are random and their limit doubles, because no leader wins if all replicas try at once.
+/// The bounds on the random, exponential backoff after a conflict. No leader wins if all replicas retry at once.
 constexpr Duration conflict_pause_least = milliseconds(4);
 constexpr Duration conflict_pause_most = milliseconds(128);
 
@@ -25,7 +25,7 @@ SerialRequest::Kind serial_kind(port::Call call) {
     return request::writes(call) ? Kind::put : Kind::get;
 }
 
-/// Encodes the context as the stored entry does, so that a scan returns the same one.
+/// Encodes the causal context of a version as the stored entry does, so that a get and a scan return the same bytes.
 void write_causal(std::uint64_t written_by, WallTime time, Bytes& out) {
     out.clear();
     if (time.us == 0) return;
@@ -43,8 +43,8 @@ std::uint64_t SerialRouter::draw() {
     return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), run_id_);
 }
 
-/// Among the replicas not asked since the last pause, returns the first that can write, or else one that may still
-/// read.
+/// Chooses the leader among the replicas not asked since the last pause: the first that accepts writes, or else one
+/// that may still serve reads.
 NodeId SerialRouter::choose(const port::Turn& turn, const Operation& op, const tables::ServedTable& table) const {
     const Walk& walk = table.placement->walk(op.token);
     NodeId second;
@@ -127,7 +127,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
     op.epoch_wait.until = turn.now.steady + SilentNodes::after;
 }
 
-/// After the pause, routing starts again with the first replica.
+/// Backs off for a random time after a conflict. Routing then starts again with the first replica.
 void SerialRouter::pause(const port::Turn& turn, Operation& op) {
     op.asks.clear();
     op.trouble = {};
@@ -174,7 +174,7 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResp
     op.quorum.report(port::Achieved{response.answered, response.answered, response.synced, 0, response.replicas / 2 + 1,
                                     response.replicas, parts_.catalogue.ring()->epoch, false});
     const bool is_done = response.outcome == SerialResponse::Outcome::done;
-    // As in every table, a restored value does not replace an existing one.
+    // A restored value that finds the key occupied is skipped without an error, as in other tables.
     const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context();
     const bool has_result = response.result.outcome != wire::IncrementResult::Outcome::none;
     const bool must_apply = op.call == port::Call::put || op.call == port::Call::remove ||
@@ -199,7 +199,7 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResp
     reply.is_serial = true;
     reply.found = response.found;
     reply.stored = is_done && op.writes();
-    // Settling requires only write permission, so the reply must not reveal what other clients wrote.
+    // The call `settle` needs only write permission, so its reply must not reveal what other clients wrote.
     if (reply.stored || op.call != port::Call::settle) reply.item.context = context_bytes_;
     if (reply.stored) reply.written = response.time;
     if (has_result) reply.item.context = {};

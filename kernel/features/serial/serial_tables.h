@@ -1,4 +1,4 @@
-// Serial tables: connects their parts, and passes each event to the one that handles it. Event loop only.
+// Serial tables: connects these components, and passes each event to the one that handles it. Event loop only.
 //
 //   SerialRouter    sends a client's request to the leader of its key
 //   SerialLeader    orders the requests for a key, and has a majority store the result

@@ -20,7 +20,7 @@ public:
         since_[node] = now;
     }
     void answered(NodeId node) { since_.erase(node); }
-    /// Until it responds, a node is silent for at least a second, and then until any other message from it arrives.
+    /// Whether the node counts as silent: for a second after note(), and then until any message from it arrives.
     bool is(NodeId node, Instant now) const {
         const auto at = since_.find(node);
         return at != since_.end() && (now < at->second + seconds(1) || members_.heard(node) <= at->second);

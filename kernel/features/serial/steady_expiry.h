@@ -1,4 +1,4 @@
-// Ends values that were given their TTL by a clock that was far ahead.
+// Expires values that were given their TTL by a clock that was far ahead.
 //
 // A lock that was taken for 30 seconds under a clock two days fast would otherwise be held for two days after that
 // clock is corrected. The leader therefore times such a value on its monotonic clock, from when it first sees the
@@ -13,8 +13,8 @@
 
 namespace ashlar::serial {
 
-/// The TTL that a value was written with, which is a whole number of milliseconds. The leader makes sure that the
-/// expiry and the time differ by whole milliseconds only if both come from one reading of its clock.
+/// Returns the TTL with which a value was written, if it can be inferred. The leader makes the expiry time and the
+/// write time differ by whole milliseconds only if both come from one reading of its clock.
 inline std::optional<Duration> written_ttl(const kit::SerialEntry& entry) {
     if (!entry.has_value || entry.expires <= entry.time) return std::nullopt;
     const Duration ttl{entry.expires.us - entry.time.us};
@@ -29,7 +29,7 @@ public:
         const std::uint64_t version = kit::hash64(key, entry.writer ^ static_cast<std::uint64_t>(entry.time.us));
         if (const auto known = ends_.find(version); known != ends_.end()) return known->second <= now.steady;
         if (ends_.size() >= values_max) {
-            // An arbitrary value is evicted. Its timer restarts when it is next seen.
+            // The map is full, so an arbitrary value is evicted. Its timer restarts when it is next seen.
             const auto neighbour = ends_.lower_bound(version);
             ends_.erase(neighbour == ends_.end() ? ends_.begin() : neighbour);
         }

@@ -1,4 +1,4 @@
-// The replicas of a key in one term, and their votes in one step of the leader's round.
+// The replicas of a key in one epoch, and their votes in one step of the leader's round.
 //
 // While a partition moves it has two sides, its former and its next replicas. A read needs a majority of the side that
 // serves reads, and a write needs a majority of each side. Force-removed replicas still count towards a side's size.
@@ -19,7 +19,7 @@ public:
         ring::Sides sides = ring::both_sides;
         bool is_read = false;
         State state = State::unasked;
-        bool counts = true;        ///< False if the replica is missing data, so that its entry proves nothing.
+        bool counts = true;        ///< False if the replica is missing data, so that its vote does not count.
         bool synced = false;       ///< The replica's entry is on its disk.
         std::uint64_t digest = 0;  ///< The hash of the replica's entry.
         bool defers = false;       ///< The replica's refusal means "not yet".

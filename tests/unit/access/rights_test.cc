@@ -38,7 +38,8 @@ protected:
     Answer alter_cluster(kit::SettingTexts settings, bool anyway = false) {
         return administer(port::AlterCluster{std::move(settings), {}, anyway});
     }
-    /// Returns a lasting User for each node, as an open connection has, because a node caches permissions in it.
+    /// Returns a User that persists for each node, like that of an open connection, because nodes cache permissions in
+    /// it.
     const port::User& connection(const port::User& user, std::uint32_t node) {
         const std::string name =
             kit::text(node, ' ', user.name(), ' ', user.certificate.serial, user.is_node ? "!" : "");
@@ -76,7 +77,7 @@ TEST_F(Rights, AFastClockDoesNotDropTheRevocationOfACertificateThatIsStillValid)
     EXPECT_EQ(agreed().settings.revoked, kit::Names{revocation});
 }
 
-TEST_F(Rights, EachKindOfRequestNeedsItsPermission) {
+TEST_F(Rights, EachKindOfRequestIsRejectedWithoutItsReadOrWritePermission) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     using enum port::Call;
     for (const port::Call call : {get, put, remove, exists, multi_get, multi_put, scan, put_if}) {
@@ -98,7 +99,7 @@ TEST_F(Rights, EachKindOfRequestNeedsItsPermission) {
               "write");
 }
 
-TEST_F(Rights, ATouchNeedsReadAndWritePermission) {
+TEST_F(Rights, AGetThatExtendsTheTtlNeedsReadAndWritePermission) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     for (const std::string name : {"both", "reader", "writer"}) {
         const port::User user = user_of(name);
@@ -196,7 +197,7 @@ TEST_F(Rights, RestrictingATableFailsAndNamesTheUsersThatWouldLoseAccess) {
     EXPECT_TRUE(ask(report, port::Call::put, 3).ok());
 }
 
-TEST_F(Rights, RestrictingFailsWithAPlaintextNodeASilentNodeOrALockedOutOperator) {
+TEST_F(Rights, RestrictingAccessFailsIfANodeAllowsPlaintextOrIsUnreachableOrTheOperatorWouldBeLockedOut) {
     secure(3, false);
     EXPECT_TRUE(
         alter({{"named-only", "true"}}, true).value().starts_with("refused: security.mode is off or both on node 3"));
@@ -216,7 +217,7 @@ TEST_F(Rights, RestrictingFailsWithAPlaintextNodeASilentNodeOrALockedOutOperator
     EXPECT_TRUE(administer(port::DropTable{"carts"}, port::node_user(), 3).ok());
 }
 
-TEST_F(Rights, AGrantKeepsTheRingEpochAndRemovingAllGrantsRestoresTheOldFormat) {
+TEST_F(Rights, AGrantDoesNotChangeTheRingAndRemovingAllGrantsRestoresTheOlderMetadataFormat) {
     const Ring* const ring = &cluster_.at(2).node->ring();
     const Epoch epoch = ring->epoch;
     const std::uint64_t format = ledger::format_of(agreed());
@@ -267,7 +268,7 @@ TEST_F(Rights, ARevokedCertificateIsRejectedButItsRenewalIsAccepted) {
     EXPECT_EQ(alter_cluster({{"revoked", "+web"}}).failure->error.code, Code::invalid_request);
 }
 
-TEST_F(Rights, RevokingAMemberNeedsForceAndMustLeaveAMajority) {
+TEST_F(Rights, RevokingANodesCertificateNeedsForceAndFailsIfNoMajorityWouldRemain) {
     EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}})
                     .value()
                     .starts_with("refused: node 2 would be cut off from the cluster"));
@@ -313,7 +314,7 @@ TEST_F(Rights, AFloodOfRefusalsIsLoggedAsOneLinePerMinute) {
     EXPECT_EQ(cluster_.at(1).node->guard().audit().due(), port::never) << "nothing is left to do";
 }
 
-TEST_F(Rights, ANewLimitForgetsTheDebtOfABatchAndOtherChangesDoNot) {
+TEST_F(Rights, OnlyChangingTheRateLimitEndsTheThrottlingAfterALargeBatch) {
     ASSERT_TRUE(alter({{"requests-a-second", "1"}}).ok());
     const port::User job = user_of("job");
     const std::vector<port::Item> items(100, item_);
@@ -328,7 +329,7 @@ TEST_F(Rights, ANewLimitForgetsTheDebtOfABatchAndOtherChangesDoNot) {
     EXPECT_TRUE(ask(job, port::Call::get).ok());
 }
 
-TEST_F(Rights, TheHistoryHasDifferencesAndNoEntryForAChangeWithoutEffect) {
+TEST_F(Rights, TheHistoryListsOnlyWhatChangedAndOmitsChangesWithoutEffect) {
     ASSERT_TRUE(alter({{"readers", "old,web"}}).ok());
     ASSERT_TRUE(alter({{"readers", "new,web"}, {"ttl", "1h"}, {"read-only", "false"}}).ok());
     EXPECT_EQ(agreed().history.back().what, "alter table 'carts': ttl 1h (was 0s), readers +new,-old");
@@ -340,7 +341,7 @@ TEST_F(Rights, TheHistoryHasDifferencesAndNoEntryForAChangeWithoutEffect) {
     EXPECT_EQ(logged(1, "(nothing to change): alter table 'carts': readers +web"), 1u);
 }
 
-TEST_F(Rights, EveryNodeLogsAllOfAChangeThatIsTooLongForTheHistory) {
+TEST_F(Rights, AChangeThatIsTooLongForTheHistoryIsLoggedInFullOnEveryNode) {
     std::string readers = "first";
     for (int i = 100; i < 300; ++i) readers += kit::text(",service-", i);
     ASSERT_TRUE(administer(port::AlterTable{"carts", {{"readers", readers}}}, user_of("ann")).ok());
@@ -354,7 +355,7 @@ TEST_F(Rights, EveryNodeLogsAllOfAChangeThatIsTooLongForTheHistory) {
     }
 }
 
-TEST_F(Rights, OtherNodesLogTheChangeThatEndsTheHistory) {
+TEST_F(Rights, EveryNodeLogsTheRemovalOfTheLastGrantAlthoughItClearsTheHistory) {
     ASSERT_TRUE(alter({{"readers", "web"}}).ok());
     ASSERT_TRUE(alter({{"readers", "-web"}}).ok());
     ASSERT_TRUE(agreed().history.empty());
@@ -379,7 +380,7 @@ TEST_F(Rights, AllMembersWarnWhileOneOfThemAcceptsPlaintextConnections) {
     EXPECT_TRUE(warned().empty());
 }
 
-TEST(QuotedName, CannotEndItsQuotesOrReorderTheLineAndReadsBack) {
+TEST(QuotedName, EscapesQuotesAndUnicodeControlCharactersAndCanBeUnquoted) {
     const std::string name = "a' from \\u202e\xe2\x80\xae\xc2\x9b\xc3\xa4";
     EXPECT_EQ(kit::quoted_name(name), "'a\\' from \\\\u202e\\u202e\\u009b\xc3\xa4'");
     EXPECT_EQ(kit::unquoted_name(access::user_words(user_of(name))), name);
@@ -392,7 +393,7 @@ protected:
     RightsBesideAnOlderNode() : Rights(ClusterOptions{.older = {2}}) {}
 };
 
-TEST_F(RightsBesideAnOlderNode, AreRejectedWithAnErrorThatNamesTheNode) {
+TEST_F(RightsBesideAnOlderNode, AGrantIsRejectedWithAnErrorThatNamesTheOlderNode) {
     EXPECT_TRUE(alter({{"readers", "web"}}).value().starts_with("refused: node 2 runs 0.6.0 or older"));
     EXPECT_TRUE(alter({{"ttl", "1h"}}).ok());
 }

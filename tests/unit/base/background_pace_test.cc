@@ -50,7 +50,7 @@ public:
     bool has_clients = true;
     std::uint32_t load_milli = 0;
     Duration read_time = microseconds(400), write_time = microseconds(600);
-    /// At this rate, background work delays 1% of the requests by `delay`, which is far below 50 ms.
+    /// The rate of background work at which 1% of the requests are delayed by `delay`.
     std::uint64_t one_percent_at = 20 * mebibyte;
     Duration delay = milliseconds(3);
 
@@ -69,7 +69,7 @@ TEST(BackgroundPace, WorkIsNotThrottledWithoutClients) {
     EXPECT_EQ(node.pace.pressure_milli(), 0u);
 }
 
-TEST(BackgroundPace, WorkSettlesWhereOneRequestInAHundredNoticesIt) {
+TEST(BackgroundPace, WorkIsThrottledUntilAboutOnePercentOfRequestsAreDelayed) {
     for (const std::uint64_t tolerated : {8 * mebibyte, 60 * mebibyte}) {
         PacedNode node;
         node.one_percent_at = tolerated;
@@ -81,7 +81,7 @@ TEST(BackgroundPace, WorkSettlesWhereOneRequestInAHundredNoticesIt) {
     }
 }
 
-TEST(BackgroundPace, HarmlessWorkSpeedsUp) {
+TEST(BackgroundPace, WorkThatDoesNotDelayRequestsSpeedsUp) {
     PacedNode node;
     node.delay = microseconds(50);
     node.run(10, false);
@@ -89,7 +89,7 @@ TEST(BackgroundPace, HarmlessWorkSpeedsUp) {
     EXPECT_GT(node.run(5, true).bytes_per_second, 300 * mebibyte);
 }
 
-TEST(BackgroundPace, WorkGoesOnHoweverMuchItDisturbs) {
+TEST(BackgroundPace, WorkKeepsItsMinimumRateHoweverMuchItDelaysRequests) {
     PacedNode node;
     node.one_percent_at = mebibyte / 50;
     node.run(10, false);
@@ -98,14 +98,14 @@ TEST(BackgroundPace, WorkGoesOnHoweverMuchItDisturbs) {
     EXPECT_LT(outcome.bytes_per_second, 3 * mebibyte);
 }
 
-TEST(BackgroundPace, SlowWritesDoNotHideThatReadsSuffer) {
+TEST(BackgroundPace, WorkIsThrottledForDelayedReadsEvenIfWritesAreAlwaysSlow) {
     PacedNode node;
     node.write_time = milliseconds(20);
     node.run(10, false);
     EXPECT_LT(node.run(120, true).bytes_per_second, 3 * node.one_percent_at);
 }
 
-TEST(BackgroundPace, ANewQuietLevelIsLearntWhileTheWorkGoesOn) {
+TEST(BackgroundPace, TheBaselineLatencyAdaptsToSlowerRequestsWhileWorkContinues) {
     PacedNode node;
     node.run(10, false);
     node.run(10, true);
@@ -116,20 +116,20 @@ TEST(BackgroundPace, ANewQuietLevelIsLearntWhileTheWorkGoesOn) {
     EXPECT_GT(node.run(30, true).bytes_per_second, node.one_percent_at / 2);
 }
 
-TEST(BackgroundPace, WorkThatStartsWithTheNodeWaitsForTheFirstQuietLevel) {
+TEST(BackgroundPace, WorkIsThrottledAfterAStartUntilTheBaselineLatencyIsKnown) {
     PacedNode node;
     EXPECT_LT(node.run(60, true).disturbed_share, 0.015);
     EXPECT_LT(node.pace.quiet_p99(Request::read), microseconds(500));
 }
 
-TEST(BackgroundPace, AnOverloadedNodeReportsItsLoadAsThePressure) {
+TEST(BackgroundPace, TheThrottlingPressureOfAnOverloadedNodeEqualsItsLoad) {
     PacedNode node;
     node.load_milli = 900;
     node.run(2, true);
     EXPECT_EQ(node.pace.pressure_milli(), 900u);
 }
 
-TEST(BackgroundThrottle, StepsThatRunSideBySideShareTheRate) {
+TEST(BackgroundThrottle, ConcurrentStepsShareTheAllowedRate) {
     Throttle throttle;
     const Instant now{5'000'000};
     const std::uint64_t rate = Throttle::rate_at(300);

@@ -1,5 +1,5 @@
-// Several nodes that exchange messages as bytes, in order, unless their connection is cut. Time passes in small steps.
-// A node that tell() marks as down is down for all others.
+// A cluster of test nodes that exchange encoded messages in order, unless their connection is cut. Simulated time
+// passes in small steps. A node that tell() marks as down counts as down at all other nodes.
 #pragma once
 
 #include <algorithm>
@@ -22,29 +22,29 @@ inline constexpr Consistency all{Level::all, 0};
 inline constexpr Consistency any{Level::any, 0};
 
 struct ClusterOptions {
-    std::uint32_t nodes = 3;     ///< in each data centre
-    std::uint32_t replicas = 3;  ///< in each data centre
+    std::uint32_t nodes = 3;     ///< The number of nodes in each data centre.
+    std::uint32_t replicas = 3;  ///< The number of replicas in each data centre.
     std::string resolver = "dotted_version_vector";
-    std::uint32_t datacentres = 1;  ///< dc1 has the first nodes, dc2 the next ones
+    std::uint32_t datacentres = 1;  ///< dc1 has the first nodes, dc2 the next, and so on.
     port::Limits limits = {};
-    bool by_claims = false;              ///< owners depend on the token, even in one data centre
-    std::set<std::uint32_t> older = {};  ///< these nodes speak only the oldest protocol
-    std::string group_by = {};           ///< of the table `default`
+    bool by_claims = false;              ///< A key's replicas depend on its token, even with one data centre.
+    std::set<std::uint32_t> older = {};  ///< These nodes speak only the oldest protocol.
+    std::string group_by = {};           ///< The key group separator of the table `default`.
 };
 
 class TestCluster {
 public:
-    /// Nodes 1, 2, ..., which have already agreed on a ring of all of them and on the table `default`.
+    /// Starts nodes numbered from 1, which have already agreed on a ring of all of them and on the table `default`.
     explicit TestCluster(const ClusterOptions& cast);
     explicit TestCluster(std::uint32_t nodes, std::uint32_t replicas = 3)
         : TestCluster(ClusterOptions{nodes, replicas}) {}
 
     TestNode& at(std::uint32_t node) { return *stages_[node - 1]; }
-    /// Lets this time pass.
+    /// Runs the cluster for this much simulated time.
     void run(Duration time);
     /// Sends a request to a node and runs until it is answered.
     Answer call(std::uint32_t node, port::Request request);
-    /// `ashlar key explain` at a node.
+    /// Returns what `ashlar key explain` would report at this node.
     server::Explanation explain(std::uint32_t node, View key, Duration patience = seconds(2));
     Answer put(std::uint32_t node, View key, View value, Consistency consistency = {});
     Answer get(std::uint32_t node, View key, Consistency consistency = {});
@@ -52,32 +52,32 @@ public:
     void cut(std::uint32_t a, std::uint32_t b, bool is_cut = true);
     /// Cuts the connection without either node noticing.
     void silence(std::uint32_t a, std::uint32_t b) { cuts_.insert({std::min(a, b), std::max(a, b)}); }
-    /// Holds back all messages of a kind, by wire::name_of, until let_go().
+    /// Holds back all messages of one type, named as by wire::name_of, until let_go() is called.
     void hold_back(const std::string& name) { held_back_.insert(name); }
-    /// The same for all that begins a comparison of replicas.
+    /// Holds back the messages that start anti-entropy comparisons.
     void hold_back_comparisons() {
         hold_back("hash_request");
         hold_back("group_request");
     }
     void let_go();
-    /// Changes messages on their way; `from` is a node's number.
+    /// Sets a function that may modify each message in transit. `from` is the sender's number.
     void change(std::function<void(std::uint32_t from, wire::Message&)> how) { change_ = std::move(how); }
     void isolate(std::uint32_t node, bool is_cut = true);
-    /// Sets the opinion of all failure detectors about a node.
+    /// Makes all failure detectors report this state for a node.
     void tell(std::uint32_t node, PeerState state);
     /// Isolates nodes and marks them as down.
     void lose(std::initializer_list<std::uint32_t> nodes);
-    /// A new node with an empty disk takes over the name of this one. Returns its number once the ring has taken it in.
+    /// Replaces a node by a new one with the same name and an empty disk. Returns its number once it has joined.
     std::uint32_t come_home_empty(std::uint32_t node);
-    /// Starts a new node that waits to be taken in. Returns its number.
+    /// Starts a new node that waits to be added to the ring. Returns its number.
     std::uint32_t add(wire::JoinMode mode = wire::JoinMode::automatic);
-    /// The machine is switched off for good.
+    /// Switches a node off permanently.
     void scrap(std::uint32_t node);
-    /// Whether a node serves a ring in which nothing moves any more.
+    /// Whether the node has a ring and sees no rebalancing in progress.
     bool is_settled(std::uint32_t node);
     /// Reconnects a node, marks it as alive, and gives it time to get its hints.
     void bring_back(std::uint32_t node);
-    /// The number of messages of a kind, by wire::name_of, delivered so far.
+    /// Returns how many messages of one type, named as by wire::name_of, have been delivered so far.
     std::uint64_t said(const std::string& name) const;
     /// The bytes of all anti-entropy messages delivered so far.
     std::uint64_t repair_bytes() const { return repair_bytes_; }
@@ -90,7 +90,7 @@ private:
         std::uint8_t protocol = 0;
         Bytes message;
     };
-    /// Does everything that can happen without time passing.
+    /// Delivers messages and runs work until nothing more can happen without time passing.
     void settle();
     void carry(std::uint32_t from);
     bool is_cut(std::uint32_t a, std::uint32_t b) const { return cuts_.contains({std::min(a, b), std::max(a, b)}); }
@@ -98,7 +98,7 @@ private:
     ClusterOptions cast_;
     std::vector<std::unique_ptr<TestNode>> stages_;
     std::deque<Letter> letters_;
-    std::deque<Letter> on_the_way_;  ///< messages held back
+    std::deque<Letter> on_the_way_;  ///< The messages that are being held back.
     std::set<std::string> held_back_;
     std::function<void(std::uint32_t, wire::Message&)> change_;
     std::set<std::pair<std::uint32_t, std::uint32_t>> cuts_;
@@ -106,11 +106,11 @@ private:
     std::uint64_t repair_bytes_ = 0;
 };
 
-/// A put that replaces whatever `key` holds.
+/// Returns a put that overwrites the key "key" with this value.
 port::Request overwriting(View value);
-/// What a single node holds of a key, in the form of Answer::value().
+/// Returns one node's local value of a key, formatted like Answer::value().
 std::string held(TestCluster& cluster, std::uint32_t node, View key);
-/// The number of hints that `by` stores for `to`.
+/// Returns the number of hints that node `by` stores for node `to`.
 std::uint64_t owed(TestCluster& cluster, std::uint32_t by, std::uint32_t to);
 
 }  // namespace ashlar::test

@@ -1,4 +1,4 @@
-// One change log as a value, and its files: which cursors fit after restarts, drops and damage.
+// Tests a change log and its files, in particular which cursors stay valid after restarts, drops and damage.
 #include <gtest/gtest.h>
 
 #include "faulty_disk.h"
@@ -22,7 +22,7 @@ std::string keys_from(ChangeLog& log, std::uint64_t cursor, TokenRange tokens = 
     return keys;
 }
 
-TEST(ChangeLog, ReturnsTheRecordsOfAShareFromAnyCursor) {
+TEST(ChangeLog, ReturnsTheRecordsOfATokenRangeFromAnyCursor) {
     ChangeLog log(some_random, Epoch{1});
     const std::uint64_t first = log.end();
     log.append(10, WallTime{1}, "a");
@@ -48,7 +48,7 @@ TEST(ChangeLog, ARecordFromAClockThatWasAheadHasNoNegativeAge) {
     EXPECT_EQ(response.records[1].age.us, 60);
 }
 
-TEST(ChangeLog, DroppedRecordsLeaveAGap) {
+TEST(ChangeLog, DroppingASegmentInvalidatesTheCursorsInIt) {
     ChangeLog log(some_random, Epoch{3});
     const std::uint64_t first = log.end();
     log.append(1, WallTime{1}, "a");
@@ -65,7 +65,7 @@ TEST(ChangeLog, DroppedRecordsLeaveAGap) {
     EXPECT_TRUE(log.fits(log.end())) << "a follower that has read everything misses nothing";
 }
 
-TEST(ChangeLog, ACursorOfARunThatARestoredDiskHasForgottenDoesNotFit) {
+TEST(ChangeLog, ACursorBecomesInvalidIfTheLogIsRestoredFromAnOlderCopy) {
     ChangeLog original(some_random, Epoch{1});
     original.append(1, WallTime{1}, "saved");
     original.close_segment();
@@ -95,7 +95,7 @@ protected:
     ChangeLog log_{some_random, Epoch{1}};
 };
 
-TEST_F(LogFilesTest, ASealServesExactlyOneStart) {
+TEST_F(LogFilesTest, SavedLogsAreLoadedOnceAndDiscardedAfterALaterCrash) {
     const LogFiles::Logs logs = start();
     ASSERT_EQ(logs.size(), 1u);
     EXPECT_EQ(*files_.read(table, logs.at(table).segments.at(0)), *log_.segments().front().data);
@@ -106,26 +106,26 @@ TEST_F(LogFilesTest, ASealServesExactlyOneStart) {
     EXPECT_TRUE(crashed->files().empty()) << "segments that no seal lists are removed";
 }
 
-TEST_F(LogFilesTest, ASealOfAnotherRunIsIgnored) {
+TEST_F(LogFilesTest, LogsSavedByAnEarlierRunAreIgnored) {
     ++last_.starts;
     EXPECT_TRUE(start().empty());
 }
 
-TEST_F(LogFilesTest, ASealIsIgnoredAfterAStopThatDidNotFinish) {
+TEST_F(LogFilesTest, SavedLogsAreIgnoredAfterAnUncleanShutdown) {
     last_.clean = false;
     EXPECT_TRUE(start().empty());
 }
 
-TEST_F(LogFilesTest, ASealIsIgnoredIfTheEngineHasLostItsData) {
+TEST_F(LogFilesTest, SavedLogsAreIgnoredIfTheEngineHasLostItsData) {
     EXPECT_TRUE(start(false).empty());
 }
 
-TEST_F(LogFilesTest, ADamagedSealDoesNotPreventTheStart) {
+TEST_F(LogFilesTest, ADamagedListOfSavedLogsDoesNotPreventTheStart) {
     ASSERT_TRUE(disk_.flip_bit("feed/seal", 200));
     EXPECT_TRUE(start().empty());
 }
 
-TEST_F(LogFilesTest, ADamagedSegmentIsNotReturned) {
+TEST_F(LogFilesTest, ReadingADamagedSegmentFailsAsCorrupt) {
     const LogFiles::Logs logs = start();
     ASSERT_TRUE(disk_.flip_bit(disk_.files().at(0), 3));
     EXPECT_EQ(files_.read(table, logs.at(table).segments.at(0)).error().code, Code::corrupt);

@@ -1,4 +1,4 @@
-// A test cluster with the calls of watchers and followers.
+// A test cluster with helpers for watching keys and for following change feeds.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ public:
         const Bytes context = get(1, key).item.context;
         EXPECT_TRUE(call(1, TestNode::order_of(port::Call::remove, key, {}, context)).ok());
     }
-    /// Sends `changes`, or `wait_for_write` if there is a key. An empty position stands for none.
+    /// Sends `changes`, or `wait_for_write` if `key` is given. An empty `position` means that the client has none.
     port::Ticket begin(std::uint32_t node, View position, Duration wait, View key = {}) {
         port::Following following;
         if (!position.empty()) following.position = position;
@@ -36,7 +36,7 @@ public:
         request.following = &following;
         return at(node).send(request);
     }
-    /// Returns nothing if the call is still waiting after `patience`.
+    /// Runs the cluster until the call is answered. Returns nothing if it is still waiting after `patience`.
     std::optional<Answer> finish(std::uint32_t node, port::Ticket ticket, Duration patience = seconds(6)) {
         for (Duration passed{0}; passed < patience; passed = passed + milliseconds(10)) {
             run(milliseconds(10));

@@ -64,7 +64,7 @@ TEST_F(Following, BeginsWithASnapshotAndContinuesAtAnyNode) {
     EXPECT_EQ(delivered_, 4u) << "the records of three replicas deliver a key once";
 }
 
-TEST_F(Following, AWaitingCallSendsNothingUntilAWriteEndsIt) {
+TEST_F(Following, AWaitingFollowerCausesNoMessagesUntilAWriteWakesIt) {
     catch_up();
     const port::Ticket ticket = cluster_.begin(1, position_, seconds(20));
     EXPECT_FALSE(cluster_.finish(1, ticket, seconds(1)));
@@ -94,7 +94,7 @@ TEST_F(Following, CleanRestartsAndOneCrashNeedNoSnapshot) {
     EXPECT_EQ(snapshots_, 1u);
 }
 
-TEST_F(Following, TwoCrashesBeginASnapshotThatOmitsTheRemovedKeys) {
+TEST_F(Following, CrashesOfTwoReplicasCauseASnapshotThatOmitsRemovedKeys) {
     cluster_.write("gone", "1");
     catch_up();
     cluster_.remove("gone");
@@ -106,7 +106,7 @@ TEST_F(Following, TwoCrashesBeginASnapshotThatOmitsTheRemovedKeys) {
     EXPECT_EQ(snapshots_, 2u);
 }
 
-TEST_F(Following, AGapStopsCountingOnceAntiEntropyHasVerifiedTheNode) {
+TEST_F(Following, ASecondCrashCausesNoSnapshotOnceAntiEntropyHasRepairedTheFirst) {
     catch_up();
     for (const std::uint32_t node : {2u, 3u}) {
         crash(node);
@@ -115,7 +115,7 @@ TEST_F(Following, AGapStopsCountingOnceAntiEntropyHasVerifiedTheNode) {
     EXPECT_EQ(snapshots_, 1u);
 }
 
-TEST_F(Following, RecordsOlderThanTheSettingAreDropped) {
+TEST_F(Following, RecordsOlderThanTheRetentionAreDroppedAndALateFollowerGetsASnapshot) {
     ASSERT_TRUE(cluster_.alter({{"changes", "10s"}}).ok());
     catch_up();
     cluster_.write("a", "1");
@@ -156,7 +156,7 @@ TEST_F(Following, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {
     EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
 }
 
-TEST_F(Following, AGapThatTheOtherLogsHaveBridgedAllowsAnotherNodeToBeDown) {
+TEST_F(Following, AFollowerThatCaughtUpAfterOneCrashCanContinueWhileAnotherNodeIsDown) {
     catch_up();
     cluster_.hold_back_comparisons();
     const Bytes before = position_;
@@ -168,14 +168,14 @@ TEST_F(Following, AGapThatTheOtherLogsHaveBridgedAllowsAnotherNodeToBeDown) {
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable) << "nodes 2 and 3 may have acknowledged a write";
 }
 
-TEST_F(Following, InATableThatIsWrittenAtLevelOneEveryLogIsNeeded) {
+TEST_F(Following, FailsWhileAnyNodeIsDownIfTheTableIsWrittenAtLevelOne) {
     ASSERT_TRUE(cluster_.alter({{"write", "one"}}).ok());
     catch_up();
     cluster_.lose({3});
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable);
 }
 
-TEST_F(Following, AFastClockDoesNotHideALiveValue) {
+TEST_F(Following, AValueWithATtlIsDeliveredEvenIfTheServingNodesClockIsFast) {
     port::Request request = TestNode::put_request("before", "1");
     request.item.ttl = seconds(3'600);
     request.item.has_ttl = true;
@@ -188,7 +188,7 @@ TEST_F(Following, AFastClockDoesNotHideALiveValue) {
     EXPECT_EQ(copy_, (Copy{{"before", "1"}, {"during", "1"}}));
 }
 
-TEST_F(Following, ALaterEpochIsAConflictOnlyOnceEveryNodeHasDeniedIt) {
+TEST_F(Following, APositionFromAFutureEpochIsAConflictOnlyOnceEveryNodeReportsAnEarlierEpoch) {
     catch_up();
     feed::Position position = *feed::decode_position(position_);
     ++position.epoch.value;
@@ -208,7 +208,7 @@ TEST_F(Following, ALaterEpochIsAConflictOnlyOnceEveryNodeHasDeniedIt) {
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable) << "the evidence is older than this position";
 }
 
-TEST_F(Following, ANodeThatLagsBehindNeverReportsAConflict) {
+TEST_F(Following, ANodeWithOutdatedMetadataDoesNotRejectANewerPositionPermanently) {
     cluster_.hold_back("push_state");
     cluster_.hold_back("decided");
     ASSERT_TRUE(cluster_.alter({{"slow-ms", "20"}}).ok());
@@ -226,7 +226,7 @@ protected:
     FollowingFiveNodes() : Following({.nodes = 5, .by_claims = true}) {}
 };
 
-TEST_F(FollowingFiveNodes, ReadableKeysAreDeliveredWhileTwoAreDownAndTheOthersAfterwards) {
+TEST_F(FollowingFiveNodes, KeysWithAQuorumAreDeliveredWhileTwoNodesAreDownAndTheRestOnceOneReturns) {
     constexpr std::size_t keys = 60;
     catch_up();
     for (std::size_t i = 0; i < keys; ++i) cluster_.write(kit::text(i), "1");
@@ -259,7 +259,7 @@ protected:
     FollowingTwoDataCentres() : Following({.datacentres = 2}) {}
 };
 
-TEST_F(FollowingTwoDataCentres, ALocalQuorumThatIsUnreachableMayHaveTakenWrites) {
+TEST_F(FollowingTwoDataCentres, FailsIfTheUnreachableNodesOfADataCentreCouldFormALocalWriteQuorum) {
     ASSERT_TRUE(cluster_.alter({{"read", "quorum"}, {"write", "local_quorum"}}).ok());
     catch_up();
     cluster_.lose({6});
@@ -283,7 +283,7 @@ protected:
     }
 };
 
-TEST_F(FollowingSmallLogs, RecordsAreReadBackFromTheirFiles) {
+TEST_F(FollowingSmallLogs, RecordsAreReadFromTheLogFilesAfterACleanRestart) {
     write_keys(100);
     for (const std::uint32_t node : {1u, 2u, 3u}) restart_cleanly(node);
     catch_up();
@@ -291,7 +291,7 @@ TEST_F(FollowingSmallLogs, RecordsAreReadBackFromTheirFiles) {
     EXPECT_EQ(snapshots_, 1u);
 }
 
-TEST_F(FollowingSmallLogs, AnOverflowBeginsASnapshot) {
+TEST_F(FollowingSmallLogs, AFollowerGetsASnapshotAfterTheLogsExceededTheirSizeLimit) {
     write_keys(300);
     EXPECT_LE(cluster_.at(1).host->meter().value("change_log_bytes"), feed_bytes);
     catch_up();

@@ -28,7 +28,7 @@ TEST(Watching, AWriteBetweenTheReadAndTheWaitIsNotMissed) {
     EXPECT_TRUE(cluster.finish(4, cluster.begin(4, mark, seconds(20), "key")).value().followed.has_changed);
 }
 
-TEST(Watching, AnUnknownMarkEndsTheWaitAtOnce) {
+TEST(Watching, AWaitWithAnUnknownPositionReportsAChangeAtOnce) {
     FeedCluster cluster(3);
     EXPECT_TRUE(cluster.finish(2, cluster.begin(2, "12345678", seconds(20), "key")).value().followed.has_changed);
 }
@@ -43,7 +43,7 @@ TEST(Watching, ALostConnectionAndAChangeOfTheMetadataEndAWait) {
     EXPECT_TRUE(cluster.finish(4, second, seconds(1)));
 }
 
-TEST(Watching, ManyWatchersOfAKeyShareOneSubscriptionUpToTheLimit) {
+TEST(Watching, WatchersOfAKeyShareOneSubscriptionAndAreRejectedBeyondTheLimit) {
     ClusterOptions options{4};
     options.limits.waits = 50;
     FeedCluster cluster(options);
@@ -59,7 +59,7 @@ TEST(Watching, ManyWatchersOfAKeyShareOneSubscriptionUpToTheLimit) {
     for (const port::Ticket ticket : tickets) EXPECT_TRUE(cluster.at(4).take(ticket));
 }
 
-TEST(Watching, WatchersAtTheLimitLeaveRoomForFollowers) {
+TEST(Watching, AFeedFollowerIsServedEvenIfWatchersHaveReachedTheirLimit) {
     ClusterOptions options;
     options.limits.waits = 1;
     FeedCluster cluster(options);

@@ -1,5 +1,5 @@
-// The core without kernel/features, kernel/host and server/, which this program does not link. A module that is defined
-// entirely in this file adds a message and an admin call to it.
+// Tests the core without kernel/features, kernel/host and server/, which this program does not link. A module that is
+// defined entirely in this file adds a message and an admin call to the core.
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -16,7 +16,7 @@
 
 namespace ashlar::echo {
 
-/// Travels to another node, and comes back with `is_response` set.
+/// A test message that is sent to another node, which returns it with `is_response` set.
 struct Echo {
     wire::Ref ref;
     bool is_response = false;
@@ -180,7 +180,7 @@ TEST(CoreAlone, RejectsTheCallsOfModulesThatAreNotAttached) {
     EXPECT_EQ(node.refusal, Code::unsupported);
 }
 
-TEST(CoreAlone, NeverWritesASerialTableWithPlainQuorums) {
+TEST(CoreAlone, RejectsAWriteToASerialTableWithoutTheSerialModule) {
     BareNode node(1, ordered_by_leader);
     node.call(port::Call::put, "key", "value");
     EXPECT_EQ(node.refusal, Code::unsupported);

@@ -1,4 +1,4 @@
-// How a start changes the ledger: the identity, the first ring and table, incarnations and counter leases.
+// Tests how a start changes the node metadata: the identity, the first ring and table, incarnations and counters.
 #include "node/first_start.h"
 
 #include <gtest/gtest.h>
@@ -35,7 +35,7 @@ protected:
         state.counter_used = used;
         replace_ledger(state);
     }
-    /// Puts another file in place of the ledger, so the new state need not be a legal successor of the old one.
+    /// Overwrites the node metadata file, which bypasses the check that `state` is a legal successor of the old state.
     void replace_ledger(const State& state) {
         ASSERT_TRUE(disk_.remove(std::string(Ledger::name)));
         ledger_ = std::move(*Ledger::open(disk_));
@@ -65,7 +65,7 @@ TEST_F(Birth, TheFirstStartCreatesTheIdentityTheRingAndTheDefaultTable) {
     EXPECT_EQ(state.starts, 0u);
 }
 
-TEST_F(Birth, CountersResumeAfterTheLeaseAfterACrashAndAfterTheLastUsedOneOtherwise) {
+TEST_F(Birth, VersionCountersSkipTheReservedBlockAfterACrashButNotAfterACleanStop) {
     ASSERT_TRUE(begin(wanted()));
     NodeId node = ledger_->state().node;
     ASSERT_TRUE(begin(wanted()));
@@ -90,7 +90,7 @@ TEST_F(Birth, AClusterMemberBeginsANewIncarnationAfterACrash) {
     EXPECT_EQ(ledger_->state().incarnation, 2u);
 }
 
-TEST_F(Birth, AMemberKeepsItsActorAcrossCleanRestartsOnlyIfAnotherConfirmsItsDisk) {
+TEST_F(Birth, AMemberKeepsItsVectorClockIdOverARestartOnlyIfOthersConfirmThatItsDiskIsCurrent) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -119,7 +119,7 @@ TEST_F(Birth, AMemberKeepsItsActorAcrossCleanRestartsOnlyIfAnotherConfirmsItsDis
     begin_after_stop(7000);
     EXPECT_EQ(ledger_->state().incarnation, 8u) << "names that others remember are used up";
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
-    // No member answers, so the node keeps announcing the incarnation that its disk knew, in case they remember more.
+    // If no member answers, the node keeps announcing its old incarnation, so that members can detect an old disk.
     const std::uint32_t known = ledger_->state().known_life();
     past.latest = 0;
     past.is_answered = false;
@@ -131,7 +131,7 @@ TEST_F(Birth, AMemberKeepsItsActorAcrossCleanRestartsOnlyIfAnotherConfirmsItsDis
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
 }
 
-TEST_F(Birth, ADuplicateOfARunningNodeLeavesItsLedgerUnchanged) {
+TEST_F(Birth, ADuplicateOfARunningNodeLeavesItsMetadataUnchanged) {
     ASSERT_TRUE(begin(wanted()));
     const State before = ledger_->state();
     node::RememberedIdentity past;
@@ -255,7 +255,7 @@ TEST_F(Birth, TheConfiguredReplicatorAppliesOnlyUntilThereAreOtherMembers) {
     EXPECT_EQ(moved.error().code, Code::unsupported);
     EXPECT_NE(moved.error().detail.find("replicator m, which is not loaded"), std::string::npos)
         << moved.error().detail;
-    // Keys stay where they are, whatever the configuration says.
+    // With both replicators loaded, the start succeeds and keeps the one that has placed the keys.
     node::Identity both = wanted();
     both.replicators = {"l", "m"};
     ASSERT_TRUE(begin(both));

@@ -1,4 +1,4 @@
-// What a starting node learns from the members about its earlier runs, and what it concludes.
+// Tests how a starting node uses the members' answers to detect an outdated disk or a duplicate of itself.
 #include <gtest/gtest.h>
 
 #include "node/first_start.h"
@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint32_t first_incarnation = 1 << 16;
 
-/// Returns the ledger of node 1, whose last start was 1.4, in a ring of this many members.
+/// Returns the metadata of node 1 in a ring of this many members. Its last run was start 4 of incarnation 1.
 ledger::State disk(std::uint64_t members = 3) {
     ledger::State state;
     state.node = NodeId{1};
@@ -58,7 +58,7 @@ TEST(IdentityCheck, ASingleNodeOrANonMemberAsksNobody) {
     EXPECT_TRUE(Start(without).inquiry.over(Instant{0}));
 }
 
-TEST(IdentityCheck, AsksEveryMemberWithoutAnIncarnation) {
+TEST(IdentityCheck, AsksEveryMemberBeforeAnnouncingAnIncarnation) {
     Start start;
     ASSERT_EQ(start.said.size(), 2u);
     EXPECT_EQ(start.said[0].to, "at 2");
@@ -67,7 +67,7 @@ TEST(IdentityCheck, AsksEveryMemberWithoutAnIncarnation) {
     EXPECT_EQ(delta.entries.front().background_at, "here") << "where it is to be answered";
 }
 
-TEST(IdentityCheck, EndsAtOnceIfNoMemberKnowsMoreThanTheDisk) {
+TEST(IdentityCheck, ConfirmsTheDiskAsSoonAsAllMembersReportNoLaterRun) {
     Start start;
     start.hear(2, own(first_incarnation | 4));
     EXPECT_FALSE(start.inquiry.over(start.now)) << "the other one may know more";
@@ -97,14 +97,14 @@ TEST(IdentityCheck, WithoutAnswersTheStartContinuesUnconfirmed) {
     EXPECT_FALSE(start.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, MembersThatRememberNothingDoNotConfirmTheDisk) {
+TEST(IdentityCheck, MembersWithoutARecordOfTheNodeDoNotConfirmThatItsDiskIsCurrent) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(no_incarnation));
     ASSERT_TRUE(start.inquiry.over(start.now));
     EXPECT_FALSE(start.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, ALaterStartThatMembersRememberProvesTheDiskOutdated) {
+TEST(IdentityCheck, FailsAsAnOutdatedCopyIfMembersRememberALaterStart) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 5));
     ASSERT_TRUE(start.inquiry.over(start.now)) << "whoever was at this address is gone";
@@ -115,7 +115,7 @@ TEST(IdentityCheck, ALaterStartThatMembersRememberProvesTheDiskOutdated) {
     EXPECT_NE(past.error().detail.find("1.4"), std::string::npos) << past.error().detail;
 }
 
-TEST(IdentityCheck, AnIncarnationKnownOnlyFromLedgersAllowsTheStartButIsNotReused) {
+TEST(IdentityCheck, ALaterIncarnationThatMembersKnowOnlyFromTheirDisksIsRecordedButAllowsTheStart) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation * 3 | 5, 0));
     ASSERT_TRUE(start.inquiry.over(start.now));
@@ -126,7 +126,7 @@ TEST(IdentityCheck, AnIncarnationKnownOnlyFromLedgersAllowsTheStartButIsNotReuse
     EXPECT_TRUE(past->is_older());
 }
 
-TEST(IdentityCheck, MembersThatStartAtTheSameTimeConfirmNothingWhileAnotherMayKnowMore) {
+TEST(IdentityCheck, AMemberThatIsAlsoStartingCannotConfirmTheDiskUntilAllMembersHaveAnswered) {
     Start start;
     start.hear(2, own(first_incarnation | 4, 0));
     start.pass(IdentityCheck::others_most);
@@ -139,7 +139,7 @@ TEST(IdentityCheck, MembersThatStartAtTheSameTimeConfirmNothingWhileAnotherMayKn
     EXPECT_FALSE(start.inquiry.past()->is_older());
 }
 
-TEST(IdentityCheck, AHigherLeaseThatAMemberRemembersProvesTheDiskOutdated) {
+TEST(IdentityCheck, FailsAsAnOutdatedCopyIfAMemberRemembersHigherVersionCounters) {
     Start start;
     wire::RosterEntry entry = own(first_incarnation | 4);
     entry.counters = 1000;
@@ -150,7 +150,7 @@ TEST(IdentityCheck, AHigherLeaseThatAMemberRemembersProvesTheDiskOutdated) {
     EXPECT_FALSE(start.inquiry.past());
 }
 
-TEST(IdentityCheck, ALoneDissenterAndAnImplausibleIncarnationAreIgnored) {
+TEST(IdentityCheck, TheStartContinuesIfOnlyAMinorityReportsALaterRunOrTheReportIsImplausible) {
     Start start(disk(5));
     start.hear(2, own(first_incarnation | 5));
     for (std::uint64_t from : {3u, 4u, 5u}) start.hear(from, own(first_incarnation | 4));
@@ -162,7 +162,7 @@ TEST(IdentityCheck, ALoneDissenterAndAnImplausibleIncarnationAreIgnored) {
     EXPECT_TRUE(lied_to.inquiry.past());
 }
 
-TEST(IdentityCheck, TimestampsResumeFromTheLastKnownTimeCappedByTheOtherClocks) {
+TEST(IdentityCheck, TimestampsResumeFromTheNodesLastKnownTimeButNotBeyondTheMembersClocks) {
     for (std::int64_t others_show : {900, 1'100}) {
         Start start;
         wire::RosterEntry known = own(first_incarnation | 4);
@@ -222,7 +222,7 @@ TEST(IdentityCheck, AHeartbeatThatKeepsRisingAtAnotherAddressRevealsADuplicate) 
     EXPECT_EQ(start.inquiry.past()->duplicate_at, "there");
 }
 
-TEST(IdentityCheck, AnswersOtherStartingNodesFromItsLedger) {
+TEST(IdentityCheck, AnswersOtherStartingNodesFromItsStoredMetadata) {
     ledger::State state = disk();
     state.addresses[0].life = first_incarnation | 9;
     state.addresses[0].counters = 500;
@@ -282,11 +282,11 @@ TEST(IdentityCheck, OfTwoProcessesThatAnnounceTheSameIncarnationExactlyOneContin
     EXPECT_EQ(outvoted.inquiry.rival_at(), "there");
 }
 
-TEST(IdentityCheck, AMemberWithACertificateCanAnswerOnlyForItself) {
+TEST(IdentityCheck, AnAnswerIsIgnoredIfItsSenderDoesNotMatchTheCertificate) {
     ledger::State held = disk();
     for (ledger::Address& address : held.addresses) address.name = "n" + std::to_string(address.node.value);
     Start start(held);
-    // n3 is compromised, and claims that this node's disk is outdated or that the node runs elsewhere.
+    // Simulates a compromised n3 that answers for other nodes, claiming an outdated disk and then a duplicate.
     start.hear(2, own(first_incarnation | 9), first_incarnation, "n3");
     start.hear(1, own(first_incarnation | 4, 7, "there"), first_incarnation, "n3");
     start.hear(2, own(first_incarnation | 4), first_incarnation, "n2");

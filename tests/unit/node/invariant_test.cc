@@ -15,13 +15,13 @@ namespace {
 
 using request::Stage;
 
-TEST(InvariantDeathTest, PrintsItsNameAndTheLineOfItsCaller) {
+TEST(InvariantDeathTest, AViolationPrintsTheInvariantAndTheCallersLine) {
     kit::invariant(true, "water is wet");
     const std::string place = "invariant_test.cc:" + std::to_string(__LINE__ + 1);
     EXPECT_DEATH(kit::invariant(false, "water is wet"), "invariant violated: water is wet .*" + place);
 }
 
-TEST(InvariantDeathTest, ASlotIsNotUsedAfterItWasFreed) {
+TEST(InvariantDeathTest, UsingAFreedSlotAborts) {
     base::Slab<request::Operation> slab;
     const base::SlotId id = slab.take();
     EXPECT_EQ(&slab.at(id), slab.find(id));
@@ -30,7 +30,7 @@ TEST(InvariantDeathTest, ASlotIsNotUsedAfterItWasFreed) {
     EXPECT_DEATH(slab.at(id), "a slot is not used after it was freed .*invariant_test.cc");
 }
 
-TEST(InvariantDeathTest, StagesFollowInOrder) {
+TEST(InvariantDeathTest, EnteringAnOperationsStagesOutOfOrderAborts) {
     request::Operation op;
     EXPECT_DEATH(op.enter(Stage::completing), "passes through its stages in order");
     for (const Stage next : {Stage::reading, Stage::deciding, Stage::looking_up, Stage::writing, Stage::completing})
@@ -40,7 +40,7 @@ TEST(InvariantDeathTest, StagesFollowInOrder) {
     EXPECT_EQ(op.stage(), Stage::admitted);
 }
 
-TEST(InvariantDeathTest, AQuorumCountsEachResponseOnce) {
+TEST(InvariantDeathTest, CountingAResponseTwiceInAQuorumAborts) {
     auto needs = std::make_shared<ring::Needs>();
     needs->groups = {Need{"", 2, 3, false}};
     request::Quorum quorum;
@@ -68,31 +68,31 @@ protected:
     ledger::State state = node.ledger->state();
 };
 
-TEST_F(LedgerDeathTest, TheEpochNeverFalls) {
+TEST_F(LedgerDeathTest, StoringALowerEpochAborts) {
     state.agreed.ring.epoch = Epoch{4};
     EXPECT_DEATH(store(), "changes only with a higher epoch");
 }
 
-TEST_F(LedgerDeathTest, AnEpochHasOneValue) {
+TEST_F(LedgerDeathTest, ChangingTheClusterMetadataWithoutANewEpochAborts) {
     state.agreed.tables.front().read_only = true;
     EXPECT_DEATH(store(), "changes only with a higher epoch");
     state.agreed.ring.epoch = Epoch{6};
     EXPECT_TRUE(store());
 }
 
-TEST_F(LedgerDeathTest, APromiseIsKeptUntilItsEpochIsDecided) {
+TEST_F(LedgerDeathTest, LoweringThePromisedBallotWithinAnEpochAborts) {
     state.vote.promised.round = 6;
     EXPECT_DEATH(store(), "the ballot promised for an epoch never falls");
     state.vote.epoch = Epoch{7};
     EXPECT_TRUE(store());
 }
 
-TEST_F(LedgerDeathTest, TheLeaseOnSerialBallotsNeverFalls) {
+TEST_F(LedgerDeathTest, LoweringTheReservedBallotsOfSerialTablesAborts) {
     --state.round_lease;
     EXPECT_DEATH(store(), "the lease on serial ballots never falls");
 }
 
-TEST_F(LedgerDeathTest, DotsAreNeverReused) {
+TEST_F(LedgerDeathTest, LoweringTheVersionCounterOrTheIncarnationAborts) {
     --state.counter_used;
     EXPECT_DEATH(store(), "incarnation and version counter never fall");
     ++state.counter_used;
@@ -100,7 +100,7 @@ TEST_F(LedgerDeathTest, DotsAreNeverReused) {
     EXPECT_DEATH(store(), "incarnation and version counter never fall");
 }
 
-TEST_F(LedgerDeathTest, AFileWithImpossibleCountersDoesNotReachACheck) {
+TEST_F(LedgerDeathTest, AFileWithImpossibleCountersIsToleratedOrRejectedWithoutAborting) {
     state.counter_lease = 1;
     state.clean = false;
     ASSERT_TRUE(store());
@@ -110,7 +110,7 @@ TEST_F(LedgerDeathTest, AFileWithImpossibleCountersDoesNotReachACheck) {
     EXPECT_FALSE(ledger::decode(ledger::encode(state)));
 }
 
-TEST_F(LedgerDeathTest, TheTermOfSerialTablesNeverFalls) {
+TEST_F(LedgerDeathTest, LeadingASerialTableInAnEarlierEpochAborts) {
     port::Works works;
     ledger::Changes changes(*node.ledger, works);
     tables::MissingRanges missing(changes);
@@ -130,7 +130,7 @@ std::shared_ptr<const Ring> ring_cut_at(std::initializer_list<Token> firsts) {
     return std::make_shared<const Ring>(std::move(ring));
 }
 
-TEST(InvariantDeathTest, ARingCoversEveryTokenOnce) {
+TEST(InvariantDeathTest, ARingThatDoesNotCoverEveryTokenExactlyOnceAborts) {
     EXPECT_EQ(ring::Topology(ring_cut_at({0, 10}), "").ring()->claims.size(), 2u);
     EXPECT_DEATH(ring::Topology(ring_cut_at({1, 10}), ""), "partitions of a ring cover every token exactly once");
     EXPECT_DEATH(ring::Topology(ring_cut_at({0, 10, 10}), ""), "partitions of a ring cover every token exactly once");
@@ -140,7 +140,7 @@ TEST(InvariantDeathTest, ARingCoversEveryTokenOnce) {
     EXPECT_DEATH(ring::Topology(*whole, whole->members, move, ""), "spans of a rebalancing cover every token");
 }
 
-TEST(InvariantDeathTest, ABadRingFromOutsideIsRejectedBeforeItIsServed) {
+TEST(InvariantDeathTest, AnInvalidRingFromAnotherNodeFailsToDecodeInsteadOfAborting) {
     ledger::Agreed agreed;
     agreed.ring = *ring_cut_at({0, 10});
     EXPECT_TRUE(ledger::decode_agreed(ledger::encode_agreed(agreed)));
@@ -150,7 +150,7 @@ TEST(InvariantDeathTest, ABadRingFromOutsideIsRejectedBeforeItIsServed) {
     }
 }
 
-TEST(InvariantDeathTest, TheReplicasOfAKeyAreDistinct) {
+TEST(InvariantDeathTest, APreferenceListThatRepeatsANodeAborts) {
     Ring twice = *ring_cut_at({0});
     twice.members[1] = twice.members[0];
     const FirstMembers replicator;
@@ -158,7 +158,7 @@ TEST(InvariantDeathTest, TheReplicasOfAKeyAreDistinct) {
                  "the replicas of a key are distinct nodes");
 }
 
-/// Reports the sequence number that the test has set, for every write and as synced.
+/// An engine that returns the sequence number set by the test, both for every write and as the synced position.
 struct StuckEngine final : base::ForwardingEngine {
     using ForwardingEngine::ForwardingEngine;
     Result<Sequence> apply(std::span<const Write>) noexcept override { return sequence; }
@@ -190,19 +190,19 @@ protected:
     request::LocalReplica replica{engine, works, syncs, *this, *this};
 };
 
-TEST_F(SequenceDeathTest, EachWriteHasAHigherSequenceNumber) {
+TEST_F(SequenceDeathTest, AnEngineThatRepeatsASequenceNumberAborts) {
     write();
     EXPECT_DEATH(write(), "gives each write a higher sequence number");
 }
 
-TEST_F(SequenceDeathTest, TheSyncedSequenceNumberNeverFalls) {
+TEST_F(SequenceDeathTest, AnEngineWhoseSyncedSequenceNumberFallsAborts) {
     sync();
     EXPECT_EQ(syncs.synced(), 5u);
     engine.sequence = 4;
     EXPECT_DEATH(sync(), "synced sequence number never falls");
 }
 
-TEST_F(SequenceDeathTest, TheCommitLogHasNoGaps) {
+TEST_F(SequenceDeathTest, AGapInTheCommitLogsSequenceNumbersAborts) {
     lsm::LogBuffer buffer(node.host->random(), 1, 1, 1 << 20);
     buffer.add_retirement({}, 7);
     buffer.add_retirement({}, 8);

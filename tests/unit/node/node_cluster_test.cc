@@ -6,7 +6,7 @@
 namespace ashlar::test {
 namespace {
 
-TEST(NodeCluster, AWriteReachesEveryReplicaAndReportsItsCounts) {
+TEST(NodeCluster, AWriteReachesEveryReplicaAndReportsHowManyAcknowledgedIt) {
     TestCluster cluster(3);
     Answer put = cluster.put(1, "key", "value");
     ASSERT_TRUE(put.ok()) << put.value();
@@ -18,7 +18,7 @@ TEST(NodeCluster, AWriteReachesEveryReplicaAndReportsItsCounts) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(held(cluster, node, "key"), "value") << node;
 }
 
-TEST(NodeCluster, ASecondReplicaIsAskedForAHashOnly) {
+TEST(NodeCluster, AQuorumReadAsksTheSecondReplicaOnlyForAHash) {
     TestCluster cluster(3);
     cluster.put(1, "key", Bytes(1000, 'x'), all);
     auto before = cluster.said("read_response");
@@ -29,7 +29,7 @@ TEST(NodeCluster, ASecondReplicaIsAskedForAHashOnly) {
     EXPECT_FALSE(get.item.achieved.merged);
 }
 
-TEST(NodeCluster, AReadOfEqualReplicasWritesNothing) {
+TEST(NodeCluster, AReadOfReplicasThatAreInSyncCausesNoReadRepair) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     cluster.run(milliseconds(200));
@@ -103,7 +103,7 @@ TEST(NodeCluster, AFallbackNodeStoresAHintForAReplicaThatIsDown) {
     EXPECT_EQ(put.item.achieved.hints, 1u);
     EXPECT_EQ(owed(cluster, 4, 3), 1u);
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
-    // The fallback node serves reads for the absent replica.
+    // With replica 2 isolated too, the read needs the fallback node's copy for its second response.
     cluster.isolate(2);
     EXPECT_EQ(cluster.get(1, "key", Consistency{Level::count, 2}).value(), "value");
     cluster.isolate(2, false);
@@ -127,7 +127,7 @@ TEST(NodeCluster, AFallbackNodeWithoutSpaceForHintsRefusesAndTheNextIsAsked) {
     Answer third = cluster.put(1, "c", Bytes(20, 'x'), all);
     ASSERT_FALSE(third.ok()) << "nobody has room: it is not acknowledged";
     EXPECT_EQ(third.failure->error.code, Code::overloaded) << third.value();
-    // Hints that counted towards a quorum are stored and delivered.
+    // The hints of the two acknowledged writes reach the replica when it returns.
     cluster.bring_back(3);
     for (const char* key : {"a", "b"}) EXPECT_EQ(held(cluster, 3, key), Bytes(20, 'x')) << key;
     EXPECT_EQ(owed(cluster, 4, 3) + owed(cluster, 5, 3), 0u);
@@ -172,7 +172,7 @@ TEST(NodeCluster, TheSpaceUsedByHintsIsTheSameAfterARestart) {
     EXPECT_EQ(after.missed_partitions, 1u) << "there was no room for it";
 }
 
-TEST(NodeCluster, AHintOutsideTheQuorumMayBeDroppedAndLeavesADurableMark) {
+TEST(NodeCluster, AHintThatDoesNotFitIsDroppedAndItsPartitionIsRememberedUntilRepair) {
     port::Limits limits;
     limits.hint_bytes = 40;
     TestCluster cluster(ClusterOptions{3, 3, "dotted_version_vector", 1, limits});
@@ -234,7 +234,7 @@ TEST(NodeCluster, ReadRepairUpdatesAStaleReplica) {
     EXPECT_EQ(held(cluster, 3, "key"), "new");
 }
 
-TEST(NodeCluster, WritersAtTwoNodesMakeSiblingsAndAContextResolvesThem) {
+TEST(NodeCluster, BlindWritesAtTwoNodesCreateSiblingsThatAWriteWithTheContextReplaces) {
     TestCluster cluster(3);
     cluster.put(1, "key", "a");
     cluster.put(2, "key", "b");
@@ -245,7 +245,7 @@ TEST(NodeCluster, WritersAtTwoNodesMakeSiblingsAndAContextResolvesThem) {
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(cluster.get(node, "key", all).value(), "c");
 }
 
-TEST(NodeCluster, AWriteAtANodeThatIsNoReplicaIsForwarded) {
+TEST(NodeCluster, AWriteAtANodeThatIsNotAReplicaIsForwarded) {
     TestCluster cluster(4);
     Answer put = cluster.put(4, "key", "value");
     ASSERT_TRUE(put.ok()) << put.value();
@@ -269,7 +269,7 @@ TEST(NodeCluster, TheErrorOfAnotherReplicaNamesThatReplica) {
     EXPECT_EQ(refused.failure->error.detail.find("node 2 ("), 0u) << refused.value();
 }
 
-TEST(NodeCluster, ARetryAtTheSameCoordinatorIsTheSameWrite) {
+TEST(NodeCluster, ARetryWithTheSameRequestIdCreatesNoSibling) {
     TestCluster cluster(3);
     port::Request request = TestNode::put_request("key", "value");
     request.request.bytes[0] = 7;
@@ -302,16 +302,16 @@ TEST(NodeCluster, AScanReturnsKeysThatOnlyOtherReplicasHold) {
     EXPECT_EQ(met, 10u);
 }
 
-TEST(NodeCluster, ASpeculativeReadCoversASilentReplica) {
+TEST(NodeCluster, AReadAsksAnotherReplicaIfOneDoesNotRespond) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
-    // The connection is cut without being reported as lost.
+    // Node 2 stops responding, but node 1 is not told that the connection is lost.
     cluster.silence(1, 2);
     Answer get = cluster.get(1, "key");
     EXPECT_EQ(get.value(), "value");
 }
 
-TEST(NodeCluster, ATableThatCouldServeNoRequestIsNotCreated) {
+TEST(NodeCluster, ATableWithAnImpossibleQuorumOrAnUnknownDataCentreIsNotCreated) {
     ClusterOptions cast;
     cast.datacentres = 2;
     TestCluster cluster(cast);
@@ -357,7 +357,7 @@ TEST(NodeCluster, AStalledReplicaDoesNotUseUpTheRequestSlots) {
     ClusterOptions cast;
     cast.limits.requests_in_flight = 20;
     TestCluster cluster(cast);
-    cluster.silence(1, 3);  // Node 3 receives requests but never responds.
+    cluster.silence(1, 3);  // Messages to node 3 vanish without an error.
     for (int i = 0; i < 100; ++i) {
         Answer put = cluster.put(1, "key-" + std::to_string(i), "value");
         ASSERT_TRUE(put.ok()) << i << ": " << put.value();

@@ -1,4 +1,5 @@
-// Nodes in different epochs: replicas reject requests, no quorum mixes two epochs, and clients notice nothing.
+// Tests requests between nodes in different metadata epochs. No quorum may mix two epochs, and clients only see a
+// delay.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -12,7 +13,7 @@ port::Ticket ask_for_table(TestCluster& cluster, const std::string& name) {
     return cluster.at(1).ask(request);
 }
 
-/// Epoch 2 is decided, but only node 1 knows it: the others have voted and have not heard the result.
+/// Creates a table, and with it epoch 2, but holds back the result so that only node 1 learns of it.
 void make_table_unheard(TestCluster& cluster, const std::string& name) {
     cluster.hold_back("push_state");
     cluster.hold_back("decided");
@@ -24,7 +25,7 @@ void make_table_unheard(TestCluster& cluster, const std::string& name) {
     ASSERT_EQ(cluster.at(2).node->ring().epoch.value, 1u);
 }
 
-/// Sends a request, and holds the new state back until a replica has refused the request.
+/// Sends a request, checks that it waits while the new epoch is held back, and then releases the epoch.
 Answer call_across(TestCluster& cluster, std::uint32_t node, const port::Request& request) {
     port::Ticket ticket = cluster.at(node).send(request);
     cluster.run(milliseconds(200));
@@ -36,7 +37,7 @@ Answer call_across(TestCluster& cluster, std::uint32_t node, const port::Request
     return answer ? *answer : Answer{};
 }
 
-TEST(NodeEpochs, AWriteWaitsUntilItsReplicasHaveCaughtUp) {
+TEST(NodeEpochs, AWriteWaitsUntilItsReplicasHaveLearnedTheNewEpoch) {
     TestCluster cluster(3);
     make_table_unheard(cluster, "extra");
     Answer put = call_across(cluster, 1, TestNode::put_request("key", "value"));
@@ -46,7 +47,7 @@ TEST(NodeEpochs, AWriteWaitsUntilItsReplicasHaveCaughtUp) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "value");
 }
 
-TEST(NodeEpochs, AWriteOfANodeThatIsBehindWaitsUntilItHasCaughtUp) {
+TEST(NodeEpochs, AWriteWaitsUntilItsCoordinatorHasLearnedTheNewEpoch) {
     TestCluster cluster(3);
     make_table_unheard(cluster, "extra");
     port::Request put = TestNode::put_request("key", "value");
@@ -57,7 +58,7 @@ TEST(NodeEpochs, AWriteOfANodeThatIsBehindWaitsUntilItHasCaughtUp) {
     EXPECT_EQ(answer.item.achieved.answered, 3u);
 }
 
-TEST(NodeEpochs, ReadsAndScansWaitUntilTheirReplicasHaveCaughtUp) {
+TEST(NodeEpochs, ReadsAndScansWaitUntilTheirReplicasHaveLearnedTheNewEpoch) {
     for (port::Call call : {port::Call::get, port::Call::scan}) {
         TestCluster cluster(3);
         cluster.put(1, "key", "value", all);
@@ -75,13 +76,13 @@ TEST(NodeEpochs, ReadsAndScansWaitUntilTheirReplicasHaveCaughtUp) {
 TEST(NodeEpochs, AForwardedWriteWaitsUntilTheNodesAgreeOnTheEpoch) {
     TestCluster cluster(5);
     make_table_unheard(cluster, "extra");
-    Answer put = call_across(cluster, 5, TestNode::put_request("key", "value"));  // Node 5 is no replica.
+    Answer put = call_across(cluster, 5, TestNode::put_request("key", "value"));  // Node 5 is not a replica.
     EXPECT_GT(cluster.said("forward_request"), 0u);
     ASSERT_TRUE(put.ok()) << put.value();
     EXPECT_EQ(put.item.achieved.epoch.value, 2u);
 }
 
-TEST(NodeEpochs, AWriteFailsAtItsDeadlineIfItsReplicasNeverCatchUp) {
+TEST(NodeEpochs, AWriteFailsAtItsDeadlineIfItsReplicasNeverLearnTheNewEpoch) {
     TestCluster cluster(3);
     make_table_unheard(cluster, "extra");
     port::Request put = TestNode::put_request("key", "value");
@@ -97,7 +98,7 @@ TEST(NodeEpochs, AWriteFailsAtItsDeadlineIfItsReplicasNeverCatchUp) {
 TEST(NodeEpochs, ANodeThatWasPausedRejectsAnAdminCallThatWaitedMeanwhile) {
     TestCluster cluster(3);
     cluster.run(seconds(1));
-    // The node was paused, and the request waited in its socket: its client may have given up.
+    // Simulates a 30-second pause of the processes, during which the call waited in its socket.
     for (std::uint32_t node : {1u, 2u, 3u}) cluster.at(node).pass(seconds(30));
     port::Ticket late = ask_for_table(cluster, "extra");
     auto refused = cluster.at(1).take(late);

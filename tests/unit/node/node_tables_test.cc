@@ -1,4 +1,4 @@
-// Batches, scans, tables and the clean stop.
+// Tests batches, scans, table changes, admin jobs and the clean shutdown on a single node.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -48,7 +48,7 @@ TEST(NodeTables, ATableCanRefuseBlindPuts) {
     for (const char* word : {"'carts'", "context", "overwrite"})
         EXPECT_NE(refused.failure->error.detail.find(word), std::string::npos) << refused.value();
     EXPECT_EQ(get_in(stage, "carts", "cart").value(), "(none)");
-    // What a read of nothing gave is enough, and so are the other ways to say it.
+    // A put is not blind if it has a context, even from a read that found nothing, or if it sets `overwrite`.
     EXPECT_TRUE(put("cart", get_in(stage, "carts", "cart").item.context, false).ok());
     EXPECT_TRUE(put("cart", {}, true).ok());
     EXPECT_TRUE(put("cart", get_in(stage, "carts", "cart").item.context, false).ok());
@@ -70,7 +70,7 @@ TEST(NodeTables, ATableCanRefuseBlindPuts) {
     ASSERT_EQ(answers.items.size(), 2u);
     EXPECT_TRUE(answers.items[0].error);
     EXPECT_FALSE(answers.items[1].error);
-    // Other changes keep it, and it can be taken back.
+    // The setting survives changes of other settings, and can be switched off again.
     ASSERT_TRUE(stage.administer({port::AlterTable{"carts", {{"read", "one"}}}}).table);
     EXPECT_FALSE(put("cart", {}, false).ok());
     EXPECT_TRUE(stage.administer({port::AlterTable{"carts", {{"blind-puts", "true"}}}}).table->blind_puts);
@@ -78,7 +78,7 @@ TEST(NodeTables, ATableCanRefuseBlindPuts) {
     EXPECT_TRUE(put_in(stage, "default", "cart", "value").ok());
 }
 
-TEST(NodeTables, ATableThatIsReadOnlyKeepsItsValues) {
+TEST(NodeTables, AReadOnlyTableRejectsWritesAndStillServesReads) {
     TestNode stage;
     ASSERT_TRUE(stage.put("key", "before").ok());
     ASSERT_TRUE(stage.administer({port::AlterTable{"default", {{"read-only", "true"}}}}).table);
@@ -109,7 +109,7 @@ TEST(NodeTables, ARenamedTableKeepsItsDataAndItsContexts) {
     EXPECT_EQ(get_in(stage, "carts", "ann").value(), "coffee");
 }
 
-TEST(NodeTables, ATableTakesTheNameOfAnotherOnlyOnce) {
+TEST(NodeTables, ARenameCanReplaceAnExistingTableAndItsRetryDoesNotUndoThat) {
     TestNode stage;
     ASSERT_TRUE(create(stage, "next").ok());
     ASSERT_TRUE(stage.put("key", "old").ok());
@@ -149,7 +149,7 @@ TEST(NodeTables, ARenameThatIsRefusedChangesNothing) {
     EXPECT_TRUE(stage.ledger->state().agreed == before);
 }
 
-TEST(NodeBatch, EachItemStandsForItself) {
+TEST(NodeBatch, AnInvalidItemFailsWithoutAffectingTheOthers) {
     TestNode stage;
     std::vector<port::Item> items(3);
     items[0].key = "a";
@@ -184,7 +184,7 @@ TEST(NodeBatch, EachItemStandsForItself) {
     EXPECT_TRUE(stage.call(request).ok()) << "no items, no answers";
 }
 
-TEST(NodeBatch, OneRequestIdNamesOneWriteOfAKey) {
+TEST(NodeBatch, ASecondWriteOfTheSameKeyIsRejectedIfTheBatchHasARequestId) {
     TestNode stage;
     std::vector<port::Item> items(3);
     items[0].key = items[2].key = "a";
@@ -207,7 +207,7 @@ TEST(NodeBatch, OneRequestIdNamesOneWriteOfAKey) {
     for (const auto& item : stage.call(request).items) EXPECT_FALSE(item.error);
 }
 
-TEST(NodeBatch, ItsSizeAndItsAnswersAreBounded) {
+TEST(NodeBatch, TooManyItemsOrTooLargeResultsAreRejected) {
     port::Limits limits;
     limits.batch_items = 4;
     limits.page_bytes = 100;
@@ -270,7 +270,7 @@ TEST(NodeScan, PagesShowEveryKeyOnceInBothDirections) {
     EXPECT_EQ(orders[0], orders[1]);
 }
 
-TEST(NodeScan, PrefixKeysOnlyAndBadPages) {
+TEST(NodeScan, FiltersByPrefixOmitsValuesOnRequestAndRejectsAnInvalidPageToken) {
     TestNode stage;
     for (const char* key : {"ab1", "ab2", "b"}) stage.put(key, "v");
     port::Request request;
@@ -287,7 +287,7 @@ TEST(NodeScan, PrefixKeysOnlyAndBadPages) {
     EXPECT_EQ(stage.call(request).failure->error.code, Code::invalid_request);
 }
 
-TEST(NodeTables, AreMadeServedAndDroppedForGood) {
+TEST(NodeTables, ADroppedTableLosesItsDataAndItsIdIsNotReused) {
     TestNode stage;
     Answer made = create(stage, "t");
     ASSERT_TRUE(made.table) << made.failure->error.detail;
@@ -327,7 +327,7 @@ TEST(NodeTables, ADropThatACrashInterruptedIsFinishedByTheNextStart) {
     EXPECT_TRUE(stage.ledger->state().dropped.empty());
 }
 
-TEST(NodeTables, AFailedLedgerRefusesAndTheNextOrderWorks) {
+TEST(NodeTables, CreatingATableFailsIfTheMetadataCannotBeSyncedAndSucceedsAfterwards) {
     TestNode stage;
     stage.disk.fail_nth_sync(1);
     EXPECT_EQ(create(stage, "t").failure->error.code, Code::io);
@@ -336,10 +336,10 @@ TEST(NodeTables, AFailedLedgerRefusesAndTheNextOrderWorks) {
     EXPECT_TRUE(create(stage, "t").table);
 }
 
-TEST(NodeTables, AStoreInDoubtIsTriedAgainUntilItHolds) {
+TEST(NodeTables, AMetadataWriteWithAnUnknownOutcomeIsRetriedUntilItSucceeds) {
     TestNode stage;
     create(stage, "t");
-    // The second sync of a store is that of the directory: the new file has its name, but a crash may undo that.
+    // Fails the directory sync after the metadata file is renamed, which leaves it unknown whether the drop is durable.
     stage.disk.fail_nth_sync(2);
     port::AdminRequest request{port::DropTable{"t"}};
     request.ticket = port::Ticket{1'000};
@@ -357,7 +357,7 @@ TEST(NodeTables, AStoreInDoubtIsTriedAgainUntilItHolds) {
     EXPECT_EQ(stage.node->tables().size(), 1u);
 }
 
-TEST(NodeStop, MakesEverythingDurableAndNotesIt) {
+TEST(NodeStop, SyncsAllWritesAndRecordsACleanShutdown) {
     TestNode stage;
     port::Request request = TestNode::put_request("k", "v");
     request.sync = Sync::never;
@@ -379,7 +379,7 @@ TEST(NodeStop, MakesEverythingDurableAndNotesIt) {
     EXPECT_TRUE(stage.put("c", "3").ok());
 }
 
-TEST(NodeLease, IsRenewedInTimeWhereVersionsWereNamed) {
+TEST(NodeLease, ReservedVersionCountersAreRaisedPeriodicallyOnlyAfterWrites) {
     TestNode stage;
     const auto lease_behind = [&](Duration time) {
         stage.pass(time);
@@ -394,7 +394,7 @@ TEST(NodeLease, IsRenewedInTimeWhereVersionsWereNamed) {
     EXPECT_EQ(lease_behind(request::DotCounters::stale_after), second);
 }
 
-TEST(NodeStop, WithAFailedLogItStopsUnclean) {
+TEST(NodeStop, TheShutdownIsNotRecordedAsCleanIfTheCommitLogHasFailed) {
     TestNode stage;
     stage.engine->fail_sync = fail(Code::io, "gone");
     stage.put("k", "v");
@@ -404,7 +404,7 @@ TEST(NodeStop, WithAFailedLogItStopsUnclean) {
     EXPECT_FALSE(stage.ledger->state().clean);
 }
 
-TEST(NodeUpkeep, TombstonesMayGoAfterTheGraceAndNotBefore) {
+TEST(NodeUpkeep, TombstonesMayBePurgedOnlyAfterTheGracePeriod) {
     TestNode stage;
     stage.settle();
     EXPECT_TRUE(stage.engine->retirements.empty()) << "its clock has not been watched for long enough";
@@ -418,7 +418,7 @@ TEST(NodeUpkeep, TombstonesMayGoAfterTheGraceAndNotBefore) {
     EXPECT_EQ(retirement.forget_before, WallTime{stage.now.wall.us - seconds(600).us});
 }
 
-TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
+TEST(NodeErrands, AScrubGetsAUniqueJobNumberAndIsListedAsDone) {
     TestNode stage;
     port::AdminRequest request{server::Scrub{}};
     Answer answer = stage.administer(request);
@@ -432,7 +432,7 @@ TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
     EXPECT_GT(stage.administer(request).job, answer.job) << "a number is given once";
 }
 
-TEST(NodeErrands, AScrubIsCancelledBetweenItsSlices) {
+TEST(NodeErrands, ARunningScrubCanBeCancelled) {
     TestNode stage;
     port::AdminRequest request{server::Scrub{}};
     auto begun = stage.take(stage.ask(request));
@@ -443,7 +443,7 @@ TEST(NodeErrands, AScrubIsCancelledBetweenItsSlices) {
     EXPECT_EQ(stage.modules->jobs->all()[0].state, server::AdminJob::State::cancelled);
 }
 
-TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
+TEST(NodeErrands, AScrubRewritesADamagedOrMissingMetadataFile) {
     TestNode stage;
     port::AdminRequest request{server::Scrub{}};
     auto scrub = [&] {
@@ -469,7 +469,7 @@ TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
     }
 }
 
-TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
+TEST(NodeErrands, AScrubReportsADamagedMetadataFileThatItCannotRewrite) {
     TestNode stage;
     ASSERT_TRUE(stage.disk.flip_bit("ledger", 400));
     stage.disk.judge([](const sim::Call& call) -> std::optional<Code> {
@@ -488,7 +488,7 @@ TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
     EXPECT_EQ(stage.node->facts().problem.find("ledger"), std::string::npos);
 }
 
-TEST(NodeErrands, RefuseWhatCannotBegin) {
+TEST(NodeErrands, ARepairOrCancellationWithInvalidArgumentsIsRejected) {
     TestNode stage;
     port::AdminRequest request{server::Repair{"nosuch"}};
     auto why = [&] { return stage.administer(request).failure; };

@@ -1,5 +1,5 @@
-// What a node does not trust: contexts that claim too much, requests that waited in a socket during a pause, an empty
-// roster after its start, hints for a node that has left the ring, partitions it gained later.
+// Tests what a node must not take on trust: contexts that claim unknown versions, requests that were queued during a
+// pause, its incomplete view of the members after a start, and hints for a node that has left the ring.
 #include <gtest/gtest.h>
 
 #include "kit/context.h"
@@ -35,7 +35,7 @@ TEST(NodeTrust, AContextWithCountersThatWereNeverIssuedIsRejected) {
     ASSERT_FALSE(other.ok());
     EXPECT_EQ(other.failure->error.code, Code::unavailable);
     EXPECT_TRUE(other.failure->retry_safe);
-    // Versions of both nodes are known to all, so any node accepts a context that covers them.
+    // A context from a real read is accepted, even if it covers versions that other nodes have created.
     ASSERT_TRUE(cluster.put(1, "key", "a", all).ok());
     ASSERT_TRUE(cluster.put(2, "key", "b", all).ok());
     Answer read = cluster.get(3, "key", all);
@@ -59,19 +59,19 @@ void write_ahead_of_gossip(TestCluster& cluster, View key) {
     cluster.run(milliseconds(100));
 }
 
-TEST(NodeTrust, AContextAheadOfGossipIsAcceptedIfTheReplicasHoldItsVersions) {
+TEST(NodeTrust, AContextWithVersionsUnknownToGossipIsAcceptedIfTheReplicasHoldThem) {
     TestCluster cluster(4);
     write_ahead_of_gossip(cluster, "key");
     const Answer read = cluster.get(1, "key");
     ASSERT_EQ(read.value(), "ahead");
-    // No version of this key proves the claim.
+    // The same claim is rejected for another key, because no replica holds such a version of that key.
     const Bytes claim = claiming(NodeId{2}, std::uint64_t{1} << 40, "other");
     const Answer other = cluster.call(1, TestNode::order_of(port::Call::put, "other", "bad", claim));
     ASSERT_FALSE(other.ok());
     EXPECT_EQ(other.failure->error.code, Code::unavailable);
     EXPECT_TRUE(other.failure->retry_safe);
     EXPECT_EQ(cluster.get(1, "other").value(), "(none)");
-    // Node 4 owns nothing and forwards the write.
+    // The context is accepted by replicas 1 and 3, and by node 4, which is not a replica and forwards the write.
     for (std::uint32_t node : {1u, 3u, 4u}) {
         const Answer put = put_with(cluster, node, "next", read.item.context);
         EXPECT_TRUE(put.ok()) << node << ": " << put.value();
@@ -126,7 +126,7 @@ TEST(NodeTrust, HintsForARemovedMemberGoToTheCurrentReplicas) {
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
     ASSERT_EQ(cluster.at(4).node->facts().hints.count(NodeId{3}), 1u);
-    // Epoch 2 has three members, which own the key.
+    // Installs a ring without node 3 as epoch 2, so that the other three nodes are the key's replicas.
     ledger::Agreed agreed = cluster.at(1).ledger->state().agreed;
     std::vector<Member> members{agreed.ring.members[0], agreed.ring.members[1], agreed.ring.members[3]};
     PlanRequest request;

@@ -11,7 +11,7 @@ constexpr std::uint32_t known = 1 << 16 | 4;
 constexpr std::uint32_t lost = 1 << 16 | 5;
 constexpr std::uint32_t life = 2 << 16;
 
-/// Node 1 of three. At its start no member could confirm that its disk was up to date.
+/// Sets up node 1 of three, after a start at which no member could confirm that its disk was up to date.
 class OlderCopyTest : public testing::Test {
 protected:
     OlderCopyTest() {
@@ -55,7 +55,7 @@ TEST_F(OlderCopyTest, AnIncarnationUnknownToTheDiskMarksAllRangesAsMissingUntilR
     EXPECT_EQ(copy_->problem(), "");
 }
 
-TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskRevealsAnOutdatedCopy) {
+TEST_F(OlderCopyTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedDisk) {
     past_.lease = 100;
     begin();
     const auto tell = [this](std::uint32_t incarnation, std::uint64_t lease) {
@@ -70,7 +70,7 @@ TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskRevealsAnOutdatedCopy) {
     EXPECT_FALSE(copy_->is_proven()) << "all nodes may have been restored from copies";
 }
 
-TEST_F(OlderCopyTest, OneNoteThatIsMuchNewerThanTheCopyStopsTheNodeUnlessItsDiskWasConfirmed) {
+TEST_F(OlderCopyTest, AMemberWithMuchNewerDataStopsTheNodeUnlessItsDiskWasConfirmedAsCurrent) {
     past_.lease = 100;
     past_.last_run.until = WallTime{1};
     const auto is_stopped_by = [this](std::uint32_t incarnation, std::int64_t newer_by) {
@@ -89,13 +89,13 @@ TEST_F(OlderCopyTest, OneNoteThatIsMuchNewerThanTheCopyStopsTheNodeUnlessItsDisk
     EXPECT_FALSE(is_stopped_by(known, 300));
 }
 
-TEST_F(OlderCopyTest, TheNewActorIsAboveTheLostIncarnation) {
+TEST_F(OlderCopyTest, TheNodeTakesAnIncarnationAboveTheOneThatItsDiskLacks) {
     begin();
     hear(2, {{self_, 7 << 16 | 1, 0}});
     EXPECT_EQ(changes_.state().incarnation, 8u);
 }
 
-TEST_F(OlderCopyTest, KnownIncarnationsAndReportsOfNonMembersAreNoEvidence) {
+TEST_F(OlderCopyTest, KnownIncarnationsAndReportsFromNonMembersMarkNoRangeAsMissing) {
     begin();
     EXPECT_FALSE(hear(2, {{NodeId{2}, lost, 9}, {self_, known, 9}})) << "others read it, too";
     hear(2, {{self_, life, 0}});

@@ -1,5 +1,5 @@
-// With TLS, a node can send messages only under its own name. All other cluster tests show that this does not hinder
-// honest nodes, because their messages carry the sender's proven name too.
+// Tests that with TLS a node can send messages only under the name in its certificate. All other cluster tests show
+// that honest nodes are not hindered, because their messages carry the certificate's name too.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -21,7 +21,7 @@ void write_as(TestCluster& cluster, std::uint32_t to, std::uint32_t as, View pro
     cluster.run(milliseconds(100));
 }
 
-TEST(ProvenNames, AMembersMessagesAreAcceptedOnlyWithItsOwnCertificate) {
+TEST(ProvenNames, AMembersMessagesAreRejectedIfSentWithAnotherNodesCertificate) {
     TestCluster cluster(3);
     cluster.run(seconds(3));  // The nodes learn each other's names.
     const std::string second = cluster.at(2).name(), third = cluster.at(3).name();

@@ -26,7 +26,7 @@ protected:
     std::uint32_t before = 0;
 };
 
-TEST_F(RestingTimers, DoNotRunAfterReadsAndSyncedWrites) {
+TEST_F(RestingTimers, AreSkippedAfterReadsAndSyncedWrites) {
     EXPECT_EQ(stage.get("k").value(), "v");
     EXPECT_EQ(stage.put("other", "w").item.achieved.synced, 1u);
     stage.settle();
@@ -49,7 +49,7 @@ TEST_F(RestingTimers, RunSoonAfterTheLastRequest) {
     EXPECT_TRUE(were_asked());
 }
 
-TEST_F(RestingTimers, RunAtOnceAfterAnyOtherEvent) {
+TEST_F(RestingTimers, RunAtOnceAfterAnEventThatIsNotAReadOrAWrite) {
     stage.step(port::LinkLost{NodeId{7}});
     stage.settle();
     EXPECT_TRUE(were_asked());

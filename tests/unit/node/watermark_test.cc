@@ -1,4 +1,4 @@
-// What a start concludes from the watermarks.
+// Tests how a starting node uses the watermark files to detect an outdated or foreign data directory.
 #include "node/watermark.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ protected:
     node::Watermark last_;
 };
 
-TEST_F(Watermarks, OnlyTheFinalOneOfTheLastRunProvesTheEngineComplete) {
+TEST_F(Watermarks, OnlyAWatermarkFromTheLastCleanStopShowsThatTheEngineHasAllWrites) {
     EXPECT_EQ(*check(), EngineKeeps::unproven) << "an earlier release wrote none";
     ASSERT_TRUE(files_.write_both(last_));
     EXPECT_EQ(*check(), EngineKeeps::all);
@@ -44,7 +44,7 @@ TEST_F(Watermarks, OnlyTheFinalOneOfTheLastRunProvesTheEngineComplete) {
     EXPECT_EQ(*check(), EngineKeeps::unproven);
 }
 
-TEST_F(Watermarks, AWatermarkFromBeforeACleanStopIsRefused) {
+TEST_F(Watermarks, TheStartFailsIfTheWatermarkIsOlderThanTheLastCleanStop) {
     last_.is_final = false;
     ASSERT_TRUE(files_.write_both(last_));
     state_.clean = true;
@@ -52,7 +52,7 @@ TEST_F(Watermarks, AWatermarkFromBeforeACleanStopIsRefused) {
     expect_refusal("it is from before the node's last stop");
 }
 
-TEST_F(Watermarks, ACopyIsRefusedOnlyIfAMemberThatKnowsMoreCanHavePurgedSince) {
+TEST_F(Watermarks, AnOutdatedDiskIsRejectedOnlyIfAMemberMayHavePurgedTombstonesSince) {
     ASSERT_TRUE(files_.write_both(last_));
     const auto starts = [&](WallTime last_contact, WallTime now) {
         node::RememberedIdentity past;
@@ -74,7 +74,7 @@ TEST_F(Watermarks, ACopyIsRefusedOnlyIfAMemberThatKnowsMoreCanHavePurgedSince) {
     EXPECT_TRUE(starts(late, late));
 }
 
-TEST_F(Watermarks, AnUnconfirmedStartIsRecordedWhileMembersAreUnheard) {
+TEST_F(Watermarks, AStartThatSomeMembersHaveNotConfirmedIsRememberedAcrossRestarts) {
     last_.start = {WallTime{500}, 7, 10, 100, 200, {NodeId{2}, NodeId{3}}};
     ASSERT_TRUE(files_.write_both(last_));
     const node::LastRun run = *files_.last_run(state_);
@@ -88,7 +88,7 @@ TEST_F(Watermarks, AnUnconfirmedStartIsRecordedWhileMembersAreUnheard) {
     EXPECT_EQ(files_.last_run(state_)->last_contact(NodeId{3}), WallTime{0}) << "an earlier release has run since";
 }
 
-TEST_F(Watermarks, AStartUnderAnEarlierReleaseDoesNotHideALostLease) {
+TEST_F(Watermarks, SkippedVersionCountersAreDetectedEvenAfterAStartThatWroteNoWatermark) {
     state_.counter_lease = 100;
     state_.agreed.ring.members.emplace_back().node = NodeId{state_.node.value + 1};
     const std::uint32_t life = state_.life();
@@ -146,7 +146,7 @@ TEST_F(Watermarks, TheEngineOfAnotherNodeIsRefused) {
     expect_refusal("belongs to node");
 }
 
-TEST_F(Watermarks, NodeMetadataThatLacksACounterAnIncarnationOrAnEpochIsRefused) {
+TEST_F(Watermarks, NodeMetadataWithALowerCounterIncarnationOrEpochThanTheWatermarkIsRefused) {
     node::Watermark counter = last_, life = last_, epoch = last_;
     counter.counter = state_.counter_lease + 1;
     ++life.life;
@@ -158,14 +158,14 @@ TEST_F(Watermarks, NodeMetadataThatLacksACounterAnIncarnationOrAnEpochIsRefused)
     }
 }
 
-TEST_F(Watermarks, TheWatermarksOfAConvertedEngineAreIgnored) {
+TEST_F(Watermarks, WatermarksFromADifferentKindOfEngineAreIgnored) {
     last_.synced += 1000;
     last_.engine = "another";
     ASSERT_TRUE(files_.write_both(last_));
     EXPECT_EQ(*check(), EngineKeeps::unproven);
 }
 
-TEST_F(Watermarks, ADamagedOneNeverPreventsAStart) {
+TEST_F(Watermarks, ADamagedWatermarkFileDoesNotPreventAStart) {
     ASSERT_TRUE(files_.write_both(last_));
     for (const View bytes : {View(""), View("not a watermark at all")}) {
         ASSERT_TRUE(base::write_whole_file(node_files_, "watermark", bytes));

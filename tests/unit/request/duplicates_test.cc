@@ -22,7 +22,7 @@ bool replace_at(TestCluster& cluster, std::uint32_t node, View value, std::uint3
     return cluster.call(node, numbered(TestNode::order_of(call, "key", value, context), number)).ok();
 }
 
-/// Node 1 applies the write but reaches no other node, and then node 2 applies it too.
+/// Applies one write twice: at node 1, which is partitioned from the others, and then as a retry at node 2.
 void make_twice(TestCluster& cluster) {
     for (const std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     const port::Request put = numbered(TestNode::put_request("key", "twice"), 0);
@@ -57,8 +57,8 @@ TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
     }
 }
 
-TEST(RepeatedWrite, IsNotReplacedByAClientThatNeverSawIt) {
-    // A read shows only one of the two versions. Whichever node coordinates, its own version may be the hidden one.
+TEST(RepeatedWrite, SurvivesAWriteByAClientThatNeverReadIt) {
+    // A read shows only one of the two duplicates, so both coordinators are tried in case their own is the hidden one.
     for (const std::uint32_t node : {1u, 2u}) {
         TestCluster cluster(3);
         make_twice(cluster);
@@ -76,7 +76,7 @@ TEST(RepeatedWrite, IsNotReplacedByAClientThatNeverSawIt) {
 TEST(RepeatedWrite, DoesNotComeBackOnABusyKeyAfterALongNetworkPartition) {
     TestCluster cluster(3);
     make_twice(cluster);
-    // Until it marks the others as down, the partitioned node creates a duplicate of each write.
+    // Creates three more duplicates at the partitioned node, before it has marked the others as down.
     for (std::uint32_t number = 1001; number <= 1003; ++number) {
         const Bytes context = cluster.get(2, "key").item.context;
         const port::Request put = numbered(TestNode::order_of(port::Call::put, "key", "twice, too", context), number);
@@ -92,7 +92,7 @@ TEST(RepeatedWrite, DoesNotComeBackOnABusyKeyAfterALongNetworkPartition) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "newer");
 }
 
-TEST(RepeatedWrite, IsPurgedWithTheTombstone) {
+TEST(RepeatedWrite, LeavesNothingBehindOnceTheKeysTombstoneIsPurged) {
     ClusterOptions options;
     options.limits.tombstone_grace = seconds(20);
     TestCluster cluster(options);
@@ -126,7 +126,7 @@ TEST(RepeatedWrite, IsRecognisedAfterARestartEvenIfItWasReplaced) {
     }
 }
 
-TEST(RepeatedWrite, AnOverwriteDoesNotReplaceItsOwnFirstTry) {
+TEST(RepeatedWrite, ARetriedOverwriteDoesNotReplaceItsOwnFirstAttempt) {
     TestCluster cluster(3);
     cluster.hold_back("push_hint");
     cluster.hold_back_comparisons();
@@ -168,7 +168,7 @@ TEST(RequestRecordsOfAKey, AreNotWrittenWhileAMemberCouldNotReadThem) {
     }
 }
 
-TEST(RequestRecordsOfAKey, KeepOutANewcomerThatCouldNotReadThem) {
+TEST(RequestRecordsOfAKey, PreventANodeThatCannotReadThemFromJoining) {
     for (const bool is_older : {false, true}) {
         ClusterOptions options;
         if (is_older) options.older = {4};

@@ -1,4 +1,4 @@
-// Tables share the request slots and the scan memory of a node, also while a replica hangs.
+// Tests that one table cannot take all request slots or scan memory of a node, even while a replica hangs.
 #include <gtest/gtest.h>
 
 #include "base/budget.h"
@@ -35,7 +35,7 @@ TEST(FairSlots, BusyTablesConvergeOnEqualSharesAndLeaveRoomForABatch) {
     EXPECT_TRUE(slots.admits(TableId{3}, 500, in_flight.size(), limit));
 }
 
-TEST(SharedBudget, OnlyTablesThatUseLittleExceedItAndOnlyByAQuarter) {
+TEST(SharedBudget, OnlyTablesThatUseLittleMayExceedTheBudgetAndByAtMostAQuarter) {
     base::Budget budget(64);
     const base::Budget::Share all = budget.take(greedy, 64);
     EXPECT_FALSE(budget.take(greedy, 1).given());
@@ -47,7 +47,7 @@ TEST(SharedBudget, OnlyTablesThatUseLittleExceedItAndOnlyByAQuarter) {
     EXPECT_EQ(budget.used_by(TableId{3}), 0u);
 }
 
-/// Three nodes with the tables `default` and `other`.
+/// A cluster of three nodes with the tables `default` and `other`.
 class TwoTables {
 public:
     explicit TwoTables(const port::Limits& limits, const std::string& resolver = "dotted_version_vector")
@@ -97,7 +97,7 @@ port::Request scan_at(Consistency level) {
     return request;
 }
 
-TEST(FairShares, ATableThatWaitsForAHangingReplicaLeavesSlotsToOthers) {
+TEST(FairShares, ATableThatWaitsForAHungReplicaLeavesRequestSlotsForOtherTables) {
     TwoTables tables(hundred_slots());
     tables.cluster.silence(1, 3);
     port::Request stuck = TestNode::put_request("", "v");
@@ -113,7 +113,7 @@ TEST(FairShares, ATableThatWaitsForAHangingReplicaLeavesSlotsToOthers) {
     EXPECT_EQ(tables.flood(TestNode::put_request("", "v"), 200).size(), 110u) << "every slot was given back";
 }
 
-TEST(FairShares, TheLeaderOfSerialKeysLeavesSlotsToOtherTables) {
+TEST(FairShares, AFloodedSerialTableLeavesQueueSlotsOfItsLeaderForOtherTables) {
     TwoTables tables(hundred_slots(), "serial");
     tables.cluster.hold_back("serial_vote");
     for (const std::uint32_t node : {2u, 3u}) tables.flood(TestNode::put_request("", "v"), 80, node);
@@ -127,7 +127,7 @@ TEST(FairShares, TheLeaderOfSerialKeysLeavesSlotsToOtherTables) {
     EXPECT_EQ(waiting, 91);
 }
 
-TEST(FairShares, AReplicaWithASlowDiskLeavesSlotsToOtherTables) {
+TEST(FairShares, AReplicaWithASlowDiskDoesNotLetOneTableTakeAllRequestSlots) {
     TwoTables tables(hundred_slots());
     TestNode& replica = tables.cluster.at(1);
     replica.engine->needs_disk = true;
@@ -158,7 +158,7 @@ TEST(FairShares, FortyHangingScansDoNotDelayTheScanOfAnotherTable) {
 
 TEST(FairShares, FreedScanMemoryGoesToTheTableThatUsesLeast) {
     port::Limits limits;
-    limits.scan_bytes = 1;  // One page runs at a time.
+    limits.scan_bytes = 1;  // Only one scan page fits into memory at a time.
     TwoTables tables(limits);
     tables.cluster.silence(1, 3);
     port::Request stuck = scan_at(all);

@@ -1,4 +1,4 @@
-// Which replica coordinates a write that arrives at a node without the key, and what happens when that replica fails.
+// Tests which replica coordinates a write that arrives at a non-replica, and what happens when that replica fails.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -8,13 +8,14 @@ namespace {
 
 constexpr Duration soon = seconds(1);
 
-/// An increment by 1 (docs/crdt.md).
+/// An encoded CRDT operation that increments a counter by 1 (docs/crdt.md).
 const Bytes increment(
     "\xcd"
     "crdt\x01\x01\x00\x01\x02",
     10);
 
-/// Sends the request to node 5, which is no replica, and cuts its link to the coordinator while `message` is in flight.
+/// Sends the request to node 5, which is not a replica, and cuts its link to node 1, the coordinator, while a message
+/// of the type `message` is in flight.
 Answer lose_first(TestCluster& cluster, const port::Request& request, const char* message) {
     cluster.hold_back(message);
     port::Ticket ticket = cluster.at(5).send(request);
@@ -51,14 +52,14 @@ TEST(Forwarding, AnotherReplicaTakesOverIfTheFirstIsLostBeforeTheWriteStarts) {
     }
 }
 
-TEST(Forwarding, AnotherReplicaFinishesAStartedWriteAsTheSameVersion) {
+TEST(Forwarding, IfTheCoordinatorIsLostAnotherReplicaCompletesTheWriteWithoutADuplicate) {
     for (const port::Request& request : {TestNode::put_request("key", "value"), overwriting("value")}) {
         TestCluster cluster(5);
         Answer put = lose_first(cluster, request, "forward_response");
         ASSERT_TRUE(put.ok()) << put.value();
         EXPECT_EQ(versions(cluster, "key"), 1u);
         EXPECT_EQ(cluster.at(2).host->meter().value("request_retries_recognised"), 1);
-        // The context covers all versions of the write, so none of them returns after a remove.
+        // The returned context must cover the write, so a remove with that context leaves no value behind.
         ASSERT_TRUE(cluster.call(2, TestNode::order_of(port::Call::remove, "key", {}, put.item.context)).ok());
         cluster.run(seconds(1));
         EXPECT_EQ(cluster.get(3, "key", all).value(), "(none)");
@@ -78,7 +79,7 @@ TEST(Forwarding, AStartedWriteThatNoOtherReplicaHoldsFailsAndIsNotAppliedAgain) 
     }
 }
 
-TEST(Forwarding, AReplicaThatHoldsTheTombstoneFinishesARemove) {
+TEST(Forwarding, IfTheCoordinatorIsLostAReplicaWithTheTombstoneCompletesTheRemove) {
     TestCluster cluster(5);
     cluster.put(1, "key", "value", all);
     Bytes context = cluster.get(5, "key").item.context;
@@ -141,7 +142,7 @@ TEST(Forwarding, ARestoredValueNeverReplacesALaterOne) {
     }
 }
 
-TEST(Forwarding, ARestoredValueUndoesNoRemoveWhileItsReplicasAreDown) {
+TEST(Forwarding, ARestoredValueDoesNotUndoARemoveEvenWhileAllReplicasAreDown) {
     for (const std::string resolver : {"dotted_version_vector", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{.nodes = 5, .resolver = resolver});
         const WallTime before = cluster.at(5).now.wall;
@@ -149,7 +150,8 @@ TEST(Forwarding, ARestoredValueUndoesNoRemoveWhileItsReplicasAreDown) {
         ASSERT_TRUE(cluster.call(5, TestNode::order_of(port::Call::remove, "key")).ok());
         port::Request old = TestNode::put_request("key", "old");
         old.item.written = before;
-        // A fallback node does not know of the remove, so only last-write-wins can accept the restored value.
+        // Only fallback nodes are left, and they have not seen the remove. The restored value is accepted only under
+        // last-write-wins, where it later loses by its timestamp.
         cluster.lose({1, 2, 3});
         EXPECT_EQ(cluster.call(5, old).ok(), resolver == "last_write_wins");
         for (const std::uint32_t owner : {1u, 2u, 3u}) cluster.bring_back(owner);
@@ -157,7 +159,7 @@ TEST(Forwarding, ARestoredValueUndoesNoRemoveWhileItsReplicasAreDown) {
     }
 }
 
-TEST(Forwarding, AReplicaThatIsAskedToFinishAWriteNeverCreatesIt) {
+TEST(Forwarding, AReplicaThatIsAskedToCompleteAWriteDoesNotApplyItIfItHasNoCopy) {
     TestCluster cluster(5);
     wire::ForwardRequest ask;
     ask.ref.value = 1;
@@ -190,7 +192,7 @@ TEST(Forwarding, AHungCoordinatorIsSkippedAndReportedToTheFailureDetector) {
     }
 }
 
-TEST(Forwarding, SeveralResponsesYieldOneReplyAndOneVersion) {
+TEST(Forwarding, AWriteThatWasOfferedToAllReplicasYieldsOneReplyAndOneVersion) {
     TestCluster cluster(5);
     cluster.hold_back("forward_response");
     port::Ticket ticket = cluster.at(5).send(TestNode::put_request("key", "value"));
@@ -206,7 +208,7 @@ TEST(Forwarding, SeveralResponsesYieldOneReplyAndOneVersion) {
     EXPECT_EQ(cluster.get(3, "key", all).item.versions.size(), 1u);
 }
 
-TEST(Forwarding, ADelayedRequestAndItsReplacementApplyTheWriteOnce) {
+TEST(Forwarding, AWriteIsAppliedOnceIfTheFirstForwardIsDelayedAndASecondIsSent) {
     TestCluster cluster(5);
     cluster.hold_back("forward_request");
     port::Ticket ticket = cluster.at(5).send(TestNode::put_request("key", "value"));
@@ -235,7 +237,7 @@ TEST(Forwarding, AReplicaWithAFullDiskLetsAnotherOneCoordinate) {
     }
 }
 
-TEST(Forwarding, ALateResponseOfTheCoordinatorStillCounts) {
+TEST(Forwarding, TheWriteSucceedsEvenIfTheCoordinatorRespondsAfterItWasReportedAsSilent) {
     port::Request counted = TestNode::put_request("key", increment);
     for (const port::Request& request :
          {overwriting("value"), TestNode::order_of(port::Call::remove, "key"), counted}) {
@@ -253,7 +255,7 @@ TEST(Forwarding, ALateResponseOfTheCoordinatorStillCounts) {
     }
 }
 
-TEST(Forwarding, AGeneratedRequestIdDoesNotMakeTheClientsRetrySafe) {
+TEST(Forwarding, ATimedOutWriteIsNotSafeToRetryAlthoughANodeGaveItARequestId) {
     TestCluster cluster(5);
     cluster.hold_back("write_request");
     port::Request request = TestNode::put_request("key", "value");

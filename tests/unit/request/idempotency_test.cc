@@ -1,4 +1,4 @@
-// Which failed writes may be retried safely, for every kind of write that may have landed.
+// Tests which failed writes can be retried safely, and how retries are recognised by their request IDs.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -23,7 +23,7 @@ bool safe(const port::Request& request, const char* resolver = "dotted_version_v
     return refused.failure->retry_safe;
 }
 
-TEST(Retries, OfAWriteThatMayHaveLandedAreSafeOnlyForARemoveWithAContext) {
+TEST(Retries, AWriteThatMayHaveBeenAppliedIsSafeToRetryOnlyIfItIsARemoveWithAContext) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         SCOPED_TRACE(resolver);
         TestCluster cluster(ClusterOptions{3, 3, resolver});
@@ -36,12 +36,12 @@ TEST(Retries, OfAWriteThatMayHaveLandedAreSafeOnlyForARemoveWithAContext) {
             EXPECT_FALSE(safe(request, resolver));
             EXPECT_FALSE(safe(named(request), resolver)) << "where nobody knows the name it is another write";
         }
-        const bool by_stamp = View(resolver) == "last_write_wins";  // A retry would replace later writes.
+        const bool by_stamp = View(resolver) == "last_write_wins";  // There, a retry would delete later writes.
         EXPECT_EQ(safe(with_context(port::Call::remove), resolver), !by_stamp) << "it removes what was seen";
     }
 }
 
-TEST(Retries, OfAWriteThatNeverBeganAreSafe) {
+TEST(Retries, AWriteThatWasRejectedBeforeItBeganIsSafeToRetry) {
     TestCluster cluster(3);
     cluster.lose({2, 3});
     Answer refused = cluster.put(1, "key", "value");
@@ -51,7 +51,7 @@ TEST(Retries, OfAWriteThatNeverBeganAreSafe) {
     EXPECT_EQ(refused.value().find("may still land"), std::string::npos) << refused.value();
 }
 
-/// A remove is retried because its response was lost, and another client has written since.
+/// The client retries a remove because it lost the response, and another client has written the key in between.
 TEST(Retries, ARetriedRemoveDeletesALaterWriteOnlyAtANodeThatNeverSawItsId) {
     TestCluster cluster(3);
     cluster.put(1, "key", "old", all);
@@ -85,7 +85,7 @@ port::Request made_and_lost(TestCluster& cluster, const port::Request& request) 
     return request;
 }
 
-TEST(Retries, OfAWriteThatTheNodeHasLostAreNotAcknowledged) {
+TEST(Retries, ARetryIsNotAcknowledgedIfTheNodeHasLostTheFirstAttempt) {
     TestCluster cluster(3);
     const port::Request put = made_and_lost(cluster, named(TestNode::put_request("key", "value")));
     Answer again = cluster.call(1, put);
@@ -98,7 +98,7 @@ TEST(Retries, OfAWriteThatTheNodeHasLostAreNotAcknowledged) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "value");
 }
 
-TEST(Retries, DoNotMistakeALaterWriteForTheLostOne) {
+TEST(Retries, ALaterWriteIsNotMistakenForALostFirstAttempt) {
     for (const char* resolver : {"dotted_version_vector", "vector_clock", "crdt", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{3, 3, resolver});
         const port::Request put = made_and_lost(cluster, named(TestNode::put_request("key", "lost")));
@@ -108,7 +108,7 @@ TEST(Retries, DoNotMistakeALaterWriteForTheLostOne) {
     }
 }
 
-TEST(Retries, OfALostRemoveAreAppliedAgain) {
+TEST(Retries, ARetriedRemoveIsAppliedAgainIfTheNodeHasLostTheFirstAttempt) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     const Bytes context = cluster.get(1, "key").item.context;

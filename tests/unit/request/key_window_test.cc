@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// The first byte of a key is its token.
+/// A partitioner that keeps keys in order by using the first byte of a key as its token.
 class ByFirstByte final : public Partitioner {
 public:
     Token token(View key) const noexcept override { return static_cast<unsigned char>(key.front()); }
@@ -40,7 +40,7 @@ TEST(KeyGroups, ThePartBeforeTheFirstSeparatorDeterminesTheToken) {
     EXPECT_EQ(ring::placing_part("ann/cart", std::nullopt), "ann/cart");
 }
 
-TEST(KeyGroups, EverySeparatorHasOneTextThatReadsBack) {
+TEST(KeyGroups, EverySeparatorSurvivesFormattingAndParsingAndInvalidTextIsRejected) {
     for (int byte = 0; byte < 256; ++byte)
         EXPECT_EQ(ring::separator_of(ring::text_of(static_cast<char>(byte))), static_cast<char>(byte));
     EXPECT_EQ(ring::text_of(*ring::separator_of("0x2F")), "/");
@@ -49,7 +49,7 @@ TEST(KeyGroups, EverySeparatorHasOneTextThatReadsBack) {
         EXPECT_FALSE(ring::separator_of(none)) << none;
 }
 
-TEST(KeyWindow, BoundsWithinOneGroupReadOneToken) {
+TEST(KeyWindow, AScanWithinOneKeyGroupReadsOnlyThatGroupsToken) {
     const TokenRange ann{kit::hash64("ann"), kit::hash64("ann")};
     for (const KeyWindow& keys : {in_groups("ann/"), in_groups("ann/2026-"), in_groups("", "ann/a", "ann/b"),
                                   in_groups("ann/", "a", "b"), in_groups("", "ann/a", "ann0")}) {
@@ -58,7 +58,7 @@ TEST(KeyWindow, BoundsWithinOneGroupReadOneToken) {
     }
 }
 
-TEST(KeyWindow, AnyOtherBoundsFilterTheWholeTable) {
+TEST(KeyWindow, AScanThatMaySpanSeveralKeyGroupsReadsTheWholeTable) {
     for (const KeyWindow& keys : {in_groups(""), in_groups("ann"), in_groups("/ann/"), in_groups("", "ann/a"),
                                   in_groups("", "ann/a", "ann1"), in_groups("", "", "ann/b")}) {
         EXPECT_FALSE(keys.is_list) << keys.low;
@@ -68,7 +68,7 @@ TEST(KeyWindow, AnyOtherBoundsFilterTheWholeTable) {
     EXPECT_FALSE(in_groups("ann").holds("ano"));
 }
 
-TEST(KeyWindow, KeysInOrderLieBetweenTheTokensOfTheirBounds) {
+TEST(KeyWindow, WithAnOrderedPartitionerAScanReadsOnlyTheTokensBetweenItsBounds) {
     EXPECT_EQ(in_order("cart:").tokens, (TokenRange{'c', 'c'}));
     EXPECT_EQ(in_order("", "c", "f").tokens, (TokenRange{'c', 'f'}));
     EXPECT_EQ(in_order("", "", "f").tokens, (TokenRange{0, 'f'}));
@@ -77,14 +77,14 @@ TEST(KeyWindow, KeysInOrderLieBetweenTheTokensOfTheirBounds) {
     EXPECT_FALSE(in_order("").is_list);
 }
 
-TEST(KeyWindow, EmptyBoundsReadOneToken) {
+TEST(KeyWindow, AnEmptyKeyRangeReadsOneTokenAndMatchesNoKey) {
     for (const KeyWindow& keys : {in_groups("", "b", "a"), in_groups("ann/", "bob/"), in_order("", "c", "c")}) {
         EXPECT_EQ(keys.tokens.first, keys.tokens.last);
         EXPECT_FALSE(keys.holds(keys.low));
     }
 }
 
-TEST(KeyWindow, APagePositionOutsideTheBoundsIsMovedToThem) {
+TEST(KeyWindow, APagePositionOutsideTheKeyRangeIsMovedToTheNearestBound) {
     const KeyWindow keys = in_order("", "c\0"sv, "f");
     const auto place = [&keys](bool reverse, Token token, Bytes key) {
         const Page page = keys.within(Page{{}, reverse, token, std::move(key)});

@@ -44,7 +44,7 @@ protected:
             page = answer.page;
         }
     }
-    /// Only nodes 1 and 3 store the write, and no hint is delivered.
+    /// Makes a write that only nodes 1 and 3 store. Node 2 does not receive its hint either.
     void write_without_node_2(port::Request write) {
         cluster.hold_back("push_hint");
         cluster.cut(1, 2);
@@ -52,7 +52,7 @@ protected:
         cluster.cut(1, 2, false);
     }
 
-    TestCluster cluster{grouped(4)};  ///< Node 4 is no replica.
+    TestCluster cluster{grouped(4)};  ///< Node 4 is not a replica.
     std::size_t lines = 0;            ///< The number of entries that replicas have sent.
     const Keys of_ann{"ann/", "ann/1", "ann/2", "ann/3", "ann/4"};
 };
@@ -113,7 +113,7 @@ TEST_F(Listing, ALongListIsReadOnAWorkerThread) {
     EXPECT_EQ(keys(list("many/")).size(), 300u);
 }
 
-TEST_F(Listing, AReplicaThatDiffersIsAskedForItsEntries) {
+TEST_F(Listing, AReplicaWhoseHashDiffersIsAskedForItsEntries) {
     write_without_node_2(TestNode::put_request("ann/5", "new"));
     write_without_node_2(TestNode::order_of(port::Call::remove, "ann/1"));
     EXPECT_EQ(keys(list("ann/"), 2), (Keys{"ann/", "ann/2", "ann/3", "ann/4", "ann/5"}));
@@ -127,7 +127,7 @@ TEST_F(Listing, AListSucceedsIfTheReplicaThatWasToSendTheEntriesFails) {
     EXPECT_EQ(keys(list("ann/"), 1), of_ann);
 }
 
-TEST_F(Listing, BoundsHoldIfAnOlderReplicaReadsPastThem) {
+TEST_F(Listing, TheKeyRangeIsEnforcedEvenIfAnOlderReplicaIgnoresItsEnd) {
     cluster.change([](std::uint32_t, wire::Message& message) {
         if (auto* ask = std::get_if<wire::ScanRequest>(&message)) ask->list = ask->digest = false, ask->stop = {};
     });
@@ -149,7 +149,7 @@ TEST_F(Listing, TheSameGroupOfAnotherTableIsNotListed) {
     EXPECT_EQ(keys(listed), Keys{"ann/9"});
 }
 
-TEST_F(Listing, AKeyIsExplainedUnderTheTokenOfItsGroup) {
+TEST_F(Listing, KeyExplainFindsAKeyAtTheTokenOfItsGroup) {
     EXPECT_EQ(cluster.explain(4, "ann/3").token, kit::hash64("ann"));
     EXPECT_EQ(cluster.explain(4, "ann/3").joined.versions.size(), 1u);
 }

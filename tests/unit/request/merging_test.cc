@@ -6,7 +6,7 @@
 namespace ashlar::test {
 namespace {
 
-/// An increment (docs/crdt.md), for amounts below 64.
+/// Returns an encoded CRDT operation that increments a counter (docs/crdt.md). The amount must be below 64.
 Bytes increment_by(char by) {
     return Bytes(
                "\xcd"
@@ -15,7 +15,7 @@ Bytes increment_by(char by) {
            static_cast<char>(by * 2);
 }
 
-/// An operation on one element of a set.
+/// Returns an encoded CRDT operation on one element of a set.
 Bytes one_step(char verb, View element) {
     return Bytes(
                "\xcd"
@@ -30,7 +30,7 @@ Bytes removing(View element) {
     return one_step(3, element);
 }
 
-/// Whether node 1 stores a put_if of a client with this context.
+/// Sends a put_if with this context to node 1, and returns whether its value was stored.
 bool stored_if(TestCluster& cluster, View context) {
     Answer answer = cluster.call(1, TestNode::order_of(port::Call::put_if, "key", "other", context));
     EXPECT_TRUE(answer.ok()) << answer.value();
@@ -43,7 +43,7 @@ port::Request counting(const Bytes& operation, char id) {
     return request;
 }
 
-TEST(Merging, OperationsThroughEveryCoordinatorAddUp) {
+TEST(Merging, IncrementsThroughDifferentCoordinatorsAddUp) {
     TestCluster cluster(ClusterOptions{4, 3, "crdt"});
     int sum = 0;
     for (int round = 0; round < 5; ++round) {
@@ -71,7 +71,7 @@ TEST(Merging, NoIncrementIsLostInANetworkPartition) {
     for (std::uint32_t node = 1; node <= 3; ++node) EXPECT_EQ(cluster.get(node, "key", one).value(), "49") << node;
 }
 
-TEST(Merging, ARetryCountsOnceEvenAfterLaterOperations) {
+TEST(Merging, ARetriedIncrementCountsOnceEvenAfterLaterIncrements) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     const Bytes five = increment_by(5), two = increment_by(2);
     ASSERT_TRUE(cluster.call(1, counting(five, 1)).ok());
@@ -84,7 +84,7 @@ TEST(Merging, ARetryCountsOnceEvenAfterLaterOperations) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "7");
 }
 
-TEST(Merging, WhereAnOperationMayHaveBeenAppliedARetryIsNotSafe) {
+TEST(Merging, AFailedIncrementIsSafeToRetryOnlyIfItWasCertainlyNotApplied) {
     TestCluster silent(ClusterOptions{3, 3, "crdt"});
     silent.silence(1, 2);
     silent.silence(1, 3);
@@ -102,9 +102,9 @@ TEST(Merging, WhereAnOperationMayHaveBeenAppliedARetryIsNotSafe) {
     EXPECT_TRUE(refused.failure->retry_safe) << "nothing was done: " << refused.value();
 }
 
-TEST(Merging, TheContextOfABlindAddCoversOnlyThatAdd) {
+TEST(Merging, ARemoveWithTheContextOfASetAdditionRemovesOnlyThatElement) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
-    // Node 1's addition is part of the value that node 2's version shows.
+    // Nodes 1 and 2 add elements first, so that the set contains additions that the writer of "z" has not seen.
     ASSERT_TRUE(cluster.put(1, "key", adding("x"), all).ok());
     ASSERT_TRUE(cluster.put(2, "key", adding("y"), all).ok());
     Answer added = cluster.put(1, "key", adding("z"), all);
@@ -133,7 +133,7 @@ TEST(Merging, APutIfFailsAfterAnotherNodeHasIncrementedTheCounter) {
     ASSERT_TRUE(cluster.put(2, "key", increment_by(1), all).ok());
     const Answer read = cluster.get(3, "key", all);
     ASSERT_EQ(read.value(), "1");
-    // The new version sorts before the one that shows the sum.
+    // Node 1's version sorts before node 2's, which carries the sum in a read, so it could be overlooked.
     ASSERT_TRUE(cluster.put(1, "key", increment_by(1), all).ok());
     EXPECT_FALSE(stored_if(cluster, read.item.context));
     const Answer again = cluster.get(3, "key", all);

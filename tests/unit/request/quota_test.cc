@@ -9,7 +9,7 @@ namespace ashlar::test {
 namespace {
 
 const Bytes filler(931, 'v');
-/// With a key of five bytes and the overhead, each value counts for this much.
+/// The bytes that one key counts towards the quota: five for its name, the filler, and the overhead per value.
 constexpr std::uint64_t each_key = 1000;
 
 Bytes numbered(int number) {
@@ -91,7 +91,7 @@ TEST_P(QuotaOfEachResolver, RejectsGrowthOnEveryNodeUntilKeysAreRemoved) {
 INSTANTIATE_TEST_SUITE_P(Bundled, QuotaOfEachResolver,
                          testing::Values("dotted_version_vector", "last_write_wins", "crdt", "serial"));
 
-TEST(Quota, ExpiredValuesStopCountingButCanBeTouchedUntilThen) {
+TEST(Quota, ExpiredValuesFreeTheQuotaAndAFullTableStillAllowsExtendingATtl) {
     TestCluster cluster(3);
     fill(cluster, seconds(10));
     ASSERT_TRUE(is_over_quota(cluster.put(1, "new", "")));
@@ -138,7 +138,7 @@ TEST(Quota, ABatchReportsEachRejectedItemAndARetryOfAnAppliedWriteSucceeds) {
     EXPECT_EQ(answer.items[1].error.value().code, Code::no_space);
 }
 
-TEST(Quota, AFullSerialTableKeepsCountingButCreatesNoCounter) {
+TEST(Quota, AFullSerialTableIncrementsExistingCountersButCreatesNoNewOnes) {
     TestCluster cluster(ClusterOptions{3, 3, "serial"});
     const auto increment = [&cluster](View key) {
         port::Request request = TestNode::order_of(port::Call::increment, key);
@@ -151,7 +151,7 @@ TEST(Quota, AFullSerialTableKeepsCountingButCreatesNoCounter) {
     EXPECT_TRUE(is_over_quota(increment("new")));
 }
 
-TEST(Quota, HintsReachAFullTableAndTheUsageOutlivesTheRoot) {
+TEST(Quota, AFullTableAcceptsHintsAndItsUsageIsMeasuredWhileTheAggregatingNodeIsDown) {
     TestCluster cluster(3);
     set_quota(cluster, 10 * each_key);
     cluster.lose({1});
@@ -176,7 +176,7 @@ TEST(Quota, ANodeWithAnEmptyDiskIsRebuiltAndDoesNotLowerTheUsage) {
     for (int i = 0; i < 10; ++i) EXPECT_EQ(held(cluster, empty, numbered(i)), filler);
 }
 
-TEST(Quota, AnUnchangedTableIsNotReadAgain) {
+TEST(Quota, UsageIsKeptUpToDateWithoutScanningTheTableAgain) {
     TestNode node;
     const auto run = [&node](int seconds) {
         for (int i = 0; i < 10 * seconds; ++i) {
@@ -201,7 +201,7 @@ TEST(Quota, AnUnchangedTableIsNotReadAgain) {
     EXPECT_EQ(node.node->table_usage().of(TableId{1}), 4999 * each_key);
 }
 
-TEST(UsageExchange, ReachesTheGrandchildrenOfTheRootWithTwoMessagesPerNodeAndSecond) {
+TEST(UsageExchange, UsageReachesEveryNodeOfATwoLevelTreeWithTwoMessagesPerNodeAndSecond) {
     constexpr std::uint32_t nodes = server::children_most + 4;
     ClusterOptions options = five_nodes();
     options.nodes = nodes;
@@ -214,7 +214,7 @@ TEST(UsageExchange, ReachesTheGrandchildrenOfTheRootWithTwoMessagesPerNodeAndSec
     EXPECT_EQ(sent() - before, 2 * 2 * (nodes - 1));
 }
 
-TEST(UsageExchange, AThousandNodesFormTwoLevels) {
+TEST(UsageExchange, TheReportingTreeOfAThousandNodesIsAtMostTwoLevelsDeep) {
     std::vector<NodeId> nodes;
     for (std::uint64_t id = 1; id <= 1000; ++id) nodes.push_back(NodeId{7 * id});
     std::map<NodeId, std::size_t> children;
@@ -228,12 +228,12 @@ TEST(UsageExchange, AThousandNodesFormTwoLevels) {
     for (const auto& [parent, count] : children) EXPECT_LE(count, server::children_most);
 }
 
-TEST(UsageExchange, AveragesReplicasButDoesNotExtrapolate) {
+TEST(UsageExchange, UsageIsAveragedOverReplicasButNotExtrapolatedToUnmeasuredRanges) {
     EXPECT_EQ(server::usage_of({TableId{1}, 900, 3 * server::whole_ring}), 300u);
     EXPECT_EQ(server::usage_of({TableId{1}, 900, server::whole_ring / 100}), 900u);
 }
 
-TEST(QuotaSetting, IsReadWithUnitsAndWrittenExactly) {
+TEST(QuotaSetting, IsParsedWithUnitsAndFormattedWithoutRounding) {
     using Form = kit::Form<kit::ByteCount>;
     for (const auto& [typed, written] : {std::pair<View, View>{"0", "0"},
                                          {"20 MiB", "20MiB"},
@@ -251,10 +251,11 @@ TEST(QuotaSetting, IsReadWithUnitsAndWrittenExactly) {
     }
 }
 
-TEST(DeletionProtection, HoldsOnANodeThatHasNotHeardOfIt) {
+TEST(DeletionProtection, PreventsADropEvenAtANodeThatHasNotLearnedOfTheSetting) {
     TestCluster cluster(3);
     cluster.isolate(3);
-    // All test nodes have the same seed, and a proposer recognises its own proposal by a random number.
+    // Advances node 3's random numbers. All test nodes have the same seed, so it would otherwise mistake node 1's
+    // proposal for its own.
     for (int i = 0; i < 1000; ++i) cluster.at(3).host->random().next();
     ASSERT_TRUE(administer(cluster, port::AlterTable{"default", {{"deletion-protection", "true"}}}).ok());
     cluster.isolate(3, false);

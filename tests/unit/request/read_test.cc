@@ -44,7 +44,7 @@ TEST(Reading, AReplicaThatHasPurgedATombstoneIsNotSentItAgain) {
     for (const server::ExplainedReplica& replica : cluster.explain(1, "key").replicas) EXPECT_FALSE(replica.repaired);
 }
 
-TEST(Reading, AResponseAfterTheReplyChangesNothing) {
+TEST(Reading, AReplicaResponseThatArrivesAfterTheReplyIsIgnored) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
     cluster.hold_back("read_response");
@@ -62,10 +62,10 @@ TEST(Reading, AResponseAfterTheReplyChangesNothing) {
     EXPECT_EQ(cluster.at(1).node->facts().requests_in_flight, 0u);
 }
 
-TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
+TEST(Reading, AHungReplicaDoesNotIncreaseTheDelayOfSpeculativeReads) {
     TestCluster cluster(3);
     cluster.put(1, "key", "value", all);
-    for (int i = 0; i < 200; ++i) {  // Teaches the node a p99 latency of 10 ms.
+    for (int i = 0; i < 200; ++i) {  // Makes the node measure a p99 latency of 10 ms.
         cluster.hold_back("read_response");
         const port::Ticket ticket = cluster.at(1).send(TestNode::order_of(port::Call::get, "key"));
         cluster.run(milliseconds(10));
@@ -74,7 +74,8 @@ TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
         ASSERT_TRUE(cluster.at(1).take(ticket));
     }
     const server::ExplainedReplica asked = cluster.explain(1, "key").replicas.at(1);
-    // If the third node passed on its heartbeats, the replica would count as slow and not as hung.
+    // Cuts the replica off from both other nodes. If its heartbeats still arrived by gossip, it would count as slow and
+    // not as hung.
     const auto hung = static_cast<std::uint32_t>(asked.node.value);
     for (const std::uint32_t other : {1u, hung == 2 ? 3u : 2u}) cluster.silence(other, hung);
     for (int i = 0; i < 200; ++i) cluster.get(1, "key");
@@ -84,7 +85,7 @@ TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
     EXPECT_GE(cluster.at(1).host->meter().value("request_speculative_reads"), 200);
 }
 
-TEST(Reading, ATableHasItsOwnLevels) {
+TEST(Reading, RequestsUseTheTablesConsistencyLevelsUnlessTheyGiveTheirOwn) {
     TestCluster cluster(3);
     port::CreateTable wanted = new_table("fast");
     wanted.table.read = Consistency{Level::one, 0};
@@ -152,7 +153,7 @@ TEST(Reading, FallbackNodesDoNotCountInATableWithAStrictQuorum) {
 TEST(Reading, TheErrorSaysWhetherReplicasAreDownOrIncomplete) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
-    const std::uint32_t back = cluster.come_home_empty(3);  // All of its ranges are missing.
+    const std::uint32_t back = cluster.come_home_empty(3);  // The new node has no data yet.
     const std::uint32_t here = 1;
     cluster.lose({2});
     Answer get = cluster.get(here, "key");
@@ -174,7 +175,7 @@ TEST(Reading, TheErrorForALostConnectionSaysHowManyReplicasAreAvailable) {
     EXPECT_EQ(get->value(), "refused: the connection to a replica of the key was lost: 2 required, 1 of 3 available");
 }
 
-/// The connections of node 1 break while it serves the request. No node is known to be down.
+/// Sends a request to node 1, and breaks its connections to `others` while it is served. No node is marked as down.
 Answer with_broken_links(TestCluster& cluster, const port::Request& request,
                          std::initializer_list<std::uint32_t> others) {
     port::Ticket ticket = cluster.at(1).send(request);
@@ -186,7 +187,7 @@ Answer with_broken_links(TestCluster& cluster, const port::Request& request,
     return cluster.at(1).take(ticket).value_or(Answer{});
 }
 
-TEST(Reading, FallbackNodesServeReadsAsSoonAsTheyTakeWrites) {
+TEST(Reading, AFallbackNodeServesReadsOfItsHintsBeforeTheReplicasAreMarkedDown) {
     TestCluster cluster(4);
     ASSERT_TRUE(cluster.put(1, "old", "value", all).ok());
     Answer put = with_broken_links(cluster, TestNode::put_request("key", "value"), {2, 3});
@@ -199,7 +200,7 @@ TEST(Reading, FallbackNodesServeReadsAsSoonAsTheyTakeWrites) {
     EXPECT_EQ(read.item.achieved.owners, 1u);
     get.strict = true;
     EXPECT_FALSE(with_broken_links(cluster, get, {2, 3}).ok()) << "only owners count";
-    // A fallback node without the entry proves nothing about the key.
+    // A fallback node that lacks the key does not count towards the quorum, whether or not the key exists.
     for (const char* key : {"old", "unknown"}) {
         Answer other = with_broken_links(cluster, TestNode::order_of(port::Call::get, key), {2, 3});
         EXPECT_EQ(other.value(),
@@ -208,7 +209,7 @@ TEST(Reading, FallbackNodesServeReadsAsSoonAsTheyTakeWrites) {
     }
 }
 
-TEST(Reading, AFallbackNodeCoversSilentReplicas) {
+TEST(Reading, AReadAsksAFallbackNodeIfTheReplicasDoNotRespond) {
     TestCluster cluster(4);
     ASSERT_TRUE(with_broken_links(cluster, TestNode::put_request("key", "value"), {2, 3}).ok());
     const Instant asked = cluster.at(1).now.steady;
@@ -242,7 +243,7 @@ TEST(Reading, NoMoreFallbackNodesAreAskedThanThereAreReplicas) {
     EXPECT_LE(cluster.said("read_request"), asked + 3);
 }
 
-TEST(Reading, LevelAnyIsForWrites) {
+TEST(Reading, ConsistencyLevelAnyIsRejectedForReads) {
     TestNode stage;
     std::vector<port::Item> items(1);
     items[0].key = "key";
@@ -265,7 +266,7 @@ TEST(Reading, LevelAnyIsForWrites) {
     EXPECT_TRUE(stage.administer({create, stage.now.steady + seconds(5)}).ok());
 }
 
-TEST(Reading, EachSlowReplicaIsCoveredByOneOther) {
+TEST(Reading, EachSlowReplicaCausesOneSpeculativeRead) {
     TestCluster cluster(ClusterOptions{5, 5});
     cluster.put(1, "key", "value", all);
     cluster.hold_back("read_response");

@@ -1,4 +1,4 @@
-// The status lists exactly the consistency levels at which requests fail.
+// Tests that the status lists exactly the consistency levels at which requests would fail.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -97,7 +97,7 @@ struct SomeDown final : tables::Health {
     std::set<std::uint64_t> down;
 };
 
-TEST(Reach, NothingIsRefusedWhileAllPartitionsChangeToOtherNodes) {
+TEST(Reach, NothingIsRefusedWhileAllPartitionsMoveToOtherNodes) {
     const FirstMembers replicator;
     for (const port::MoveStage stage : {port::MoveStage::settled, port::MoveStage::joint, port::MoveStage::switched}) {
         tables::Catalogue catalogue = moving(replicator, stage);
@@ -105,7 +105,7 @@ TEST(Reach, NothingIsRefusedWhileAllPartitionsChangeToOtherNodes) {
     }
 }
 
-TEST(Reach, WhileAPartitionMovesReadsNeedOneRingAndWritesNeedBoth) {
+TEST(Reach, WhileAPartitionMovesWritesNeedOldAndNewReplicasButReadsOnlyOneSet) {
     const FirstMembers replicator;
     SomeDown former, next;
     former.down = {2, 3};

@@ -7,7 +7,7 @@
 namespace ashlar::request {
 namespace {
 
-/// A replicator that makes the owner of each claim its only replica.
+/// A replicator that makes the owner of each partition its only replica.
 class Claimants final : public Replicator {
 public:
     void walk(const Ring& ring, Token token, const Replication&, Walk& walk) const noexcept override {
@@ -19,7 +19,7 @@ public:
     Result<void> check(const Replication&) const noexcept override { return {}; }
 };
 
-/// A plan over 64 claims of 2^58 tokens each.
+/// Tests the planning of a scan page over 64 partitions of 2^58 tokens each.
 class SweepTest : public ::testing::Test {
 protected:
     static Token claim(std::uint64_t number) { return number << 58; }
@@ -28,7 +28,7 @@ protected:
         for (std::uint64_t i = 0; i < 64; ++i) out->claims.push_back(Claim{claim(i), NodeId{i % 2 + 1}});
         return out;
     }
-    /// Marks all segments that the plan wants to read as requested. Returns the numbers of the claims where they begin.
+    /// Marks all segments that the plan wants to read as requested. Returns the partitions in which they begin.
     std::vector<Token> ask(ScanPlan& plan) {
         std::vector<Token> out;
         while (ScanPlan::Segment* segment = plan.next_segment(placement)) {
@@ -37,7 +37,7 @@ protected:
         }
         return out;
     }
-    /// Completes a segment with this many entries. With `cut`, a limit ended the segment after them.
+    /// Completes a segment with this many entries. `cut` means that a limit ended the read before the segment's end.
     static void come(ScanPlan& plan, std::uint64_t place, std::uint32_t entries, bool cut = false) {
         ScannedRange result;
         for (std::uint32_t i = 0; i < entries; ++i) {
@@ -60,7 +60,7 @@ protected:
     ring::Placement placement{ring(), replicator, {}, {}};
 };
 
-TEST_F(SweepTest, ReadsAsManySegmentsInParallelAsThePageSeemsToNeed) {
+TEST_F(SweepTest, ReadsAsManySegmentsInParallelAsAreExpectedToFillThePage) {
     ScanPlan plan(Page{}, ScanBounds{100, 1 << 20}, {}, Instant{1});
     EXPECT_EQ(ask(plan), std::vector<Token>{0}) << "nothing is known yet";
     come(plan, 0, 20);
@@ -122,7 +122,7 @@ TEST_F(SweepTest, EntriesKeepTheirValuesAndContextsOnThePage) {
     EXPECT_EQ(plan.entries().bytes(), bytes);
 }
 
-TEST(RangePart, LinesOfAnySizeStayValidWhileThePartGrowsAndIsMoved) {
+TEST(RangePart, EntriesOfAnySizeStayValidWhenMoreAreAddedOrTheObjectIsMoved) {
     const auto entry = [](std::size_t i) { return Bytes(i % 7 == 6 ? 20'000 : i * i % 3000, static_cast<char>(i)); };
     RangePart part;
     for (std::size_t i = 0; i < 300; ++i) part.keep({i, kit::text("key-", i), entry(i)});

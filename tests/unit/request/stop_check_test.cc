@@ -1,4 +1,4 @@
-// Whether nodes are safe to stop, as decided from the condition of all members.
+// Tests the check of whether nodes can be stopped without losing a quorum.
 #include <gtest/gtest.h>
 
 #include "kit/joined.h"
@@ -40,7 +40,7 @@ TEST(StopCheck, AMinorityOfTheReplicasCanBeStopped) {
         "table default would have no quorum: some keys need 3 of 5 replicas, but only 2 would remain (node 5 is down)");
 }
 
-TEST(StopCheck, AMemberThatDoesNotRespondIsNotReliedOn) {
+TEST(StopCheck, AMemberThatDoesNotRespondDoesNotCountTowardsTheRemainingQuorum) {
     TestCluster cluster(3);
     cluster.silence(1, 3);
     EXPECT_NE(stop_reasons(cluster, 1, {2}).find("node 3 did not respond"), std::string::npos);
@@ -90,7 +90,7 @@ TEST(StopCheck, AMemberCountsOnlyAfterItsDiskHasCompletedASync) {
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "") << "a slow disk still counts";
 }
 
-TEST(StopCheck, ALastingReasonDoesNotHideOneThatCanPass) {
+TEST(StopCheck, ATemporaryReasonAgainstAStopIsReportedAlongsideAPermanentOne) {
     TestCluster cluster(3);
     set_default_levels(cluster, "all");
     EXPECT_EQ(kit::joined(stop_report(cluster, 1, {2}).passing_reasons), "");
@@ -103,7 +103,7 @@ TEST(StopCheck, ALastingReasonDoesNotHideOneThatCanPass) {
         "table default would have no quorum: some keys need 2 of 3 replicas, but only 1 would remain (node 3 is down)");
 }
 
-TEST(StopCheck, HintsKeepTheirHolderAndTheOtherReplicasRunning) {
+TEST(StopCheck, UndeliveredHintsPreventStoppingTheirHolderOrAnotherReplica) {
     TestCluster cluster(4);
     cluster.lose({3});
     cluster.run(seconds(4));
@@ -120,7 +120,7 @@ TEST(StopCheck, HintsKeepTheirHolderAndTheOtherReplicasRunning) {
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
 }
 
-TEST(StopCheck, AMemberOfAnEarlierReleaseIsJudgedByRecentGossip) {
+TEST(StopCheck, AMemberOfAnEarlierReleaseCountsOnlyIfItWasRecentlyHeardInGossip) {
     TestCluster cluster(ClusterOptions{.older = {3}});
     const server::StopReport report = stop_report(cluster, 1, {2});
     EXPECT_EQ(kit::joined(report.reasons), "");

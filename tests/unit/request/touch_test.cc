@@ -1,4 +1,4 @@
-// A get that extends the TTL of what it finds: when it writes, and what it returns if it cannot write.
+// Tests touches, which are gets that extend the TTL: when they write, and what they return if they cannot write.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -33,7 +33,7 @@ std::int64_t touches(TestCluster& cluster, std::uint32_t node, const char* name 
     return cluster.at(node).host->meter().value(name);
 }
 
-TEST(Touching, ExtendsTheTtlByAnExtraQuarterAndWritesOnlyWhenItIsTooShort) {
+TEST(Touching, ExtendsTheTtlWithAMarginAndWritesOnlyIfTheRemainingTtlIsTooShort) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{4, 3, resolver});
         ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
@@ -94,7 +94,7 @@ TEST(Touching, AReplicaThatWasDownGetsTheLaterExpiry) {
     EXPECT_EQ(cluster.get(3, "session", one).value(), "ann");
 }
 
-TEST(Touching, WithTooFewReplicasTheValueComesWithItsOldExpiry) {
+TEST(Touching, ReturnsTheValueWithItsOldExpiryIfTooFewReplicasCanStoreTheNewOne) {
     for (const bool is_noticed : {true, false}) {
         TestCluster cluster(3);
         ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(60))).ok());
@@ -108,7 +108,7 @@ TEST(Touching, WithTooFewReplicasTheValueComesWithItsOldExpiry) {
     }
 }
 
-TEST(Touching, AnExpiryThatOnlyOneReplicaHasIsWrittenAgain) {
+TEST(Touching, AnExpiryThatOnlyOneReplicaHasIsWrittenToTheOthers) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     cluster.hold_back("push_hint");
@@ -123,7 +123,7 @@ TEST(Touching, AnExpiryThatOnlyOneReplicaHasIsWrittenAgain) {
     EXPECT_EQ(left_at(cluster, 3), left);
 }
 
-TEST(Touching, ANodeWithAFullDiskHasTheOtherReplicasStoreTheExpiry) {
+TEST(Touching, SucceedsThroughTheOtherReplicasIfTheCoordinatorsDiskIsFull) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     cluster.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");

@@ -29,7 +29,7 @@ TEST(Writing, AtLevelAnyAHintIsEnoughWhenEveryReplicaIsDown) {
     ASSERT_TRUE(put.ok()) << put.value();
     EXPECT_EQ(put.item.achieved.owners, 0u);
     EXPECT_GE(put.item.achieved.hints, 1u);
-    // No replica can be asked for the old value, but the write succeeds anyway.
+    // An overwrite and a remove cannot read the old value from any replica, but succeed at level `any`.
     for (bool strictly : {true, false}) {
         port::Request overwrite = TestNode::put_request("replaced", strictly ? "first" : "second");
         overwrite.item.overwrite = true;
@@ -91,7 +91,7 @@ TEST(Writing, OverwritesAndRemovesSucceedWheneverABlindWriteWould) {
     }
 }
 
-TEST(Writing, AWriteThatReadsFirstReadsAtItsOwnLevel) {
+TEST(Writing, TheReadBeforeAnOverwriteUsesTheWritesConsistencyLevel) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "old", all).ok());
     cluster.lose({2, 3});
@@ -118,21 +118,21 @@ TEST(Writing, ASloppyOverwriteContinuesIfTooFewReplicasAnswerItsRead) {
     port::Request strict = overwriting("new");
     strict.strict = true;
     port::Request put_if = TestNode::order_of(port::Call::put_if, "key", "value");
-    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // They are not marked down yet.
+    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // Nodes 2 and 3 are not marked as down.
     for (const port::Request& request : {strict, put_if}) {
         port::Ticket ticket = cluster.at(1).send(request);
         cluster.run(milliseconds(200));
         for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);
-        cluster.run(milliseconds(20));  // The fallback nodes hold nothing.
+        cluster.run(milliseconds(20));  // The fallback nodes respond, but do not have the key.
         auto answer = cluster.at(1).take(ticket);
         ASSERT_TRUE(answer);
         EXPECT_FALSE(answer->ok());
     }
     port::Ticket ticket = cluster.at(1).send(overwriting("new"));
     cluster.run(milliseconds(200));
-    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // During the read.
+    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // Fails the overwrite's read requests.
     cluster.run(milliseconds(20));
-    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // During the write.
+    for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);  // Fails its write requests.
     cluster.run(milliseconds(20));
     auto put = cluster.at(1).take(ticket);
     ASSERT_TRUE(put);
@@ -188,7 +188,7 @@ TEST(Writing, TheReplyCountsHintsThatAreStillToBeWritten) {
 
 TEST(Writing, AnAnsweredWriteIsNotRepeatedForAReplicaInAnotherEpoch) {
     TestCluster cluster(3);
-    // The first response reports another epoch, which schedules a retry. The second completes the quorum before that.
+    // Makes node 1 report another epoch, which schedules a retry. Node 2 completes the quorum before the retry is due.
     cluster.change([](std::uint32_t from, wire::Message& message) {
         auto* response = std::get_if<wire::WriteResponse>(&message);
         if (response != nullptr && from == 1)
@@ -219,7 +219,7 @@ TEST(Writing, TwoBlindWritesThroughAFallbackNodeRemainSiblings) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "(2 siblings)");
 }
 
-TEST(Writing, ALateReadOfTheQuorumIsNotMistakenForTheLookup) {
+TEST(Writing, ALateLocalReadDoesNotMakeARemoveDiscardAConcurrentWrite) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "key", "old", all).ok());
@@ -232,7 +232,7 @@ TEST(Writing, ALateReadOfTheQuorumIsNotMistakenForTheLookup) {
     cluster.hold_back("read_response");
     cluster.run(milliseconds(200));
     ASSERT_TRUE(cluster.put(2, "key", "concurrent", all).ok());
-    // The stalled read finishes after the lookup has begun, and before the lookup finishes.
+    // Lets the stalled read finish while the coordinator is looking up its own entry for the write.
     cluster.change([&](std::uint32_t, wire::Message& message) {
         if (std::holds_alternative<wire::ReadResponse>(message) && !stalled.empty()) coordinator.works.swap(stalled);
     });
@@ -240,7 +240,7 @@ TEST(Writing, ALateReadOfTheQuorumIsNotMistakenForTheLookup) {
     cluster.run(milliseconds(20));
     const std::optional<Answer> removed = coordinator.take(ticket);
     ASSERT_TRUE(removed && removed->ok());
-    // An engine may store this entry without joining it, so it must contain everything that the node held.
+    // An engine may store the written entry without merging it, so the entry must contain the concurrent write.
     EXPECT_NE(coordinator.engine->last_entry.find("concurrent"), Bytes::npos);
     EXPECT_EQ(coordinator.engine->last_entry.find("old"), Bytes::npos);
 }

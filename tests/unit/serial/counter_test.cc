@@ -28,7 +28,7 @@ TEST(CounterArithmetic, OnlyCanonicalDecimalTextIsANumber) {
     EXPECT_EQ(add_to_counter(std::nullopt, {INT64_MIN}), applied(INT64_MIN));
 }
 
-TEST(CounterArithmetic, BoundsAreInclusiveAndNothingWraps) {
+TEST(CounterArithmetic, BoundsAreInclusiveAndOverflowIsRejected) {
     EXPECT_EQ(add_to_counter("9", {1, 0, 10}), applied(10));
     EXPECT_EQ(add_to_counter("10", {1, 0, 10}), (Added{Ending::out_of_bounds, 10}));
     EXPECT_EQ(add_to_counter("1", {-1, 0, 10}), applied(0));
@@ -38,7 +38,7 @@ TEST(CounterArithmetic, BoundsAreInclusiveAndNothingWraps) {
     EXPECT_EQ(add_to_counter(std::nullopt, {1, 0, 10, true}), (Added{Ending::missing, 0}));
 }
 
-/// One counter with a leader, and a second replica that may take over.
+/// Simulates one counter in a serial table, with a leader and a second replica that can take over.
 class OneCounter : public testing::Test {
 protected:
     SerialRequest add(std::int64_t amount = 1, std::int64_t max = INT64_MAX, Duration ttl = {}) {
@@ -100,7 +100,7 @@ protected:
     std::uint64_t ids_ = 0;
 };
 
-TEST_F(OneCounter, IncrementsOfOneRoundEachGetTheirOwnValueUpToTheBound) {
+TEST_F(OneCounter, BatchedIncrementsEachGetTheirOwnResultAndRespectTheirBounds) {
     const auto answers = round({add(1, 2), add(1, 2), add(1, 2), add(-2)});
     EXPECT_EQ(answers[0].result, applied(1));
     EXPECT_EQ(answers[1].result, applied(2));
@@ -123,7 +123,7 @@ TEST_F(OneCounter, TheTtlIsSetOnlyWhenTheKeyIsCreated) {
     EXPECT_EQ(stored().expires, WallTime{0});
 }
 
-TEST_F(OneCounter, AWindowThatAFastClockOpenedEndsOneTtlAfterTheCorrection) {
+TEST_F(OneCounter, ACounterCreatedUnderAFastClockExpiresOneTtlAfterTheClockIsCorrected) {
     const WallTime right = now_;
     now_ = now_ + seconds(2 * 86'400);
     for (int i = 0; i < 2; ++i) result_of(add(1, 2, seconds(60)));
@@ -167,7 +167,7 @@ TEST_F(OneCounter, ANewLeaderOfABusyKeyKnowsWhichRetriesWereApplied) {
     EXPECT_LE(stored().record_count(), KeyChanges::records_max + 6) << "the entry shrinks again with the load";
 }
 
-TEST_F(OneCounter, AReplicaThatMissedRoundsDoesNotClaimToKnowThem) {
+TEST_F(OneCounter, ANewLeaderThatMissedSomeWritesReportsTheOutcomeOfTheirRetriesAsUnknown) {
     others_add(3, 50);
     replica_listens_ = false;
     const auto mine = add();
@@ -180,7 +180,7 @@ TEST_F(OneCounter, AReplicaThatMissedRoundsDoesNotClaimToKnowThem) {
     EXPECT_EQ(stored().value, "451");
 }
 
-TEST_F(OneCounter, ARoundThatTheNextLeaderDidNotBuildOnIsForgotten) {
+TEST_F(OneCounter, AnIncrementThatWasNeverCommittedIsAppliedWhenItIsRetried) {
     others_add(3, 50);
     const Bytes committed = entry_;
     const auto mine = add();
@@ -191,7 +191,7 @@ TEST_F(OneCounter, ARoundThatTheNextLeaderDidNotBuildOnIsForgotten) {
     EXPECT_EQ(result_of(retry(mine)), applied(301));
 }
 
-TEST_F(OneCounter, TheHistoryIsBoundedAndEndsWhenTheKeyIsIdle) {
+TEST_F(OneCounter, TheHistoryOfRequestIdsIsBoundedAndDroppedWhenTheKeyIsIdle) {
     others_add(3, 50);
     const auto first = add();
     result_of(first);
@@ -213,7 +213,7 @@ port::Request incrementing() {
     return out;
 }
 
-TEST(SerialCounter, IncrementsThroughAllNodesShareRounds) {
+TEST(SerialCounter, ConcurrentIncrementsThroughAllNodesAreBatchedIntoFewPaxosRounds) {
     test::TestCluster cluster(test::ClusterOptions{5, 3, "serial"});
     EXPECT_EQ(cluster.get(1, "hits").value(), "(none)");
     std::vector<port::Ticket> tickets;
@@ -232,7 +232,7 @@ TEST(SerialCounter, IncrementsThroughAllNodesShareRounds) {
     EXPECT_LE(cluster.said("serial_write"), 6u) << "three rounds to two other replicas";
 }
 
-TEST(SerialCounter, OtherTablesAndImpossibleBoundsAreRefused) {
+TEST(SerialCounter, AnIncrementIsRejectedInANonSerialTableOrIfItsMinimumExceedsItsMaximum) {
     test::TestCluster usual(3);
     EXPECT_EQ(usual.call(1, incrementing()).failure.value().error.code, Code::unsupported);
     EXPECT_EQ(usual.get(1, "hits").value(), "(none)");

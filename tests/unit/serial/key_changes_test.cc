@@ -10,7 +10,7 @@ using Kind = SerialRequest::Kind;
 using Expects = SerialRequest::Expects;
 using Outcome = SerialResponse::Outcome;
 
-/// One key under a series of leaders, with each request in a round of its own.
+/// Simulates one key of a serial table. Each request is applied in a Paxos round of its own, under a new ballot.
 class OneKey : public testing::Test {
 protected:
     RequestId id_made(WallTime when) {
@@ -60,7 +60,7 @@ protected:
             ASSERT_EQ(apply(put("other")).outcome, Outcome::done);
         }
     }
-    /// A put by a client whose clock shows `when`.
+    /// Returns a put whose request ID comes from a client whose clock shows `when`.
     SerialRequest put_at(WallTime when, View value = "other") {
         SerialRequest out = put(value);
         out.request = id_made(when);
@@ -95,13 +95,13 @@ TEST_F(OneKey, OfTwoWritesWithTheSameConditionOnlyOneIsApplied) {
     EXPECT_EQ(rounds_, 2u) << "what changes nothing is not written";
 }
 
-TEST_F(OneKey, FencingTokensRiseWhateverTheClockShows) {
+TEST_F(OneKey, FencingTokensIncreaseEvenIfTheClockGoesBackOrTheKeyIsPurged) {
     const WallTime first = apply(put("a")).time;
     now_.us -= 50'000'000;
     apply(remove());
     const WallTime second = apply(put("b")).time;
     EXPECT_GT(second, first);
-    // The key's entry is purged completely.
+    // Simulates that the key's entry has been purged completely.
     entry_.clear();
     purged_ = second + seconds(1);
     auto third = put("c");
@@ -181,7 +181,7 @@ TEST_F(OneKey, ARequestThatQueuedBehindManyOthersIsApplied) {
     EXPECT_EQ(apply(mine).outcome, Outcome::done);
 }
 
-TEST_F(OneKey, AFirstAttemptIsRejectedEvenWeeksAfterItWasSettled) {
+TEST_F(OneKey, ADelayedWriteIsRejectedEvenWeeksAfterItWasDeclaredNotApplied) {
     auto late = put("late");
     mark_as_timed(late.request);
     EXPECT_EQ(apply(settling(late)).outcome, Outcome::refused);
@@ -192,7 +192,7 @@ TEST_F(OneKey, AFirstAttemptIsRejectedEvenWeeksAfterItWasSettled) {
     EXPECT_EQ(value(), "other");
 }
 
-TEST_F(OneKey, IdsWithoutATimestampAreRecognisedAndBlockNoOtherRequest) {
+TEST_F(OneKey, RequestIdsWithoutATimestampAreDeduplicatedAndBlockNoOtherRequest) {
     auto drawn = put("old library");
     drawn.request.bytes.fill(0xee);
     const WallTime first = apply(drawn).time;
@@ -203,7 +203,7 @@ TEST_F(OneKey, IdsWithoutATimestampAreRecognisedAndBlockNoOtherRequest) {
     EXPECT_EQ(apply(repeated(put("new"))).outcome, Outcome::done);
 }
 
-TEST_F(OneKey, ARestoredValueFillsOnlyAGapAndKeepsItsFencingToken) {
+TEST_F(OneKey, ARestoredValueIsStoredOnlyInAnUnusedKeyAndKeepsItsFencingToken) {
     auto restored = put("old", Expects::gap);
     restored.written = now_ + seconds(30);
     EXPECT_EQ(apply(restored).time, restored.written);
@@ -230,7 +230,7 @@ TEST_F(OneKey, AWriteUnderALeaderWhoseClockIsDaysOffIsNeverAppliedTwice) {
     }
 }
 
-TEST_F(OneKey, AClientWithAFastClockLosesOnlyItsOwnRetries) {
+TEST_F(OneKey, AClientWithAFastClockMakesOnlyTheOutcomesOfItsOwnRetriesUnknown) {
     for (const Duration lead : {seconds(30), seconds(7'200), seconds(400 * 86'400)}) {
         entry_.clear();
         const auto first = put_at(now_ + lead, "fast");
@@ -283,7 +283,7 @@ TEST_F(OneKey, RetriesWorkAgainAfterSeveralEpisodesOfWrongClocks) {
     EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
 }
 
-TEST_F(OneKey, OnceAnOlderLeaderHasDroppedASpanOnlyTheHighWaterMarkCounts) {
+TEST_F(OneKey, OutcomesBecomeUnknownIfAnOlderLeaderDropsPartOfTheSummaryOfForgottenIds) {
     for (std::size_t i = 0; i <= KeyChanges::records_max; ++i) apply(put_at(now_ + seconds(60)));
     const Bytes whole = entry_;
     kit::SerialEntry entry = *kit::open_serial(whole);

@@ -1,4 +1,4 @@
-// The resolver `serial`: the laws of join() and settle() for the entries that leaders create.
+// Tests how the resolver `serial` merges (join) and compacts (settle) the entries that leaders create.
 #include <gtest/gtest.h>
 
 #include "kit/serial_entry.h"
@@ -11,7 +11,7 @@ Bytes entry_of(kit::SerialBallot ballot, std::uint64_t step, std::int64_t time, 
     return kit::write_serial({ballot, step, !value.empty(), value, WallTime{time}, WallTime{expires}, 7, {}, {}, {}});
 }
 
-TEST(SerialResolver, TheBallotDecidesBeforeTheStepAndTheTimeDoesNot) {
+TEST(SerialResolver, MergingPrefersTheHigherBallotThenTheLaterStepAndIgnoresTimestamps) {
     EXPECT_EQ(kit::serial_head.tag, kit::resolver_tag(kit::serial_name));
     const std::vector<Bytes> rising{
         entry_of({Epoch{1}, 9, NodeId{9}}, 9, 900, "a"), entry_of({Epoch{2}, 1, NodeId{9}}, 9, 800, {}),

@@ -1,5 +1,5 @@
-// Serial tables on nodes whose messages the tests hold back, to force orders of events that the simulator rarely draws.
-// Nodes 1 to 3 are the replicas of all keys, and node 1 leads.
+// Tests serial tables with held-back messages, to force orders of events that the simulator rarely produces. Nodes 1 to
+// 3 are the replicas of all keys, and node 1 is the leader.
 #include <gtest/gtest.h>
 
 #include "kit/serial_entry.h"
@@ -26,13 +26,13 @@ Bytes seat_at(TestCluster& cluster, std::uint32_t node) {
     return Bytes(cluster.at(node).engine->get(seat_key())->entry());
 }
 
-/// Copies an entry to a node without a ballot, as anti-entropy does.
+/// Copies an entry straight into a node's engine, bypassing Paxos as anti-entropy does.
 void copy_seat(TestCluster& cluster, View entry, std::uint32_t to) {
     const Write write{seat_key(), entry};
     ASSERT_TRUE(cluster.at(to).engine->apply(std::span(&write, 1)));
 }
 
-/// Returns an entry that a leader has written only to its own node.
+/// Returns the entry of an unfinished write, which an earlier leader did not get stored by a majority.
 Bytes unfinished(View value, std::uint64_t term, std::uint64_t round) {
     return kit::write_serial({{Epoch{term}, round, NodeId{9}}, 1, true, value, WallTime{1'000}, {}, 7, {}, {}, {}});
 }
@@ -52,7 +52,7 @@ TEST(SerialTable, ExactlyOneOfFiveConcurrentCreatesSucceedsInTwoRounds) {
     EXPECT_EQ(cluster.said("serial_write"), 2u);
 }
 
-TEST(SerialTable, AKnownKeyIsReadWithOneOtherReplicaAndWrittenWithoutARead) {
+TEST(SerialTable, ALeaderThatKnowsAKeyReadsItWithOneOtherReplicaAndWritesItWithoutReading) {
     TestCluster cluster(serial_cast());
     const Answer first = cluster.put(1, "seat", "ann");
     const auto reads = cluster.said("serial_read");
@@ -82,10 +82,10 @@ TEST(SerialTable, APartitionedLeaderReturnsNoStaleValue) {
     EXPECT_EQ(cluster.get(1, "seat").value(), "bob");
 }
 
-TEST(SerialTable, APromiseOutlivesARestart) {
+TEST(SerialTable, AReplicaRejectsAnOldBallotEvenAfterARestart) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
-    // Node 2 leads with the promise of node 3, and node 1 does not learn of that.
+    // Makes node 2 the leader with the promise of node 3, without node 1 learning of it.
     cluster.cut(1, 2);
     ASSERT_TRUE(cluster.get(2, "seat").ok());
     cluster.at(3).restart();
@@ -114,7 +114,7 @@ TEST(SerialTable, AnEntryThatAllReplicasHoldIsReturnedWithoutAWrite) {
     EXPECT_EQ(cluster.said("serial_write"), writes);
 }
 
-TEST(SerialTable, AnEntryThatAMajorityHoldsOnlyAsCopiesIsRewrittenBeforeItIsReturned) {
+TEST(SerialTable, AnEntryThatAMajorityGotOnlyThroughAntiEntropyIsRewrittenBeforeItIsReturned) {
     TestCluster cluster(serial_cast());
     cluster.hold_back_comparisons();
     for (std::uint32_t node : {1u, 2u}) copy_seat(cluster, unfinished("ann", 0, 1), node);
@@ -126,14 +126,14 @@ TEST(SerialTable, AnEntryThatAMajorityHoldsOnlyAsCopiesIsRewrittenBeforeItIsRetu
     EXPECT_EQ(cluster.get(3, "seat").value(), "ann");
 }
 
-TEST(SerialTable, AnEntryFromEarlierReplicasIsRewrittenBeforeItIsReturned) {
+TEST(SerialTable, AnEntryFromBeforeAChangeOfReplicasIsRewrittenBeforeItIsReturned) {
     TestCluster cluster(serial_cast());
     for (std::uint32_t node : {1u, 2u, 3u}) copy_seat(cluster, unfinished("ann", 1, 1), node);
     const std::uint32_t fresh = cluster.come_home_empty(3);
     cluster.run(seconds(30));
     ASSERT_EQ(seat_at(cluster, fresh), seat_at(cluster, 1));
     EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
-    // A former replica returns with an unfinished write from a later leader of that term.
+    // Simulates a former replica that spreads an unfinished write from a later leader of the same epoch.
     for (std::uint32_t node : {1u, 2u, fresh}) copy_seat(cluster, unfinished("bob", 1, 2), node);
     EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
 }
@@ -264,7 +264,7 @@ TEST(SerialTable, ALockTakenUnderAFastClockEndsAfterItsTtl) {
     EXPECT_TRUE(cluster.call(2, locking("bob")).stored);
 }
 
-TEST(SerialTable, ARestoreKeepsATokenThatIsAheadOfTheClock) {
+TEST(SerialTable, ARestoreKeepsAFencingTokenThatIsAheadOfTheClock) {
     TestCluster cluster(serial_cast());
     port::Request restored = TestNode::put_request("seat", "ann");
     const WallTime token = cluster.at(1).now.wall + seconds(3 * 86'400);

@@ -47,12 +47,12 @@ TEST_F(StampClock, FollowsTheWallClockAndNeverGoesBack) {
     EXPECT_EQ(stamps.next(noon + seconds(1), {}), noon + seconds(1));
 }
 
-TEST_F(StampClock, AdvancesPastTimestampsThatWereReadOrJoined) {
+TEST_F(StampClock, AdvancesPastTheTimestampsOfAnObservedEntry) {
     stamps.observe(reading(noon + seconds(60)), noon);
     EXPECT_EQ(stamps.next(noon, {}), noon + seconds(60) + microseconds(1));
 }
 
-TEST_F(StampClock, FollowsAContextUpToTheBoundAndRefusesOnlyImpossibleStamps) {
+TEST_F(StampClock, AdvancesToAContextsTimestampWithinTheClockSkewAndRejectsOnlyImpossibleOnes) {
     EXPECT_TRUE(stamps.admit(noon + seconds(60), noon));
     EXPECT_TRUE(stamps.admit(noon + seconds(61), noon));
     EXPECT_EQ(stamps.next(noon, {}), noon + seconds(60) + microseconds(1));
@@ -60,7 +60,7 @@ TEST_F(StampClock, FollowsAContextUpToTheBoundAndRefusesOnlyImpossibleStamps) {
     EXPECT_TRUE(stamps.admit(WallTime{std::numeric_limits<std::int64_t>::min()}, noon));
 }
 
-TEST_F(StampClock, ATimestampBeyondTheBoundAffectsOnlyWritesThatBuildOnIt) {
+TEST_F(StampClock, ATimestampFarInTheFutureAffectsOnlyTheWritesThatReplaceIt) {
     const WallTime far = noon + seconds(3600);
     stamps.observe(reading(far), noon);
     EXPECT_EQ(stamps.next(noon, far), far + microseconds(1));
@@ -69,7 +69,7 @@ TEST_F(StampClock, ATimestampBeyondTheBoundAffectsOnlyWritesThatBuildOnIt) {
     EXPECT_EQ(stamps.next(noon, last), last) << "there is none behind it";
 }
 
-TEST_F(StampClock, ReportsAFastClockUntilItsTimestampIsWithinTheBound) {
+TEST_F(StampClock, ReportsAFastClockUntilItsTimestampIsWithinTheAllowedSkew) {
     pump(noon);
     EXPECT_EQ(stamps.problem(), "");
     stamps.observe(reading(noon + seconds(90)), noon);
@@ -84,17 +84,17 @@ Answer put_with(TestCluster& cluster, std::uint32_t node, View key, View value, 
     return cluster.call(node, TestNode::order_of(port::Call::put, key, value, context));
 }
 
-TEST(StampsInACluster, AWriteThatSawAnotherBeatsItThoughItsClockIsBehind) {
+TEST(StampsInACluster, AWriteReplacesTheValueThatItsClientReadEvenIfItsCoordinatorsClockIsBehind) {
     TestCluster cluster(ClusterOptions{3, 3, "last_write_wins"});
     cluster.at(2).now.wall = cluster.at(2).now.wall + seconds(-20);
     ASSERT_TRUE(cluster.put(1, "key", "old").ok());
     Bytes seen = cluster.get(1, "key").item.context;
-    // By wall time alone the later write would be lost.
+    // Node 2's clock is behind, so by wall-clock time alone this later write would lose.
     ASSERT_TRUE(put_with(cluster, 2, "key", "new", seen).ok());
     for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(cluster.get(node, "key").value(), "new") << node;
 }
 
-TEST(StampsInACluster, AContextAloneCarriesTheStampToANodeThatHeldNothing) {
+TEST(StampsInACluster, TheContextOrdersAWriteEvenAtASlowCoordinatorThatLacksTheOldValue) {
     TestCluster cluster(ClusterOptions{4, 3, "last_write_wins"});
     cluster.at(2).now.wall = cluster.at(2).now.wall + seconds(-20);
     cluster.silence(1, 2);
@@ -105,7 +105,7 @@ TEST(StampsInACluster, AContextAloneCarriesTheStampToANodeThatHeldNothing) {
     cluster.cut(1, 2, false);
     cluster.cut(2, 3, false);
     EXPECT_EQ(cluster.get(3, "key", Consistency{Level::all, 0}).value(), "new");
-    // This write is forwarded by a node that is no replica.
+    // The same must hold for a write that is forwarded by node 4, which is not a replica.
     seen = cluster.get(1, "key").item.context;
     cluster.at(4).now.wall = cluster.at(4).now.wall + seconds(-40);
     ASSERT_TRUE(put_with(cluster, 4, "key", "newest", seen).ok());
@@ -121,7 +121,7 @@ TEST(StampsInACluster, AWrongClockIsReportedEvenWithoutALastWriteWinsTable) {
             << cluster.at(node).node->facts().problem;
 }
 
-TEST(StampsInACluster, AStampFarAheadIsReportedAndItsKeyStaysWritable) {
+TEST(StampsInACluster, ATimestampFarInTheFutureIsReportedAndItsKeyStaysWritable) {
     TestCluster cluster(ClusterOptions{3, 3, "last_write_wins"});
     cluster.at(1).now.wall = cluster.at(1).now.wall + seconds(600);
     ASSERT_TRUE(cluster.put(1, "key", "far", Consistency{Level::all, 0}).ok()) << "replicas join it";
@@ -139,7 +139,7 @@ TEST(StampsInACluster, AStampFarAheadIsReportedAndItsKeyStaysWritable) {
     EXPECT_EQ(cluster.get(3, "key").value(), "new");
 }
 
-TEST(StampsInACluster, ANodeFollowsItsClockBackOnceThatIsCorrected) {
+TEST(StampsInACluster, TimestampsReturnToNormalOnceAFastClockIsCorrected) {
     ClusterOptions cast{3, 3, "last_write_wins"};
     cast.limits.convergence_target = seconds(3);
     TestCluster cluster(cast);

@@ -1,4 +1,4 @@
-// Missing ranges: how they are marked and filled, and what a cluster answers meanwhile.
+// Tests ranges whose data a replica lacks: how they are marked and repaired, and what the cluster answers meanwhile.
 #include <gtest/gtest.h>
 
 #include "request/versions/dot_counters.h"
@@ -8,7 +8,7 @@
 namespace ashlar::test {
 namespace {
 
-/// Missing ranges with a ledger of their own. A TestNode runs their work.
+/// Tests MissingRanges on its own. A TestNode supplies the node metadata file and runs the disk writes.
 class GapsTest : public testing::Test {
 protected:
     void settle() {
@@ -43,7 +43,7 @@ protected:
     std::vector<TableId> tables_{TableId{1}, TableId{2}};
 };
 
-TEST_F(GapsTest, AForgottenRangeIsMissingInAllTables) {
+TEST_F(GapsTest, ADiscardedRangeIsDurablyMarkedAsMissingInAllTables) {
     EXPECT_TRUE(gaps_.complete(TableId{1}, TokenRange{}));
     EXPECT_EQ(gaps_.missing_milli(), 0u);
     ASSERT_TRUE(forget(TokenRange{100, 199}));
@@ -75,7 +75,7 @@ TEST_F(GapsTest, ARangeIsFilledPerTableAndUnmarkedOnceAllTablesHaveIt) {
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(GapsTest, TheMissingShareIsAveragedOverTheTables) {
+TEST_F(GapsTest, TheMissingFractionOfTheRingIsAveragedOverTheTables) {
     ASSERT_TRUE(forget(TokenRange{}));
     EXPECT_EQ(gaps_.missing_milli(), 1000u);
     const Token middle = Token{1} << 63;
@@ -91,7 +91,7 @@ TEST_F(GapsTest, TheMissingShareIsAveragedOverTheTables) {
     EXPECT_EQ(gaps_.missing_milli(), 0u);
 }
 
-TEST_F(GapsTest, ARoundThatBeganBeforeTheLatestMarkFillsNothing) {
+TEST_F(GapsTest, ARepairThatBeganBeforeARangeWasMarkedAsMissingDoesNotClearTheMark) {
     ASSERT_TRUE(forget(TokenRange{100, 199}));
     filled(1, TokenRange{}, 1);
     ASSERT_TRUE(forget(TokenRange{150, 160}));
@@ -101,7 +101,7 @@ TEST_F(GapsTest, ARoundThatBeganBeforeTheLatestMarkFillsNothing) {
     filled(2, TokenRange{}, 1);
     EXPECT_FALSE(gaps_.complete(TableId{1}, Token{150}));
     EXPECT_FALSE(gaps_.complete(TableId{2}, Token{100}));
-    // A mark that is not durable yet counts as well.
+    // A range whose mark is still being written to disk must also stay missing.
     gaps_.forget(turn_, {TokenRange{100, 100}}, [](const port::Turn&, const Result<void>&) {});
     gaps_.filled(turn_, {{TableId{1}, {TokenRange{}}}, {TableId{2}, {TokenRange{}}}}, 2);
     settle();
@@ -109,8 +109,8 @@ TEST_F(GapsTest, ARoundThatBeganBeforeTheLatestMarkFillsNothing) {
     EXPECT_FALSE(gaps_.complete(TableId{2}, Token{100}));
 }
 
-/// The data has already arrived, so no later anti-entropy round would report the range as filled.
-TEST_F(GapsTest, AFilledRangeIsUnmarkedEvenIfTheLedgerFailsOnce) {
+/// The failed write must be retried, because no later anti-entropy round would report the range as filled again.
+TEST_F(GapsTest, ARepairedRangeIsUnmarkedEvenIfTheMetadataWriteFailsOnce) {
     ASSERT_TRUE(forget(TokenRange{100, 199}));
     filled(1, TokenRange{}, 1);
     stage_.disk.fail_call(stage_.disk.calls() + 1);
@@ -127,8 +127,8 @@ TEST_F(GapsTest, RangesThatThisNodeDoesNotOwnAreUnmarked) {
     EXPECT_EQ(open(), (base::TokenRanges{TokenRange{0, 9}, TokenRange{20, 29}}));
 }
 
-/// One table has gained replicas, so this node lacks the data of only that table.
-TEST_F(GapsTest, AGapOfOneTableLeavesTheOthersAlone) {
+/// This happens when one table's replication factor is raised, so that this node lacks only that table's data.
+TEST_F(GapsTest, ARangeThatIsMissingInOneTableStaysCompleteInTheOthers) {
     changes_.ask(
         turn_,
         [](ledger::State& state) -> Result<void> {
@@ -149,7 +149,7 @@ TEST_F(GapsTest, AGapOfOneTableLeavesTheOthersAlone) {
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(GapsTest, ANodeThatForgetsARangeBecomesANewActor) {
+TEST_F(GapsTest, ANodeThatDiscardsARangeTakesANewVectorClockId) {
     request::DotCounters dots(changes_);
     const Actor before = dots.actor(false);
     ASSERT_TRUE(forget(TokenRange{1, 1}));
@@ -157,8 +157,8 @@ TEST_F(GapsTest, ANodeThatForgetsARangeBecomesANewActor) {
     EXPECT_EQ(before.node, dots.actor(true).node);
 }
 
-/// Versions under an epoch that other nodes' contexts already cover would be lost.
-TEST_F(GapsTest, AnOutdatedCopyUsesTheLatestReportedEpochForItsActor) {
+/// Other nodes' vector clocks may already cover the writer IDs of older epochs, and would hide new versions.
+TEST_F(GapsTest, ANodeWithOutdatedMetadataUsesTheLatestReportedEpochInItsVectorClockId) {
     const auto learn = [this](Epoch epoch, Epoch named_from) {
         changes_.ask(
             turn_,
@@ -211,7 +211,7 @@ TEST(NodeReplacement, AnEmptyMemberTakesWritesButDoesNotCountForReads) {
     EXPECT_FALSE(cluster.get(2, "none").ok());
 }
 
-TEST(NodeReplacement, AGapOutlivesARestart) {
+TEST(NodeReplacement, MissingRangesStayMarkedAfterARestart) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "old", "value", all).ok());
@@ -224,8 +224,8 @@ TEST(NodeReplacement, AGapOutlivesARestart) {
     EXPECT_EQ(cluster.get(back, "old").value(), "value");
 }
 
-/// A replica with missing ranges may hold a version that is older than one it has acknowledged.
-TEST(NodeReplacement, AnOldVersionOfAnEmptyMemberDoesNotCountEither) {
+/// A replica that has lost its data may hold an older version than it once acknowledged, so its reads must not count.
+TEST(NodeReplacement, AStaleVersionOnARebuildingMemberDoesNotCountForReads) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "key", "first", all).ok());
@@ -255,7 +255,7 @@ TEST(NodeReplacement, AnEmptyMemberCountsAgainOnceAntiEntropyHasFilledIt) {
     const std::uint32_t back = cluster.come_home_empty(3);
     cluster.run(seconds(60));
     EXPECT_TRUE(cluster.at(back).ledger->state().gaps.empty());
-    // Whichever of the other nodes is lost, two replicas have all the data.
+    // Quorum reads now succeed with either of the other nodes down, so the new node must count.
     for (std::uint32_t lost : {1u, 2u}) {
         cluster.lose({lost});
         for (int i = 0; i < 300; i += 7)
@@ -264,7 +264,7 @@ TEST(NodeReplacement, AnEmptyMemberCountsAgainOnceAntiEntropyHasFilledIt) {
     }
 }
 
-TEST(NodeReplacement, AGapClosesOnlyAfterARoundWithAllReplicas) {
+TEST(NodeReplacement, RangesStayMissingUntilTheyWereComparedWithAllReplicas) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
     cluster.hold_back_comparisons();
@@ -279,7 +279,7 @@ TEST(NodeReplacement, AGapClosesOnlyAfterARoundWithAllReplicas) {
     EXPECT_TRUE(cluster.at(back).ledger->state().gaps.empty());
 }
 
-TEST(NodeReplacement, HintsForTheOldIdGoToTheNewOne) {
+TEST(NodeReplacement, HintsForAReplacedNodeAreDeliveredToItsReplacement) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     cluster.lose({3});
@@ -315,7 +315,7 @@ TEST(NodeReplacement, AReplacedNodeThatReturnsOwnsNothingAndReportsThat) {
     EXPECT_EQ(cluster.at(1).node->ring().epoch.value, 2u) << "nothing goes back and forth";
 }
 
-TEST(Healing, ABadBlockIsDiscardedOnceItsGapIsDurableAndThenRebuilt) {
+TEST(Healing, ABadBlockIsDiscardedAfterItsRangeIsMarkedAsMissingAndIsThenRebuilt) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
     cluster.hold_back_comparisons();
@@ -339,7 +339,7 @@ TEST(Healing, ABadBlockIsDiscardedOnceItsGapIsDurableAndThenRebuilt) {
     EXPECT_TRUE(ill.engine->get(EntryKey{token, TableId{1}, "key"})->state == Found::State::present);
 }
 
-TEST(Healing, ABadBlockLeavesNoGapInRangesThatOthersOwn) {
+TEST(Healing, ABadBlockLeavesNoMissingRangesThatOnlyOtherNodesReplicate) {
     TestCluster cluster(4, 2);
     TestNode& ill = cluster.at(2);
     ill.engine->bad = {BadBlock{"file", 7, TokenRange{1, ~Token{0}}, "flipped"}};
@@ -367,7 +367,7 @@ TEST(Healing, ABadBlockIsKeptIfItsDataHasNoOtherCopy) {
     }
 }
 
-TEST(Healing, ATableWithOneReplicaPreventsRepairOnlyIfItHasEntriesHere) {
+TEST(Healing, AnUnreplicatedTablePreventsDiscardingABadBlockOnlyIfItHasDataOnTheNode) {
     for (const bool is_used : {false, true}) {
         TestCluster cluster(3);
         TestNode& ill = cluster.at(1);
@@ -423,7 +423,7 @@ TEST(Healing, AProblemThatHealsItselfDoesNotHideOneThatNeedsTheOperator) {
     EXPECT_NE(problem.find("cannot be rewritten"), std::string::npos) << problem;
 }
 
-TEST(Healing, MarksOfDroppedHintsSurviveTheLossOfTheirBlock) {
+TEST(Healing, TheRecordOfDroppedHintsSurvivesTheLossOfItsBlock) {
     ClusterOptions cast{3};
     cast.limits.hint_bytes = 0;  // All hints are dropped.
     TestCluster cluster(cast);

@@ -1,4 +1,5 @@
-// Contexts drop ended actors only once it is proven that no member can still deliver one of their versions.
+// Tests that causal contexts drop old writer IDs (actors) only once no member can still deliver a version with such an
+// ID.
 #include <gtest/gtest.h>
 
 #include "kit/entry.h"
@@ -25,22 +26,22 @@ void keep_writing(TestCluster& cluster, Duration time, std::initializer_list<std
         }
 }
 
-/// Returns the epoch before which this node's entry covers all actors, or 0 if it still lists each of them.
+/// Returns the epoch before which this node's entry has dropped all writer IDs, or 0 if it has dropped none.
 std::uint64_t past_at(TestCluster& cluster, std::uint32_t node) {
     const auto found = cluster.at(node).engine->get(EntryKey{kit::hash64("key"), TableId{1}, "key"});
     return kit::past_of(kit::EntryWalk(found->entry()).context());
 }
 
-TEST(PastActors, AKeyWithManyActorsDropsThoseThatHaveEnded) {
+TEST(PastActors, AKeyWithALongVectorClockDropsItsOldWriterIds) {
     TestCluster cluster(impatient(3));
     keep_writing(cluster, seconds(20));
     for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_GT(past_at(cluster, node), 0u) << node;
     EXPECT_EQ(cluster.get(2, "key", all).value(), "value");
 }
 
-TEST(PastActors, ASingleNodeDropsActorsWithoutAComparison) {
+TEST(PastActors, ASingleNodeDropsOldWriterIdsWithoutAntiEntropy) {
     TestCluster cluster(impatient(1));
-    // An earlier release has left these actors in the context.
+    // Stores an entry whose context has many old writer IDs, as an earlier release would leave it.
     kit::CausalContext context;
     for (std::uint64_t node = 2; node < 30; ++node) context.raise(Actor{NodeId{node}, 1, 0}, 1);
     kit::StoredVersion version;
@@ -53,7 +54,7 @@ TEST(PastActors, ASingleNodeDropsActorsWithoutAComparison) {
     EXPECT_GT(past_at(cluster, 1), 0u);
 }
 
-TEST(PastActors, AreKeptWhileAMemberIsDown) {
+TEST(PastActors, OldWriterIdsStayInTheCausalContextWhileAMemberIsDown) {
     TestCluster cluster(impatient(5));
     cluster.lose({5});
     keep_writing(cluster, seconds(30));
@@ -63,8 +64,8 @@ TEST(PastActors, AreKeptWhileAMemberIsDown) {
     for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_GT(past_at(cluster, node), 0u) << node;
 }
 
-/// The hint may be the only copy of what a past actor wrote.
-TEST(PastActors, AreKeptWhileAHintIsUndelivered) {
+/// The hint may be the only copy of a version with an old writer ID.
+TEST(PastActors, OldWriterIdsStayInTheCausalContextWhileAHintIsUndelivered) {
     TestCluster cluster(impatient(5));
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "another", "value", all).ok());
@@ -82,7 +83,7 @@ TEST(PastActors, AreKeptWhileAHintIsUndelivered) {
     for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_GT(past_at(cluster, node), 0u) << node;
 }
 
-/// Such a context could hide all future writes.
+/// A context that claims to cover all writers before a future epoch would hide new writes until then.
 TEST(PastActors, AContextThatCoversAFutureEpochIsRejected) {
     TestCluster cluster(impatient(3));
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());

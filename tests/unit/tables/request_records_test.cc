@@ -1,4 +1,4 @@
-// The request records that precede an entry: what they keep and drop, their join, and malformed bytes.
+// Tests the records of request IDs that are stored with an entry: which are kept, how they merge, and malformed bytes.
 #include "tables/request_records.h"
 
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ TEST(RequestRecordsTest, AnEntryWithoutRecordsIsUnchanged) {
     EXPECT_EQ(both_records(any_entry, any_entry), any_entry);
 }
 
-TEST(RequestRecordsTest, HaveTheBytesThatDiskMdDescribes) {
+TEST(RequestRecordsTest, AreEncodedInTheDocumentedDiskFormat) {
     const Bytes stored = with_record(any_entry, 7, 100, false, 1);
     const View expected(
         "\2\1\0"
@@ -43,7 +43,7 @@ TEST(RequestRecordsTest, HaveTheBytesThatDiskMdDescribes) {
     EXPECT_EQ(View(stored).substr(0, 11), expected.substr(0, 11));
     EXPECT_EQ(View(stored).substr(14, 13), expected.substr(14));
     EXPECT_EQ(View(stored).substr(27), any_entry);
-    // Nodes of all releases must compute the same hashes.
+    // The hashes are fixed, because nodes of all releases must compute the same values.
     EXPECT_EQ(RequestRecords(stored)[0].dot_hash(), 0xd3602u);
     RequestId request;
     request.bytes[0] = 1;
@@ -62,7 +62,7 @@ TEST(RequestRecordsTest, KeepTheLatestWritesEvenIfTheClockStandsStillOrGoesBack)
         EXPECT_EQ(records.has(number), number > 100 - RequestRecords::latest_most) << number;
 }
 
-TEST(RequestRecordsTest, KeepTheEarliestWritesInDoubtHoweverManyFollow) {
+TEST(RequestRecordsTest, KeepTheEarliestWritesAfterAReplicaFellSilentHoweverManyFollow) {
     Bytes stored(any_entry);
     for (std::uint64_t number = 1; number <= 500; ++number) stored = with_record(stored, number, 100, true);
     const RequestRecords records(stored);
@@ -72,7 +72,7 @@ TEST(RequestRecordsTest, KeepTheEarliestWritesInDoubtHoweverManyFollow) {
             << number;
 }
 
-TEST(RequestRecordsTest, KeepTheWritesInDoubtFromThreeSidesOfANetworkPartition) {
+TEST(RequestRecordsTest, KeepThePossiblyRetriedWritesFromThreeSidesOfANetworkPartition) {
     Bytes all(any_entry);
     for (std::uint64_t side = 0; side < 4; ++side) {
         EXPECT_EQ(RequestRecords(all).has(1), side != 0);
@@ -85,7 +85,7 @@ TEST(RequestRecordsTest, KeepTheWritesInDoubtFromThreeSidesOfANetworkPartition) 
     EXPECT_EQ(RequestRecords(all).size(), RequestRecords::latest_most + 3 * RequestRecords::in_doubt_most);
 }
 
-TEST(RequestRecordsTest, RecordsBeforeTheHorizonAreDroppedAndDoNotReturnInAJoin) {
+TEST(RequestRecordsTest, ExpiredRecordsAreDroppedAndDoNotReturnInAMerge) {
     const Bytes old = with_record(with_record(any_entry, 1, 100), 2, 100, true);
     const Bytes later = with_record(with_record(old, 3, 200), 4, 300, false, 200);
     for (const Bytes& stored : {later, both_records(later, old)}) {
@@ -98,7 +98,7 @@ TEST(RequestRecordsTest, RecordsBeforeTheHorizonAreDroppedAndDoNotReturnInAJoin)
     EXPECT_TRUE(RequestRecords(empty).is_canonical());
 }
 
-TEST(RequestRecordsTest, JoinInAnyOrderEvenWhenTheListsAreFull) {
+TEST(RequestRecordsTest, MergeToTheSameResultInAnyOrderEvenWhenTheListsAreFull) {
     base::SeededRandom random(66);
     std::vector<Bytes> pool{Bytes(any_entry)};
     const auto recent = [&] { return pool[pool.size() - 1 - random.below(std::min<std::size_t>(pool.size(), 6))]; };

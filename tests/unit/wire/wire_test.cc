@@ -171,7 +171,7 @@ TEST(WireCodec, EveryMessageSurvivesARoundTrip) {
     }
 }
 
-TEST(WireCodec, AShorterOrLongerMessageIsRefused) {
+TEST(WireCodec, ATruncatedMessageOrOneWithTrailingBytesIsRejected) {
     for (const Message& message : one_of_each()) {
         Bytes bytes;
         encode(message, bytes);
@@ -198,13 +198,13 @@ TEST(WireCodec, AGreetingMayEndWithUnknownFields) {
     EXPECT_EQ(std::get<Greeting>(heard).protocol_max, protocol_max);
 }
 
-TEST(WireCodec, AnUnknownKindIsRefused) {
+TEST(WireCodec, AnUnknownMessageTypeIsRejected) {
     Message back;
     EXPECT_FALSE(decode(Bytes(1, static_cast<char>(message_count)), back));
     EXPECT_FALSE(decode(Bytes(1, '\xff'), back));
 }
 
-TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
+TEST(WireCodec, EncodingForAnOlderProtocolOmitsNewerFields) {
     RosterEntry entry;
     entry.node.value = 7;
     entry.disk = DiskRoom::little;
@@ -213,7 +213,7 @@ TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
     Bytes bytes;
     encode(said, bytes, 1);
     EXPECT_EQ(encoded_bytes(said, 1), bytes.size());
-    // The message that is decoded into still holds the fields of a newer protocol.
+    // Decodes into a message that has the newer fields set, to check that decoding resets them.
     Message heard = said;
     ASSERT_TRUE(decode(bytes, heard, 1));
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].node.value, 7u);
@@ -222,7 +222,7 @@ TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
     EXPECT_FALSE(decode(bytes, heard, 2)) << "within a protocol the bytes are exact";
 }
 
-TEST(WireCodec, ListsAndSlicesAreSentOnlyFromProtocol11On) {
+TEST(WireCodec, FieldsForKeyGroupScansAndRepairsAreSentOnlyFromProtocol11On) {
     ScanRequest list;
     list.list = list.digest = true;
     list.stop = "ann0";
@@ -279,7 +279,7 @@ TEST(WireCodec, AnIncrementAddsATtlOnlyFromProtocol16On) {
     }
 }
 
-TEST(WireCodec, WaitsAreSentOnlyFromProtocol13On) {
+TEST(WireCodec, WaitTimesForTheSlowLogAreSentOnlyFromProtocol13On) {
     const WriteResponse said{Ref{2}, {}, true, {{WaitCause::disk, NodeId{3}, {}, milliseconds(40)}, milliseconds(41)}};
     for (const std::uint8_t protocol : {12, 13}) {
         Bytes bytes;
@@ -324,7 +324,7 @@ TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
     }
 }
 
-TEST(WireCodec, ACountLargerThanTheMessageIsRefused) {
+TEST(WireCodec, AListLengthThatExceedsTheMessageSizeIsRejected) {
     Bytes bytes;
     encode(GossipDigest{}, bytes);
     for (int list = 0; list < 2; ++list) {
@@ -336,7 +336,7 @@ TEST(WireCodec, ACountLargerThanTheMessageIsRefused) {
     }
 }
 
-TEST(WireCodec, HeartbeatMarksMustBeSortedAndImplyNoNegativeVersion) {
+TEST(WireCodec, HeartbeatListsThatAreUnsortedTooLongOrHaveImpossibleValuesAreRejected) {
     const auto is_read = [](std::vector<HeartbeatMark> marks) {
         const Message message = GossipDigest{{}, std::move(marks)};
         Bytes bytes, again;
@@ -395,7 +395,7 @@ TEST(WireFrame, CarriesManyMessagesAndTheirSender) {
     EXPECT_EQ(n, one_of_each().size());
 }
 
-TEST(WireFrame, KeepsTheProtocolItWasBegunIn) {
+TEST(WireFrame, AChangeOfProtocolAppliesOnlyFromTheNextFrame) {
     FrameWriter writer(Sender{NodeId{7}, 3}, 9, 1);
     RosterEntry entry;
     entry.node.value = 7;
@@ -421,7 +421,7 @@ TEST(WireFrame, KeepsTheProtocolItWasBegunIn) {
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].disk, DiskRoom::none);
 }
 
-TEST(WireFrame, OfAnotherClusterIsRefusedBeforeItsMessages) {
+TEST(WireFrame, AFrameFromAnotherClusterIsRejectedBeforeItsMessagesAreRead) {
     auto reader = FrameReader::open(frame_of_all(cluster_mark("theirs")), cluster_mark("ours"));
     ASSERT_FALSE(reader);
     EXPECT_EQ(reader.error().code, Code::not_authorized);
@@ -468,7 +468,7 @@ TEST(HintRecord, KeysSurviveARoundTripAndSortByReplica) {
     EXPECT_FALSE(tables::decode_hint_key("short"));
 }
 
-TEST(HintRecord, JoinsByMaximum) {
+TEST(HintRecord, MergingKeepsTheHighestPendingAndDeliveredSequenceNumbers) {
     auto joined = tables::join_hints(tables::encode_hint({7, 3, 100}), tables::encode_hint({5, 5, 900}));
     ASSERT_TRUE(joined);
     auto record = tables::decode_hint(*joined);

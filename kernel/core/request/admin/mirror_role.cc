@@ -19,7 +19,7 @@ Result<void> settle_mirror_role(const kit::TableSettings& before, Epoch epoch, p
         table.mirror_target = false;
         table.mirror_term = static_cast<std::uint32_t>(epoch.value % INT32_MAX) + 1;
     }
-    // A table without either role needs no newer format, so that the cluster can be downgraded.
+    // Clears the unused mirror fields, so that the metadata fits the older format and the cluster can be downgraded.
     if (!table.promoted && !table.mirror_target) table.mirror_term = 0;
     if (!table.mirror_target) table.mirror_lost_nodes = 0;
     return {};

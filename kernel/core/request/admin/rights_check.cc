@@ -80,8 +80,8 @@ Result<void> check_users(const RightsChange& change) {
                                 "`ashlar acl --ungranted`, and then restrict access; or add --force"));
 }
 
-/// A member does not report its chain. This node knows the chain if the member has connected with that certificate, and
-/// otherwise assumes the chain of another node with the same issuer.
+/// Returns a member's certificate with its CA chain, which the member does not report. The chain is known if the member
+/// has connected with that certificate. Otherwise the chain of another node with the same issuer is assumed.
 kit::CertificateId certificate_of(const wire::RightsResponse& member, const access::OwnSecurity& own) {
     kit::CertificateId out{member.name, member.serial, member.issuer};
     if (own.certificate.issuer == member.issuer) out.chain = own.certificate.chain;

@@ -11,7 +11,7 @@ namespace {
 constexpr Duration survey_patience = seconds(2);
 /// The pause before a member is asked again. It doubles each time.
 constexpr Duration survey_pause = milliseconds(25);
-/// The references that mark unsolicited reports. Those of requests are larger.
+/// These values of a response's `ref` mark a report that nobody requested. Real requests use larger values.
 constexpr std::uint64_t report_ref = 1, report_of_failing_audit_ref = 2;
 
 }  // namespace
@@ -71,7 +71,7 @@ wire::RightsResponse RightsSurvey::own(Instant now, const wire::RightsRequest& a
 
 void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline, Then then) {
     const Instant now = turn.now.steady;
-    // References start at the current time, so that no response from before a restart matches.
+    // Request numbers start at the current time, so that a response from before a restart cannot match a new request.
     ref_ = std::max({ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us), report_of_failing_audit_ref + 1});
     const ledger::State& state = changes_.state();
     // The other half of the time is left for the change that follows the survey.
@@ -109,7 +109,7 @@ void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsR
     for (Question& question : questions_) {
         if (question.request.ref.value != answer.ref.value || answer.epoch < question.request.epoch) continue;
         if (question.awaited.erase(from) == 0) return;
-        // While a node replaces another one, both have the same name.
+        // While a node replaces another, both have the same name, so the second answer is stored under its node ID.
         if (!question.found.answers.emplace(name_of(from), answer).second)
             question.found.answers.emplace(kit::hex16(from.value), answer);
         return go_on(turn);

@@ -37,7 +37,7 @@ public:
     using Then = std::function<void(const port::Turn&, const Survey&)>;
     static constexpr std::size_t surveys_max = 32;
 
-    /// `states` is not used before the first message, so it may be constructed later.
+    /// `states` is not used before the first message arrives, so it need not be constructed yet.
     RightsSurvey(const ledger::Changes& changes, access::Guard& guard, const member::Members& members,
                  tables::StateExchange& states)
         : changes_(changes), guard_(guard), members_(members), states_(states) {}
@@ -46,7 +46,7 @@ public:
     /// seconds, or half of the time until `deadline` if that is not 0.
     void ask(const port::Turn& turn, bool with_users, Instant deadline, Then then);
     bool is_full() const { return questions_.size() >= surveys_max; }
-    /// The earliest of `own` and the times that the members last reported, which one fast clock cannot advance.
+    /// Returns the earliest of `own` and the members' last reported clocks, so that one fast clock has no effect.
     WallTime slowest_clock(WallTime own) const;
     void hear(const port::Turn& turn, NodeId from, const wire::RightsRequest& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::RightsResponse& answer);

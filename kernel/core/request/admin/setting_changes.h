@@ -25,8 +25,8 @@ public:
     void change(const port::Turn& turn, const port::AdminRequest& request, Edit edit, Done done);
     /// Like change(), but surveys the members' users first and waits for their confirmation afterwards.
     void change_rights(const port::Turn& turn, const port::AdminRequest& request, bool force, Edit edit, Done done);
-    /// Makes a change that a client's request has caused, so `request` has no ticket. `then` receives the error, or is
-    /// called once the members have confirmed the change.
+    /// Makes a change that was caused by a data request, so there is no admin call to answer. `then` is called with the
+    /// error, or with success once the members have confirmed the change.
     void change_for_client(const port::Turn& turn, const port::AdminRequest& request, Edit edit,
                            ledger::Changes::Then then);
     void alter_cluster(const port::Turn& turn, const port::AdminRequest& request, const port::AlterCluster& call);

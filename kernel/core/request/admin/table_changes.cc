@@ -27,7 +27,7 @@ Result<void> add_table(const tables::Catalogue& catalogue, ledger::Agreed& state
     }
     if (auto settled = settle_mirror_role({}, state.epoch(), table); !settled) return settled;
     table.id = TableId{++state.last_table};
-    // This is set within the edit, so that the format check sees it and names the members that could not read it.
+    // `owned_since` needs a newer metadata format, so it is set here, where members that cannot read it are detected.
     if (catalogue.is_serial(table) && !catalogue.has_serial_table(state))
         state.owned_since = Epoch{state.epoch().value + 1};
     state.tables.insert(at, table);
@@ -58,7 +58,7 @@ void fill_in_defaults(kit::TableSettings& table, const kit::TableSettings& model
     if (table.write.level == Level::table_default) table.write = model.write;
 }
 
-/// CRDTs never expire, so a default TTL would promise what the table does not do.
+/// Rejects a default TTL for a table of CRDTs, because CRDTs never expire.
 Result<void> check_ttl(const tables::Catalogue& catalogue, const port::Table& table) {
     const tables::LoadedResolver* resolver = catalogue.resolver(table.resolver);
     if (table.ttl.us == 0 || resolver == nullptr || !resolver->has_operations()) return {};
@@ -126,7 +126,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     return table;
 }
 
-/// Rejects a table that could serve no request on the current ring.
+/// Rejects a table whose replication or consistency levels the current ring cannot satisfy.
 Result<void> TableChanges::check_against_ring(const port::Table& table) const {
     const auto& members = catalogue_.ring()->members;
     if (members.empty()) return {};
@@ -146,7 +146,7 @@ Result<void> TableChanges::check_against_ring(const port::Table& table) const {
     return {};
 }
 
-/// Reports this node's storage engine instead of the one that was stored when the table was created.
+/// Builds the answer to a table change, with this node's storage engine instead of the one stored in the table.
 port::TableChanged TableChanges::changed(port::Table table, port::Confirmation confirmation) const {
     table.engine = defaults_.engine;
     return {std::move(table), std::move(confirmation)};
@@ -178,7 +178,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
                           defaults_.engine, " on this node"));
         later.effects.answer(ticket, changed(*table, std::move(known)));
     };
-    // `group_by` is no permission, so it needs no survey. The proposal itself checks that all members can read it.
+    // Setting only `group_by` cannot deny access, so it does not require the survey that permission changes need.
     kit::TableSettings rights = *table;
     rights.group_by.clear();
     if (kit::newest_setting(kit::table_settings, rights) > kit::last_with_fields)
@@ -240,7 +240,7 @@ void TableChanges::rename(const port::Turn& turn, const port::AdminRequest& requ
             known.notes.emplace_back("commands that name no table will fail until a table is called 'default' again");
         later.effects.answer(ticket, changed(*table, std::move(known)));
     };
-    // The members confirm the change, so that the operator knows when every node resolves the names alike.
+    // Waits for the members to confirm the rename, so that the operator knows when every node uses the new names.
     settings_.change_rights(turn, request, false, edit, done);
 }
 
@@ -270,7 +270,7 @@ void TableChanges::retire(const port::Turn& turn, TableId table) {
     all.table = table;
     all.whole = true;
     if (auto retired = engine_.retire(all); !retired) {
-        // The table stays in the ledger's `dropped` list, so the next start tries again.
+        // The table stays in the node metadata's `dropped` list, so the next start tries again.
         log_.write(LogLevel::warn, kit::text("cannot yet delete the data of dropped table ", table.value, ": ",
                                              retired.error().detail));
         return;

@@ -1,9 +1,9 @@
 // Creates, alters, renames and drops tables. The members agree on each change (setting_changes.h), and this node stores
 // it durably before using it.
 //
-// Table IDs are never reused. One write of the ledger removes a dropped table's name and adds the table to `dropped`.
-// The engine then deletes its entries, and once that is durable, the table leaves the ledger. After a crash in between,
-// the next start resumes the drop. Event loop only.
+// Table IDs are never reused. To drop a table, one write of the node metadata removes its name and adds it to the list
+// `dropped`. The engine then deletes its entries, and once that is durable, the table is removed from the list. After a
+// crash in between, the next start resumes the drop. Event loop only.
 #pragma once
 
 #include <functional>
@@ -40,7 +40,7 @@ public:
     void drop(const port::Turn& turn, const port::AdminRequest& request, const port::DropTable& call);
     /// Starts using new cluster metadata that has become durable here, whichever node proposed it.
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now);
-    /// Continues drops that a crash interrupted. Call once, with the first event.
+    /// Continues the table drops that a crash interrupted. Call this once, with the node's first event.
     void resume(const port::Turn& turn);
 
 private:

@@ -24,7 +24,7 @@ Result<void> check_new_names(const port::RenameTable& call) {
     return {};
 }
 
-/// Settings stay with their table, so the users of a name must not lose or gain access by accident.
+/// Fails if the two tables differ in access or deletion protection, which would change for the users of the name.
 Result<void> check_same_protection(const port::Table& table, const port::Table& existing) {
     std::vector<std::string> different;
     if (table.readers != existing.readers) different.emplace_back("--readers");

@@ -45,15 +45,15 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
 /// Decodes a client's context. Rejects one that is too large, or whose timestamp is ahead by more than the clock skew.
 Result<Given> admit_context(const AdmissionContext& gate, const port::Turn& turn, const tables::ServedTable& table,
                             View key, View bytes);
-/// Rejects a context that claims versions that were never created, because it would hide future writes. This node knows
-/// its own counters exactly, and those of others from gossip or from `held`, the context of the stored entry.
+/// Rejects a causal context that claims versions that were never created, because it would hide future writes. This
+/// node knows its own version counter exactly, and other nodes' from gossip or from `held`, the stored entry's context.
 Result<void> admit_counters(const AdmissionContext& gate, View causal, View held);
 /// Whether the context claims versions that this node has not heard of. The replicas must then be read first, because a
 /// restarted node creates versions before its gossip has reached everyone. Fails if the claim cannot be true.
 Result<bool> doubts_counters(const AdmissionContext& gate, View causal);
 
-/// Whether the resolver applies the write to the stored value, like an increment. Such a write could count twice if two
-/// coordinators applied it.
+/// Whether the write is an operation, such as an increment, that the resolver applies to the stored value. Such a write
+/// would take effect twice if two coordinators applied it.
 bool is_operation(const tables::ServedTable& table, const Operation& op);
 
 }  // namespace ashlar::request

@@ -12,7 +12,7 @@ struct Operation;
 /// Serves the calls that may wait for a write (port::may_wait).
 class WaitingCalls {
 public:
-    /// Sees the request before it is admitted, and returns true if it has answered it.
+    /// Is offered each request before it is validated. Returns true if the module has already answered the request.
     virtual bool defers(const port::Turn& turn, const port::Request& request) = 0;
     /// Answers an admitted request, now or later.
     virtual void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) = 0;
@@ -25,8 +25,8 @@ protected:
 /// Both methods may end the operation (request_lifecycle.h).
 class TableProtocol {
 public:
-    /// Moves an admitted operation to Stage::with_leader, and eventually answers it. This is called again whenever the
-    /// operation's timer `epoch_wait.until` is due.
+    /// Takes over a validated operation, moves it to Stage::with_leader, and eventually answers it. This is called
+    /// again whenever the operation's timer `epoch_wait.until` is due.
     virtual void route(const port::Turn& turn, Operation& op, const tables::ServedTable& table) = 0;
     /// Reports that the connection to the node for which the operation waits has broken.
     virtual void lost(const port::Turn& turn, Operation& op) = 0;
@@ -35,17 +35,17 @@ protected:
     ~TableProtocol() = default;
 };
 
-/// Sees each request for the table of the mirrors' records once its permissions have been checked.
+/// Intercepts authorised requests to the system table in which mirrors record their state (docs/disaster_recovery.md).
 class MirrorRecordWrites {
 public:
-    /// Returns true if it has taken the request over, because a target's settings must change first.
+    /// Returns true if the module has taken over the request, because a target table's settings must change first.
     virtual bool defers(const port::Turn& turn, const port::Request& request) = 0;
 
 protected:
     ~MirrorRecordWrites() = default;
 };
 
-/// Each of the three roles has at most one module. A call that needs a missing one fails with unsupported.
+/// Lets one module register for each of the three interfaces above. Calls whose module is absent fail as unsupported.
 class ClientCalls {
 public:
     virtual void connect(WaitingCalls& calls) = 0;

@@ -10,7 +10,7 @@ namespace {
 
 /// After a start, requests wait at most this long for the first gossip.
 constexpr Duration early_most = seconds(1);
-/// For this long afterwards, a node may still be fetching the epochs that it missed while it was down.
+/// For this long after that wait, a restarted node may still be fetching metadata changes that it missed.
 constexpr Duration catching_up_most = seconds(5);
 
 bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
@@ -65,7 +65,7 @@ void Coordinator::close() {
     forwarder_.drop_unstarted({});
 }
 
-/// Right after a start, this node has not heard from healthy members, so requests wait instead of failing.
+/// Whether the node has just started and gossip has not reached it from all members yet. Requests then wait.
 bool Coordinator::too_early(const port::Turn& turn) const {
     if (early_until_ <= turn.now.steady) return false;
     const auto& members = context_.catalogue.ring()->members;
@@ -120,7 +120,7 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
 
 void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
     const base::SlotId batch = replies_.begin_batch(turn, *table.table, request);
-    std::set<View> named;  // The batch's request ID can identify only one write per key.
+    std::set<View> named;  // A request ID covers one write per key, so keys must not repeat.
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
         Operation& op = ops_.allocate(table.table->id, &replies_.batch());
         const base::SlotId id = op.id;
@@ -189,7 +189,7 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
         return early_.push_back(id);
     }
     if (op.call == port::Call::scan) return scans_.advance_page(turn, op);
-    // If the table has been dropped, the first phase refuses the operation.
+    // If the table has been dropped, the read or write phase that is started below rejects the operation.
     if (const tables::ServedTable* table = context_.catalogue.find(op.table)) {
         if (table->is_serial())
             return protocol_ != nullptr ? protocol_->route(turn, op, *table)
@@ -211,8 +211,8 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
 void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) {
     Operation* op = ops_.find(id);
     if (op == nullptr) return;
-    // This node's part of a quorum read can finish during the lookup that follows it. It shows an older state than the
-    // lookup has recorded, so a version that was built on it could replace a write that arrived in between.
+    // This node's own response to a quorum read may arrive during the lookup that follows that read. It must not be
+    // taken for the lookup's result: it is older, so a version built on it could replace a write made in between.
     if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending)) {
         op->waits.note(turn, answer.began, wire::WaitCause::disk);
         versions_.continue_after_lookup(turn, *op, answer);
@@ -251,8 +251,8 @@ void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
     ops_.release_key(op);
     if (op.stage() != Stage::writing || !op.writing.applied || !op.awaits_replicas()) return finish(turn, id);
     ops_.begin_completing(op);
-    // At most limits.requests_in_flight answered writes wait, so that a stalled replica cannot exhaust the memory.
-    // Beyond that the oldest ends early, which leaves a hint.
+    // At most limits.requests_in_flight answered writes keep waiting for replicas, so that a stalled replica cannot
+    // exhaust the memory. Beyond that, the oldest write stops waiting and stores a hint for the replica.
     for (completing_.push_back(id); !completing_.empty(); completing_.pop_front()) {
         if (ops_.find(completing_.front()) == nullptr) continue;
         if (ops_.completing() <= context_.limits.requests_in_flight) return;

@@ -42,14 +42,14 @@ public:
     void was_away(Instant until) { ops_.was_away(until); }
     /// Rejects all further requests. Those in flight may finish.
     void close();
-    /// Must be asked before request(). Returns true if the module for waiting calls has answered the request.
+    /// Call this before request(). Returns true if the WaitingCalls module has already answered the request.
     bool defers(const port::Turn& turn, const port::Request& request) {
         return port::may_wait(request.call) && waiting_calls_ != nullptr && waiting_calls_->defers(turn, request);
     }
     void request(const port::Turn& turn, const port::Request& request) override;
     void read_key(const port::Turn& turn, const InternalRead& read, View key) override;
     void list_keys(const port::Turn& turn, InternalRead read, const ScanPlace& from, std::uint32_t limit) override;
-    /// Passes a message from another node to the part that handles it.
+    /// Passes a message from another node to the component that handles its type.
     template <class Message>
     void hear(const port::Turn& turn, NodeId from, const Message& message) {
         if constexpr (std::is_same_v<Message, wire::ReadResponse> || std::is_same_v<Message, wire::WriteResponse> ||
@@ -117,7 +117,7 @@ private:
     ScanCoordinator scans_;
     Supervisor supervisor_;
     std::deque<base::SlotId> completing_;  ///< Writes in Stage::completing, oldest first. Some may have ended.
-    std::vector<base::SlotId> early_;      ///< Requests that wait for the first gossip after a start.
+    std::vector<base::SlotId> early_;      ///< Requests that arrived just after the node started, and wait for gossip.
     Instant early_until_{0};
 };
 

@@ -11,12 +11,12 @@ namespace ashlar::request {
 
 /// Fills in the fields that are the same for every receiver. The result has views into `op`.
 wire::ForwardRequest to_message(const Operation& op);
-/// Copies a forwarded write into `op`.
+/// Copies the fields of a ForwardRequest into `op`.
 void from_message(const wire::ForwardRequest& ask, Operation& op);
 
 wire::ForwardResponse to_message(const port::Reply& reply);
 wire::ForwardResponse to_message(const port::Failure& failure);
-/// Overwrites `values`. The result has views into `values` and `answer`.
+/// Converts a response into a reply, which has views into `answer` and into the overwritten buffer `values`.
 port::Reply reply_of(const wire::ForwardResponse& answer, std::vector<port::ReplyVersion>& values);
 port::Achieved achieved_of(const wire::ForwardResponse& answer);
 

@@ -8,7 +8,7 @@
 namespace ashlar::request {
 namespace {
 
-/// The cap on the remaining time that another node can request.
+/// The longest timeout that this node accepts for a forwarded write.
 constexpr Duration left_most = seconds(3600);
 
 bool single_key(std::uint8_t call) {

@@ -8,8 +8,8 @@
 namespace ashlar::request {
 namespace {
 
-/// Returns the nodes that are up and may coordinate a write: replicas before fallback nodes, healthy before suspected,
-/// and near before far. `local` limits them to this data centre, as a local consistency level requires.
+/// Returns the nodes that are up and may coordinate a write, best first: replicas before fallback nodes, healthy before
+/// suspect, and near before far. `local` limits them to this data centre, as a local consistency level requires.
 std::vector<tables::Target> coordinators(const Walk& walk, NodeId self, const tables::Health& health, bool local) {
     std::vector<tables::Target> out;
     auto add = [&](std::size_t begin, std::size_t end, bool healthy, bool near) {
@@ -47,7 +47,7 @@ bool may_be_done_elsewhere(Code code) {
     }
 }
 
-/// A full table is full on every node, unlike a full disk.
+/// Whether a no_space error is due to the table's quota. Unlike with a full disk, another node would fail too.
 bool is_over_quota(tables::Catalogue& catalogue, const Operation& op, Code code) {
     if (code != Code::no_space || op.call == port::Call::remove) return false;
     const tables::ServedTable* table = catalogue.find(op.table);
@@ -61,7 +61,7 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
     const Walk& walk = table.placement->walk(op.token);
     if (tables::is_owner(walk, context_.catalogue.self())) return false;
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    // Without timestamps to decide, only a replica can tell whether a restored value is outdated.
+    // A restored value must not replace a newer one. Unless the table is last-write-wins, only a replica can check.
     if (op.written_at.us != 0 && !table.resolver.stamps_decide())
         std::erase_if(op.candidates, [&](const auto& target) { return !tables::is_owner(walk, target.node); });
     if (!op.candidates.empty() && op.candidates.front().node == context_.catalogue.self()) return false;
@@ -98,8 +98,8 @@ bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::Serve
     return ask_next(turn, op);
 }
 
-/// If the chosen coordinator dies, another replica uses this ID to find what it has written. The ID is unique because
-/// `run_id_` is random. CRDT operations get none, since the value would store every ID.
+/// Generates a request ID for a write without one, so that another replica can find the write if its coordinator dies.
+/// The random `run_id_` makes the ID unique. CRDT operations get none, since the value would store every ID.
 void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op) {
     if (op.request.given() || is_operation(table, op)) return;
     const std::uint64_t number = ++ids_drawn_;
@@ -109,8 +109,8 @@ void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op)
     op.drawn = true;
 }
 
-/// Asks the next candidate whether it is ready to make the write or, once a coordinator has been chosen, whether it can
-/// finish the write. Returns false if no candidate is reachable.
+/// Asks the next candidate whether it is ready to coordinate the write or, once a coordinator has been chosen, to
+/// finish replicating the write if it has a copy. Returns false if no candidate is reachable.
 bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
     wire::ForwardRequest ask = to_message(op);
     ask.ref = ops_.ref_of(op.id);
@@ -131,7 +131,7 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
     return false;
 }
 
-/// From now on no other node makes the write, although the other replicas may finish it.
+/// Makes `node` the write's only coordinator. Other replicas may then only replicate a copy that they have received.
 void Forwarder::choose(Operation& op, NodeId node) {
     coordinator_of(op) = node;
     op.writing.applied = true;
@@ -147,7 +147,7 @@ void Forwarder::choose(Operation& op, NodeId node) {
     });
 }
 
-/// The chosen node has not made the write and never will, so a node that has not been asked yet may make it.
+/// Undoes choose() after the chosen node has definitely not applied the write, so that another node can be chosen.
 void Forwarder::unchoose(Operation& op) {
     coordinator_of(op) = {};
     op.writing.applied = false;
@@ -161,8 +161,8 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     const base::SlotId id = ops_.id_of(ready.ref);
     Operation* op = ops_.find(id);
     ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
-    // A node that was asked earlier may only now be ready. Meanwhile it was asked to finish the write, and its answer
-    // to that would pass for the answer of the coordinator.
+    // Ignores a late "ready" from a node that has since been asked only to finish the write. If that node were chosen,
+    // its response to the second request would be mistaken for the coordinator's result.
     if (ask == nullptr || ask->finishes || coordinator_of(*op).value != 0) return;
     ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
@@ -174,7 +174,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     lost(turn, *op, from);
 }
 
-/// A fallback node is not asked, because it would wait for the same replicas and add load to a slow cluster.
+/// Only replicas are asked. A fallback node would wait for the same replicas and add load to a slow cluster.
 void Forwarder::ask_next_owner(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
@@ -193,7 +193,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
     if (ask == nullptr) return;
     ops_.note_wait(turn, *op, *ask, answer.waited);
-    // The round trip includes the whole write, so it is reported only to clear an earlier report of silence.
+    // This time includes the whole write, so the failure detector gets it only to clear an earlier report of silence.
     if (ask->is_covered) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
     if (!answer.fault.none()) {

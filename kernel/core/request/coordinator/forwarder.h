@@ -1,7 +1,7 @@
 // Forwards a write to a replica of its key, and coordinates the writes that other nodes forward to this one.
 //
-// The sender asks one replica after another whether it is ready, and tells exactly one to make the write. From then on,
-// the other replicas may only finish replicating a copy that has reached them.
+// The sender asks one replica after another whether it is ready, and tells exactly one to coordinate the write. The
+// others may then only *finish* the write, which means replicating a copy that has already reached them.
 //
 // The sending side is in forwarder.cc, and the receiving side in forwarded_writes.cc.
 #pragma once
@@ -38,20 +38,20 @@ public:
     /// Forwards a write that this node could not store, usually because its disk is full. Returns false if the write
     /// may already have been applied, or if no other replica can take it.
     bool forward_unkept(const port::Turn& turn, Operation& op, Code why);
-    /// Asks the next replica as well, because the one that was asked is silent.
+    /// Offers the write to the next replica as well, because the replica that was asked has not responded.
     void ask_next_owner(const port::Turn& turn, Operation& op);
     /// Handles the loss of the connection to a node whose response is pending.
     void lost(const port::Turn& turn, Operation& op, NodeId node);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& ready);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& answer);
 
-    /// `origin` is the target that passes the result to answer() or refuse().
+    /// Handles a write that another node has forwarded. `origin` is the reply target that returns the result to it.
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask, ReplyTarget& origin);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardStart& start);
 
 private:
     struct State {
-        NodeId coordinator;  ///< If set, the only node that this one has told to make the write.
+        NodeId coordinator;  ///< If set, the node that this node has chosen to coordinate the write.
         NodeId origin;       ///< If set, the node that forwarded the write to this one.
         wire::Ref ref;       ///< The origin's reference for the write.
         void clear() { *this = State{}; }

@@ -1,6 +1,6 @@
 // The interface through which a module reads keys from a strict quorum. Event loop only.
 //
-// Such a read is no client's request. No permission is checked, and it appears neither in the slow log nor in the
+// Such a read does not come from a client. No permission is checked, and it appears neither in the slow log nor in the
 // latencies that pace background work.
 #pragma once
 

@@ -1,7 +1,7 @@
-// Finds out why a replica was silent, from a response that arrives after its request has gone on without it.
+// Finds out why a replica was slow, from a response that arrives after the request has completed without it.
 //
-// A speculative read ends a request before the slow replica can say what delayed it. So for each such replica, one
-// abandoned request is remembered, and its response explains the silence of that replica around that time.
+// A speculative read can complete a request before the slow replica has reported what delayed it. One abandoned request
+// is therefore remembered per replica, and the cause in its late response is used for other delays at around that time.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace ashlar::request {
 
 class LateResponses {
 public:
-    /// For this long, a late response explains other silences of its replica.
+    /// For this long, the cause in a late response is also assumed for other delays of the same replica.
     static constexpr Duration valid_for = seconds(3);
 
     bool empty() const { return replicas_.empty(); }

@@ -1,7 +1,7 @@
-// Decides who may write to a mirror's target and to its record (docs/disaster_recovery.md).
+// Decides who may write to a mirror's target table, and to the record of its state (docs/disaster_recovery.md).
 //
-// A mirror target accepts only mirrors, and a promoted table accepts everyone else. A mirror of version 0.11.0 does not
-// mark its writes, but it must keep rewriting its record, so it is refused there. Event loop only.
+// A target accepts writes only from mirrors, and once promoted only from other clients. A mirror of version 0.11.0 does
+// not mark its writes, so it is stopped by rejecting the regular updates of its record. Event loop only.
 #pragma once
 
 #include "ledger/agreed.h"
@@ -21,7 +21,7 @@ Result<void> admit_mirror_write(tables::Catalogue& catalogue, WallTime now, cons
 /// limits.entry_bytes.
 bool is_whole_crdt(const port::Table& table, const port::Request& request, const port::Item& item);
 
-/// Returns the table that the key of a mirror's record names, or nullptr.
+/// Returns the target table to which the mirror record with this key belongs, or nullptr.
 const port::Table* target_of_record(tables::Catalogue& catalogue, View key);
 
 port::MirrorState mirror_state(const ledger::Agreed& state, const port::Table& table, WallTime now);

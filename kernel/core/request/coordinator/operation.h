@@ -44,11 +44,11 @@ struct ReplicaRequest {
     Instant sent;
     State state = State::waiting;
     bool digest = false;      ///< The read asked only for the hash of the entry.
-    bool is_covered = false;  ///< Another replica was asked in place of this one, or none is left to ask.
+    bool is_covered = false;  ///< A substitute for this slow replica has been asked, or none is left.
     std::uint64_t hash = 0;   ///< The hash of the replica's entry, or 0 if it has none.
     NodeId relay = {};        ///< If set, the write was sent through this node and not yet directly.
-    bool returned = false;    ///< The replica was down until recently, so it counts only if too few others respond.
-    bool finishes = false;    ///< The node may only complete its copy of a forwarded write, and not make the write.
+    bool returned = false;    ///< The replica was recently down, so it counts only if too few others respond.
+    bool finishes = false;    ///< The node may only replicate its copy of a forwarded write, not create it.
     Instant heard{0};         ///< When the replica last responded, since a hash may be followed by the entry.
     ring::Sides sides = ring::both_sides;  ///< With ReadOptions::both_rings, the rings in which the replica counts.
 };
@@ -59,7 +59,7 @@ struct Buffers {
     Bytes value;
     Bytes seen;      ///< The causal context on which the write builds.
     Bytes entry;     ///< The entry that the other replicas are asked to store.
-    Bytes gathered;  ///< The join of the entries that a read has received.
+    Bytes gathered;  ///< The merge of the entries that a read has received.
     Bytes written;   ///< The causal context of the finished write.
     Quorum quorum;
     std::vector<ReplicaRequest> asks;        ///< The requests of the current read or write.
@@ -91,7 +91,7 @@ struct OperationHead {
     std::shared_ptr<const ring::Needs> read_needs;
     Instant began;
     Instant deadline;
-    Epoch term;     ///< The term of the key's partition when the replicas were asked (tables/epoch_fence.h).
+    Epoch term;     ///< The epoch in which the key's replicas had last changed when they were asked (epoch_fence.h).
     Error trouble;  ///< The error of the last replica that failed.
     port::Call call = port::Call::get;
     bool strict = false;          ///< Fallback nodes do not count towards the quorum.
@@ -115,10 +115,10 @@ enum class ContextSource : std::uint8_t { none, client, read };
 /// What the client of a write or a touch asked for.
 struct WriteOptions {
     RequestId request;
-    WallTime stamp{0};       ///< Under last-write-wins, the latest timestamp that the write has seen, then its own.
+    WallTime stamp{0};       ///< For last-write-wins: the latest timestamp seen, and later the write's own.
     Duration ttl{0};         ///< Zero means that the value never expires.
     Duration touch{0};       ///< A get extends the TTL of the values that it finds to at least this.
-    WallTime touched_at{0};  ///< If set, the get read `gathered` at this time and is now writing `value` (touch.h).
+    WallTime touched_at{0};  ///< If set, the get read `gathered` then, and is now writing back `value`.
     WallTime expires{0};     ///< If set, the client chose this expiry time, and `ttl` is the time that remained.
     WallTime written_at{0};  ///< If set, the value is being restored and was first written at this time.
     Consistency write_level;
@@ -127,21 +127,21 @@ struct WriteOptions {
     ContextSource context = ContextSource::none;
     bool overwrite = false;
     bool drawn = false;    ///< The client gave no request ID, and a node generated one to forward the write.
-    bool doubted = false;  ///< The context names versions that this node has not heard of, and a read must confirm it.
+    bool doubted = false;  ///< The context names versions unknown to this node, so a read must confirm them.
 };
 
-/// What each stage records. This is not a union, because later stages use the findings of earlier ones.
+/// The state of each stage of an operation. It is not a union, because later stages use the results of earlier ones.
 struct StageParts {
     struct {
         std::uint64_t gathered_hash = 0;
-        Instant count_returned_at = port::never;  ///< When replicas that have just returned begin to count.
+        Instant count_returned_at = port::never;  ///< When responses of recently restarted replicas start to count.
         bool counts_returned = false;
     } reading;
     /// What was known of this node's entry at the time of the lookup.
     struct {
         std::uint64_t complete_through = 0;  ///< See Change::complete_through.
         Sequence seen_at = 0;                ///< The entry reflects all writes up to this one; 0 if that is unknown.
-        std::optional<std::uint64_t> past;   ///< PastActors::proven(), unless this node lacked part of the partition.
+        std::optional<std::uint64_t> past;   ///< PastActors::proven(), if this node has the whole partition.
     } lookup;
     struct {
         Dot made;                         ///< The dot of the new version.
@@ -151,16 +151,16 @@ struct StageParts {
     } writing;
     struct {
         base::SlotId state;          ///< Forwarder's state, on both the sending and the receiving node.
-        bool only_finishes = false;  ///< Another node was told to make the write, so this one may only replicate it.
+        bool only_finishes = false;  ///< Another node coordinates the write. This node may only replicate it.
     } forwarding;
-    /// ScanCoordinator's state. At most one of the two is set.
+    /// The slots of ScanCoordinator's state for a page or for a segment. At most one of the two is set.
     struct {
         base::SlotId page;
         base::SlotId segment;
     } scanning;
     struct {
         bool repeated = false;       ///< An earlier attempt may have been applied.
-        bool shows_removal = false;  ///< The context of a removed key differs from that of a key without a history.
+        bool shows_removal = false;  ///< The reply's context distinguishes a removed key from one never written.
         wire::Increment increment = {};
     } serial;
     /// A pause after a replica reported another epoch, or the wait for a serial table's leader.
@@ -173,7 +173,7 @@ struct StageParts {
 /// What the slow log needs to know of a client's request. Forwarded writes and the segments of a scan leave it empty.
 struct Requester {
     wire::TraceId trace;
-    Instant slow_after = port::never;   ///< The arrival plus the table's slow-ms.
+    Instant slow_after = port::never;   ///< The arrival time plus the table's `slow-ms` setting.
     std::uint32_t client = 0;           ///< See ClientNames.
     port::Call call = port::Call::get;  ///< For an item of a batch, the call of the batch.
     bool is_sampled = false;
@@ -212,7 +212,7 @@ struct Operation : Buffers, OperationHead, WriteOptions, StageParts, RequestTrac
         if (context == ContextSource::client) return false;
         return call == port::Call::remove || call == port::Call::put_if || (overwrite && writes());
     }
-    /// Whether a write may continue when too few replicas answer its read. At worst it then leaves a sibling.
+    /// Whether the write may proceed although its initial read reached too few replicas. At worst it leaves a sibling.
     bool tolerates_partial_read() const {
         return replaces_found() && call != port::Call::put_if && (!strict || write_level.level == Level::any);
     }

@@ -9,7 +9,7 @@
 namespace ashlar::request {
 namespace {
 
-/// A new ring usually reaches the other nodes and their disks within the first pause. Each further pause doubles.
+/// The pause before a retry after a replica reported another epoch. It doubles with each retry, up to the maximum.
 constexpr Duration epoch_pause_least = milliseconds(20);
 constexpr Duration epoch_pause_most = milliseconds(320);
 
@@ -77,7 +77,7 @@ void Operations::park(base::SlotId id) {
     Operation* op = slots_.find(id);
     if (op == nullptr) return;
     Instant look = std::min({op->deadline, op->epoch_wait.until, op->reading.count_returned_at});
-    // Each slow replica is covered once, by one of the candidates that are left.
+    // Each slow replica triggers at most one speculative read, which goes to a candidate that has not been asked.
     if (may_speculate(*op)) {
         const Duration after = timings_.speculative_read_after(op->table, read_kind(*op));
         for (const ReplicaRequest& ask : op->asks) {
@@ -86,7 +86,7 @@ void Operations::park(base::SlotId id) {
     }
     if (const ReplicaRequest* silent = next_silent(*op)) look = std::min(look, silent->sent + silent_after);
     deadlines_.set(id.index, look);
-    // Stage::resending takes no lock, because it makes no version and another write may hold the key by now.
+    // Stage::resending takes no lock, because it creates no version and another write may hold the key's lock by now.
     const bool prepares = op->stage() == Stage::reading || op->stage() == Stage::looking_up;
     if (op->writes() && prepares && !op->holds_lock) {
         key_locks_.hold(op->table, op->key, id);
@@ -194,7 +194,7 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
     const tables::ServedTable& table = context_.catalogue.at(op.table);
     const bool counts = state == ReplicaRequest::State::yes;
     ask.state = state;
-    // The replica that failed may have been covering a slow one, which may now be covered again.
+    // The failed replica may have been the substitute for a slow one, so speculative reads are allowed again.
     if (!counts) {
         for (ReplicaRequest& other : op.asks) other.is_covered = false;
     }
@@ -242,7 +242,7 @@ void Operations::note_unanswered(const port::Turn& turn, Operation& op, const Re
     const NodeId node = ask.target.node;
     if (node == context_.catalogue.self())
         return op.waits.note(turn, ask.sent, op.stage() == Stage::with_leader ? Cause::queue : Cause::disk);
-    // A leader or another coordinator may itself be waiting for a third node.
+    // No late response is awaited from a leader or coordinator, whose delay may be caused by a third node.
     if (op.stage() != Stage::with_leader && op.stage() != Stage::forwarded)
         slow_.late().expect(now, node, ref_of(op.id), ask.sent);
     op.waits.note(turn, ask.sent, slow_.late().cause_of(now, node, now - ask.sent), node);
@@ -253,7 +253,7 @@ void Operations::note_pending(const port::Turn& turn, Operation& op) {
     if (stage == Stage::queued) return op.waits.note_since_last(turn, wire::WaitCause::queue);
     if (stage == Stage::looking_up || stage == Stage::resending)
         return op.waits.note_since_last(turn, wire::WaitCause::disk);
-    // For a serial table, the same timer also bounds the wait for the leader.
+    // For a serial table, `epoch_wait` also times the wait for the leader, so it does not always indicate a pause.
     const bool pauses = stage == Stage::with_leader ? !op.awaits_replicas() : op.epoch_wait.until != port::never;
     if (pauses) return op.waits.note_since_last(turn, wire::WaitCause::ring);
     for (const ReplicaRequest& ask : op.asks)

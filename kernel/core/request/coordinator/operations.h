@@ -29,7 +29,7 @@ public:
           slow_(context.catalogue, members),
           run_id_(run_id) {}
 
-    /// Begins an operation, which counts towards the share of this table until its client has a reply.
+    /// Creates an operation, which counts against the table's limit of requests in flight until it is answered.
     Operation& allocate(TableId table, ReplyTarget* target);
     /// Returns nullptr if the operation has ended. Use this for IDs from responses, callbacks and queues.
     Operation* find(base::SlotId id) { return slots_.find(id); }
@@ -41,7 +41,7 @@ public:
     base::SlotId tenant(std::uint32_t index) const { return slots_.tenant(index); }
     std::size_t slots() const { return slots_.slots(); }
     void end(base::SlotId id);
-    /// Moves the operation to another slot, so that late responses to its earlier requests find nothing.
+    /// Moves the operation to another slot and returns its new ID, so that responses to the old ID are ignored.
     base::SlotId rename(base::SlotId id);
 
     // A node admits no requests once it is stopping, or for a moment after it was paused.
@@ -76,18 +76,18 @@ public:
     /// Returns the next queued operation that can continue. It may have ended in the meantime.
     std::optional<base::SlotId> take_ready();
 
-    /// Convert between an ID and the name that other nodes see. A name from before a restart finds nothing.
+    /// These convert between an ID and the reference sent to other nodes. References from before a restart are invalid.
     wire::Ref ref_of(base::SlotId id) const;
     base::SlotId id_of(wire::Ref ref) const;
     /// Returns false if the node is unreachable or its send queue is full.
     bool send(const port::Turn& turn, NodeId to, const wire::Message& message);
-    /// Discards the previous requests, and starts counting responses under the current term of `tokens`.
+    /// Forgets the operation's earlier requests, and starts a new quorum with the current replicas of `tokens`.
     void begin_quorum(Operation& op, const std::shared_ptr<const ring::Needs>& needs, const tables::ServedTable& table,
                       const Walk& walk, const TokenRange& tokens) const;
     /// Begins a read quorum for `tokens`, with the replicas of the token `first` as its candidates.
     void choose_readers(Operation& op, const tables::ServedTable& table, const TokenRange& tokens, Token first) const;
-    /// Whether the read asks for both rings, and its partition's next replicas take writes but serve no other reads
-    /// yet.
+    /// Whether the read has ReadOptions::both_rings, and its partition is in the stage of a move in which the new
+    /// replicas take writes but do not serve ordinary reads yet.
     bool reads_both_rings(const Operation& op) const { return op.read_options.both_rings && is_joint(op.token); }
     Result<void> choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const;
     /// Returns all targets of a write. The list is valid until the next call.
@@ -97,21 +97,21 @@ public:
     std::vector<View> candidate_datacentres(const Operation& op) const;
     /// Records a replica's response to a read. Only State::yes counts towards the quorum.
     void count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::State state);
-    /// Counts the responses of replicas that have just returned. Returns false if there are none.
+    /// Lets the responses of recently restarted replicas count towards the quorum. Returns false if there are none.
     bool count_returned(Operation& op);
-    /// Schedules count_returned(). Returns false if there is nothing to count, or no other replica to wait for first.
+    /// Delays count_returned() to let other replicas respond. Returns false if there is nothing to count or await.
     bool await_others(const port::Turn& turn, Operation& op) const;
-    /// Records a replica's round trip for the failure detector, for speculative reads and for the operation's waits.
+    /// Records a replica's round-trip time for the failure detector, for speculative reads and for the slow log.
     void note_response_time(const port::Turn& turn, Operation& op, NodeId node, const wire::Waited& theirs);
-    /// Records a round trip only for the operation's waits.
+    /// Records a replica's round-trip time for the slow log only.
     void note_wait(const port::Turn& turn, Operation& op, ReplicaRequest& ask, const wire::Waited& theirs) const {
         const Instant since = ask.heard.us > ask.sent.us ? ask.heard : ask.sent;
         ask.heard = turn.now.steady;
         op.waits.note_response(turn, since, ask.target.node, theirs, members_);
     }
-    /// Records that the operation stops waiting for this response, or asks another replica as well.
+    /// Records for the slow log that the operation has given up on this response, or is asking another replica too.
     void note_unanswered(const port::Turn& turn, Operation& op, const ReplicaRequest& ask);
-    /// Records what the operation is waiting for when it times out or starts its stage over.
+    /// Records for the slow log what the operation is waiting for when it times out or starts its stage over.
     void note_pending(const port::Turn& turn, Operation& op);
     /// Adds a node's name and address to an error that it reported.
     Error with_node_name(NodeId node, Error error) const;

@@ -49,12 +49,12 @@ public:
     void ask(View datacentre, bool hint, ring::Sides sides = ring::both_sides);
     /// Records the response to a request, or the fact that none will come. Each request is added at most once.
     void add(const Answer& answer);
-    /// Counts a response as a success that add() had recorded as a failure.
+    /// Counts a response as a success after all, although add() has already recorded it as a failure.
     void admit(const Answer& answer);
     void mark_merged() { achieved_.merged = true; }
     /// Drops the requirements, and keeps what has been achieved.
     void drop_requirements() { tallies_.clear(); }
-    /// Adopts the result that another coordinator has achieved for this request.
+    /// Replaces the counts with those that another coordinator has achieved for this request.
     void report(const port::Achieved& achieved) { achieved_ = achieved; }
 
     bool enough() const;

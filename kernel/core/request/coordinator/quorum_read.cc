@@ -52,7 +52,7 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
         const bool heard = std::any_of(op.asks.begin(), op.asks.end(), [](const ReplicaRequest& ask) {
             return ask.state != ReplicaRequest::State::no;
         });
-        // At consistency level `any`, a write without a context needs no response at all.
+        // At consistency level `any`, a write proceeds even if no replica has responded to its initial read.
         if (heard || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
     }
     return too_few(op, "have complete data for its range");
@@ -78,15 +78,15 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
 }
 
 void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
-    // Only a replica with complete data can say that a key is missing: one that has lost data may hold an older version
-    // than it acknowledged, and a fallback node holds only the hints that it was given. A next replica of a moving
-    // partition never calls itself complete, but a read of both rings asks it only for its recent writes.
+    // A replica's response counts only if the replica has complete data, because it might otherwise have lost a write
+    // that it acknowledged. A fallback node counts only if it has the key. A future replica of a moving partition is
+    // never complete, but counts in a read of both rings, which needs only its recent writes.
     bool holds = !answer.entry.empty() || answer.hash != 0;
     bool counts = answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds);
     ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
     if (!answer.ok) op.trouble = answer.error;
     ask.hash = answer.hash;
-    // If other replicas are asked too, this node's own copy is compared with theirs.
+    // If other replicas are read too, this node's own entry needs a hash for the comparison with theirs.
     if (ask.hash == 0 && holds && (op.asks.size() > 1 || op.quorum.achieved().needed > 1))
         ask.hash = kit::checksum(answer.entry);
     using State = ReplicaRequest::State;
@@ -94,10 +94,10 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
     if (!answer.ok) (void)add_stand_in(op, ask.target);
 }
 
-/// While a replica is silent but not yet marked down, its writes already go to fallback nodes, so reads look there too.
-/// Their number is limited to the replication factor, or else a missing key would be looked for on every node.
+/// Reads also try fallback nodes, because these receive the writes of a silent replica before it is marked down. At
+/// most as many are asked as there are replicas, or else a missing key would be looked for on every node.
 bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
-    // A scan needs replicas, because only they hold the whole range.
+    // A scan cannot use fallback nodes, because only replicas hold the whole range.
     if (op.strict || op.stage() != Stage::reading) return false;
     std::vector<NodeId> asked;
     std::uint32_t stand_ins = 0;

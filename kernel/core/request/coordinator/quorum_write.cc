@@ -15,8 +15,8 @@ Result<void> QuorumWrite::begin(const port::Turn& turn, Operation& op, tables::S
         op.quorum.ask(datacentre_of(table, target), !target.owner(), sides_of(table, op, target));
     }
     op.candidates.clear();
-    // The entry is kept even if the write is refused here, because an attempt in the previous epoch may have stored a
-    // copy, and the other replicas then need hints.
+    // The entry is copied even if the write is about to be rejected. An attempt under the previous ring may have
+    // reached some replicas, and the others then need hints.
     if (context_.catalogue.ring()->members.size() > 1 || op.asks.size() > 1) op.entry.assign(entry);
     op.trouble = {};
     if (!op.quorum.impossible({})) return {};
@@ -41,7 +41,7 @@ Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::s
         replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.lookup.seen_at});
     if (answer && !answer->ok) return answer->error;
     op.writing.applied = true;
-    // A client never retries with a request ID that a node generated.
+    // Only a client's request ID is remembered, because clients never retry with an ID that a node generated.
     if (op.has_client_id())
         recent_.add(name_of(op),
                     {replica_.applied(), op.writing.made, op.written, op.writing.found, op.stamp, what_of(op)},
@@ -153,7 +153,7 @@ std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) 
 void QuorumWrite::keep_hints(const port::Turn& turn, const Operation& op) {
     const NodeId self = context_.catalogue.self();
     for (NodeId owner : without_write(op, true)) {
-        // If this node is no longer a replica, its copy may have been dropped (repair/leftovers.h).
+        // Unless this node is still a replica, the entry is stored again, as its copy may have been deleted.
         const Walk& walk = context_.catalogue.at(op.table).placement->writers(op.token);
         const bool here = tables::is_owner(walk, self) &&
                           std::any_of(op.asks.begin(), op.asks.end(), [self](const ReplicaRequest& ask) {

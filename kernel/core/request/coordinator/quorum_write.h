@@ -16,7 +16,7 @@
 
 namespace ashlar::request {
 
-/// The name under which RecentRequests knows a write, and the hash of its contents, which a retry must match.
+/// These return the key under which RecentRequests stores a write, and the hash of its value, which a retry must match.
 inline RecentRequests::Name name_of(const Operation& op) {
     return RecentRequests::Name{op.request, op.table, kit::hash64(op.key)};
 }
@@ -39,13 +39,13 @@ public:
                                    "Copies of writes sent to other data centres.", "cross_datacentre_writes",
                                    "request_far_copies")) {}
 
-    /// Chooses the targets and keeps a copy of the entry for them. Fails, before any is asked, if they are too few.
+    /// Chooses the nodes to write to, and copies the entry for them. Fails without sending if too few are available.
     Result<void> begin(const port::Turn& turn, Operation& op, tables::ServedTable& table, View entry);
     /// Stores this node's own copy if it was chosen. Fails, and changes nothing, if the engine refuses the entry.
     Result<void> write_here(const port::Turn& turn, Operation& op, View entry);
     /// Sends the write to all chosen replicas except this node.
     void write_to_others(const port::Turn& turn, Operation& op);
-    /// After write_here() has failed and the others were asked: counts the failure, and asks a fallback node instead.
+    /// Counts the failure of write_here() and asks a fallback node instead. Call this after write_to_others().
     void replace_own_copy(const port::Turn& turn, Operation& op, const Error& why);
     /// Waits until a write that this node has already applied, and that has no other replica, is durable. Returns the
     /// response if that is available at once.

@@ -30,8 +30,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
         if (const auto own = replicas_.read_alone(turn, op, *table)) return complete(turn, op, *own, true);
         ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
     }
-    // A replica that takes no writes stays behind, so each read of it would cause another write-back. The other
-    // replicas record that as a change, which a follower of the feed would read again without end.
+    // Prefers replicas that accept writes. One that does not stays stale, so every read of it would cause another
+    // write-back, which the change feed would report as a change that followers read again, without end.
     if (op.read_options.writes_back)
         std::stable_partition(op.candidates.begin(), op.candidates.end(),
                               [this](const tables::Target& one) { return context_.health.takes_writes(one.node); });
@@ -72,11 +72,11 @@ void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& s
         return count_response(
             turn, op, silent.target.node,
             LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
-    // With a new candidate, the operation is due for a speculative read at once. A late response still counts.
+    // If a fallback node was added, it is asked at once by a speculative read. The silent replica may still respond.
     silent.is_covered = !replicas_.add_stand_in(op, silent.target);
 }
 
-/// `entry` is the join of what the quorum holds. `is_own` says that it is exactly this node's entry.
+/// Acts on a finished quorum read. `entry` is the merged result, and `is_own` means that it equals this node's entry.
 void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool is_own) {
     tables::ServedTable& table = context_.catalogue.at(op.table);
     op.enter(Stage::deciding);
@@ -114,8 +114,8 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
         replies_.send_not_stored(turn, op, reading);
         return lifecycle_.answered(turn, op.id);
     }
-    // The write covers what was read, which for a put_if that expects no value is at most a tombstone. A remove leaves
-    // a tombstone even if nothing was found, so that a restore in progress cannot bring back an older value.
+    // The write replaces the versions that were read; for a put_if that expects no value, at most a tombstone. A remove
+    // leaves a tombstone even if nothing was found, so that a restore in progress cannot bring back an older value.
     if (reading != nullptr && (!is_conditional || saw_nothing(op.seen))) {
         op.seen.assign(reading->context);
         if (!op.has_context()) op.context = ContextSource::read;
@@ -124,7 +124,7 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     versions_.begin(turn, op, is_own ? &own : nullptr);
 }
 
-/// The write starts over if the replicas hold the versions that its context names, and is refused otherwise.
+/// Restarts the write if the read has confirmed the versions that its context names, and otherwise rejects it.
 void ReadPhase::confirm_context(const port::Turn& turn, Operation& op, const Reading* reading) {
     const View held = reading == nullptr ? View{} : View(reading->context);
     if (auto proven = admit_counters(context_, op.seen, held); !proven)

@@ -29,7 +29,7 @@ public:
     void count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
     /// Asks one more replica because another one is slow.
     void speculate(const port::Turn& turn, Operation& op, const tables::Target& target);
-    /// Stops depending on a replica that has been silent for too long.
+    /// Continues the read without a replica that has been silent for too long.
     void pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& silent);
 
 private:

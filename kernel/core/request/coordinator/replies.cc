@@ -11,7 +11,7 @@
 namespace ashlar::request {
 namespace {
 
-/// This pause is long enough for a flush or a few syncs to make room.
+/// How long an overloaded node asks clients to wait, which is enough for a flush or a few syncs to make room.
 constexpr Duration overloaded_pause = milliseconds(100);
 /// The results of one multi_get may be as large as this many scan pages.
 constexpr std::size_t batch_pages = 4;
@@ -129,7 +129,7 @@ port::Failure Replies::refusal_of(const Operation& op, const Error& error) {
 }
 
 void Replies::ToClient::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
-    // A page arrives complete, and its latency depends on its size, so it must not pace background work.
+    // A scan's reply is already complete. Its latency depends on its size, so it is not used to pace background work.
     if (op.call != port::Call::scan) replies.complete(turn, op, reply);
     reply.item.achieved.timing = replies.ops_.slow().answered(turn, op, false);
     turn.effects.reply(op.ticket, reply);
@@ -224,7 +224,7 @@ void Replies::all_begun(const port::Turn& turn, base::SlotId batch, const port::
     send_batch(turn, batch);
 }
 
-/// Sends the reply when the last result is in. That is the slowest item, so it stands for the batch in the slow log.
+/// Counts an item's result, and replies after the last. The last item is the slowest, so the slow log records it.
 void Replies::count_answer(const port::Turn& turn, const Operation& op) {
     Batch& batch = batches_.at(op.batch);
     if (--batch.left != 0) return;

@@ -26,12 +26,12 @@ public:
           refusals_(meter.status_only("request_refusals")) {}
 
     ReplyTarget& client() { return client_; }
-    /// The target of an operation whose `batch` and `place` are set.
+    /// Returns the reply target for the items of a batch, whose operations must have `batch` and `place` set.
     ReplyTarget& batch() { return batch_; }
-    /// The target of a write that another node has forwarded.
+    /// Returns the reply target for a write that another node has forwarded.
     ReplyTarget& origin() { return origin_; }
 
-    /// `reading` is the stored entry, or nullptr if there is none.
+    /// Answers a read. `reading` is the decoded entry, or nullptr if the key has none.
     void send_found(const port::Turn& turn, const Operation& op, const Reading* reading);
     void send_written(const port::Turn& turn, const Operation& op);
     void send_not_stored(const port::Turn& turn, const Operation& op, const Reading* reading);

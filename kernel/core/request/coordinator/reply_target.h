@@ -11,7 +11,7 @@ namespace ashlar::request {
 
 struct Operation;
 
-/// A place in the order of a scan. Without a key, it lies before all keys of its token.
+/// A position in the order of a scan. With an empty key, it lies before all keys of its token.
 struct ScanPlace {
     Token token = 0;
     Bytes key;
@@ -35,10 +35,10 @@ protected:
     ~ReplyTarget() = default;
 };
 
-/// What a read needs beyond the guarantees of a client's get or scan.
+/// Options for the internal reads of modules that need more than a client's get or scan guarantees.
 struct ReadOptions {
-    /// While a partition has both its former and its next replicas, a quorum of each is read. Otherwise a write that
-    /// only the next replicas hold would become visible later, without being written again.
+    /// While a partition is being handed over, reads a quorum of its old replicas and one of its new replicas.
+    /// Otherwise a write that only the new replicas hold would be missed now, and appear later without notice.
     bool both_rings = false;
     /// If only part of the quorum holds the result, the read first writes it to a quorum, so that one failure cannot
     /// undo it. The read fails if that write does.

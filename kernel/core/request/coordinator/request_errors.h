@@ -1,4 +1,4 @@
-// The errors that several of the coordinator's parts report.
+// The errors that several components of the coordinator report.
 #pragma once
 
 #include "ashlar/result.h"
@@ -7,9 +7,9 @@
 namespace ashlar::request {
 
 Error table_dropped();
-/// The request could not be sent to a replica.
+/// Returns the error for a request that could not be sent to a replica.
 Error not_asked();
-/// Returns the error of the last replica that failed, or else "too few replicas of the key `what`".
+/// Returns the error of the last replica that failed, or else an error "too few replicas of the key " plus `what`.
 Error too_few(const Operation& op, View what);
 /// Describes what the operation was waiting for at its deadline.
 Error too_late(const Operation& op);

@@ -1,6 +1,6 @@
-// The calls through which the coordinator's parts hand an operation back to it.
+// The calls with which the coordinator's components, such as ReadPhase, restart, answer or end an operation.
 //
-// Any of these calls may end the operation and free its slot, and so may any function of a part that holds a
+// Any of these calls may end the operation and free its slot, and so may any function of a component that holds a
 // RequestLifecycle. After such a call, the caller must not use its reference, and must look the ID up again.
 #pragma once
 

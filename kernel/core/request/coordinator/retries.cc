@@ -10,7 +10,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Whether a version with the same request ID came from a different write. CRDTs and expired values cannot show that.
+/// Whether the request ID of `version` is being reused for a different write. CRDTs and expired values never show this.
 bool is_another(const Operation& op, const tables::ServedTable& table, const Version& version) {
     if (version.kind != VersionKind::value || is_operation(table, op)) return false;
     return op.call == port::Call::remove || version.value != View(op.value);
@@ -79,8 +79,8 @@ bool Retries::match_stored(const port::Turn& turn, Operation& op, const Reading&
         if (table.resolver.stamps_decide()) op.stamp = version->wall;
         note_sum(table, turn.now.wall, held, reading_, op);
     } else if (!op.drawn && !reading.versions.empty() && is_recorded(op, held)) {
-        // The write has been replaced since. The stored entry is replicated instead, and the client gets a context that
-        // covers nothing.
+        // The first attempt has since been overwritten. The newer stored entry is replicated instead, and the client
+        // gets an empty context.
         op.written.clear();
         op.writing.made = reading.versions.front().dot;
     } else {
@@ -98,7 +98,7 @@ bool Retries::resend(const port::Turn& turn, Operation& op, View held) {
         writes_.begin(turn, op, held);
         return true;
     }
-    // Removing the same versions a second time changes nothing else.
+    // A remove with a context can safely be applied again, because it deletes only the same versions.
     if (op.call == port::Call::remove && !op.replaces_found() && !op.forwarding.only_finishes) return false;
     op.writing.applied = true;
     lifecycle_.refuse(turn, op.id,
@@ -119,8 +119,8 @@ void Retries::finish_forwarded(const port::Turn& turn, Operation& op, View held)
     lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "this node has not received the write"));
 }
 
-/// A node can lose a write that it once applied: in a damaged block, as a fallback node that has delivered its hint, or
-/// as a purged tombstone. Acknowledging the write again would then promise copies that do not exist.
+/// Whether the stored entry still contains the earlier attempt. It can be lost to a damaged block, a delivered hint or
+/// a purged tombstone, and acknowledging the retry would then promise copies that do not exist.
 bool Retries::still_holds(const port::Turn& turn, const Operation& op, View held) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr || held.empty()) return false;

@@ -24,9 +24,9 @@ public:
     bool may_have_forgotten(Instant now) const {
         return !recent_.knows_all_since(Instant{now.us - context_.limits.tombstone_grace.us});
     }
-    /// Returns true, and takes the operation over, if the entry `held` with the contents `reading` has its request ID.
+    /// Handles the operation as a retry and returns true, if the entry `held` (decoded: `reading`) has its request ID.
     bool match_stored(const port::Turn& turn, Operation& op, const Reading& reading, View held);
-    /// Replicates this node's entry again. Returns false if the write is lost and the caller should make it again.
+    /// Replicates the stored entry again. Returns false if it lacks the write, which the caller should then reapply.
     bool resend(const port::Turn& turn, Operation& op, View held);
     /// Replicates a forwarded write whose coordinator may have failed, if a copy has reached this node.
     void finish_forwarded(const port::Turn& turn, Operation& op, View held);

@@ -12,10 +12,10 @@ namespace {
 /// Memory reserved for a page, as a multiple of the largest reply: what a quorum of three and one speculative read
 /// return, and the page itself.
 constexpr std::uint64_t replies_in_memory = 4;
-/// A small page may have to examine many entries, and should not need a round trip for each.
+/// The least that a page may read, because even a small page may have to skip many entries in few round trips.
 constexpr std::uint64_t page_bytes_least = 256 * 1024;
-/// A page takes up to about 10 ms on a worker thread, so the last of this many waits about a second. The limit
-/// applies to each table.
+/// The most pages of one table that may wait for memory. A page takes up to about 10 ms on a worker thread, so the last
+/// of them waits about a second.
 constexpr std::size_t waiting_max = 256;
 
 }  // namespace
@@ -131,7 +131,7 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& who
     op.read_needs = whole.read_needs;
     op.began = turn.now.steady;
     op.waits.begin(turn.now.steady, Duration{0});
-    // A page that already has results is sent early enough for its client to receive it.
+    // Once the page has results, further segments get an earlier deadline, so that the page is still sent in time.
     op.deadline = plan.moved() ? plan.until : whole.deadline;
     op.enter(Stage::reading_segment);
     op.scanning.segment = segments_.take();
@@ -169,7 +169,7 @@ void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
     for (const ScanPlan::Segment& segment : plan_of(op).segments()) {
         Operation* reading = ops_.find(segment.request);
         if (reading == nullptr) continue;
-        reading->asks.clear();  // No replica is reported as slow for a cancelled segment.
+        reading->asks.clear();  // Keeps the replicas of a cancelled segment from being reported as slow.
         lifecycle_.finish(turn, segment.request);
     }
     pages_.give_back(op.scanning.page);

@@ -2,7 +2,7 @@
 // (scan/scan_plan.h). Each page and each segment is an operation of its own, and a segment is read from a quorum.
 //
 // For a listing of a key group (scan/key_window.h), one replica sends the entries and the others send their hash.
-// Reading and joining run on worker threads, except for short listings.
+// Reading and merging run on worker threads, except for short listings.
 #pragma once
 
 #include <deque>
@@ -34,11 +34,11 @@ public:
     /// Fills in the operation for a page. Fails with invalid_request for a bad page token or consistency level.
     Result<void> admit(const port::Turn& turn, const tables::ServedTable& table, const port::Request& request,
                        Operation& op);
-    /// Resumes the pages that wait for memory, as far as there is some.
+    /// Resumes as many of the pages that wait for memory as now fit.
     void admit_waiting() {
         if (!waiting_.empty()) admit_queued_pages();
     }
-    /// Whether the term of this segment has changed since its replicas were asked.
+    /// Whether the replicas of this segment have changed since they were asked.
     bool is_outdated(const Operation& segment);
     /// Records what the unfinished segments of a page are waiting for, because the page has timed out.
     void note_pending(const port::Turn& turn, Operation& page);
@@ -53,9 +53,9 @@ public:
     void read_segment(const port::Turn& turn, Operation& op);
     /// Passes the result of a segment to its page, and ends the segment.
     void end_segment(const port::Turn& turn, Operation& op, Result<ScannedRange> result);
-    /// Asks one more replica because another is slow.
+    /// Makes a speculative read: asks one more replica because another is slow.
     void speculate(const port::Turn& turn, Operation& op, const tables::Target& target);
-    /// Counts the replicas that have just returned, because the others have not responded in time.
+    /// Uses the responses of recently restarted replicas, because the other replicas have not responded in time.
     void go_on_with_returned(const port::Turn& turn, Operation& op);
     void hear(const port::Turn& turn, NodeId from, const wire::ScanResponse& answer);
     /// Counts a replica's entries for the segment, their hash, or its failure.
@@ -73,7 +73,7 @@ private:
         ScanRange range;
         ScanBounds bounds;
         std::uint32_t entries_to_read = 0;  ///< The number of entries that a replica examines.
-        bool joining = false;               ///< The quorum is complete, and a worker thread is joining its parts.
+        bool joining = false;               ///< The quorum is complete, and a worker thread is merging the responses.
         std::vector<RangePart> parts;
         /// Hashes that cannot be compared until some replica has sent its entries.
         std::vector<std::pair<NodeId, LocalReadResult>> digests;
@@ -111,7 +111,7 @@ private:
     port::Works& works_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
-    base::Budget memory_;  ///< This must outlive the shares that pages hold of it.
+    base::Budget memory_;  ///< Declared first, because the pages' reservations refer to it.
     base::Slab<PageState> pages_;
     base::Slab<SegmentState> segments_;
     TableId last_admitted_;                                ///< The table whose page was the last to get memory.

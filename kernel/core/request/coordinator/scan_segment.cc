@@ -9,7 +9,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Whether some replica is still to send entries.
+/// Whether a replica that was asked for entries, and not just for their hash, has yet to respond.
 bool awaits_entries(const Operation& op) {
     return std::ranges::any_of(
         op.asks, [](const ReplicaRequest& ask) { return ask.state == ReplicaRequest::State::waiting && !ask.digest; });
@@ -39,7 +39,7 @@ void ScanCoordinator::read_segment(const port::Turn& turn, Operation& op) {
     advance_segment(turn, op, {});
 }
 
-/// Asks replicas until the quorum is complete, and then joins their parts. `last` is the latest error of a replica.
+/// Asks replicas until the quorum is complete, and then merges their entries. `last` is the latest error of a replica.
 void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, const Error& last) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
@@ -48,8 +48,8 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, con
         if (!target) break;
         (void)ask_replica(turn, op, *target, !segment_of(op).parts.empty() || awaits_entries(op));
     }
-    // The page's error reports this quorum. That is accurate, because a page without results reads one segment at a
-    // time.
+    // If the page fails, its error reports this segment's quorum. That is the right one, because a page without results
+    // reads only one segment at a time.
     ops_.at(segment_of(op).page).quorum = op.quorum;
     if (op.quorum.enough()) return join_parts(turn, op);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return;
@@ -73,7 +73,7 @@ void ScanCoordinator::speculate(const port::Turn& turn, Operation& op, const tab
     if (!ask_replica(turn, op, target, !segment_of(op).parts.empty())) advance_segment(turn, op, {});
 }
 
-/// Returns false if the outcome has already been counted. `can_compare` allows asking for a hash only.
+/// Asks one replica, for a hash only if `can_compare`. Returns false if its result or failure has been counted at once.
 bool ScanCoordinator::ask_replica(const port::Turn& turn, Operation& op, const tables::Target& target,
                                   bool can_compare) {
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
@@ -112,7 +112,7 @@ RangeQuery ScanCoordinator::query_of(const Operation& op) {
                       Bytes(keys.is_list ? keys.stop(state.range.reverse) : View())};
 }
 
-/// Returns false if the part was read and counted at once.
+/// Reads this node's own entries for the segment. Returns false if they were read and counted at once.
 bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
     const SegmentState& state = segment_of(op);
     const bool complete = context_.catalogue.answers_for(context_.catalogue.at(op.table), state.range.tokens);
@@ -133,7 +133,7 @@ bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
                      Operation* waiting = ops_.find(id);
                      if (waiting == nullptr) return;
                      waiting->waits.note(later, began, wire::WaitCause::disk);
-                     // A bad block on this node does not stop the other replicas.
+                     // If this node's read fails, as on a damaged block, the other replicas can still form the quorum.
                      LocalReadResult answer{outcome.has_value(), {}, {}, complete, 0, returned};
                      if (!outcome) answer.error = outcome.error();
                      receive_part(later, *waiting, context_.catalogue.self(), std::move(range->part), answer);
@@ -142,7 +142,7 @@ bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
     return true;
 }
 
-/// Only a replica that holds the whole segment counts.
+/// Records a replica's response, which counts towards the quorum only if the replica holds the whole segment.
 void ScanCoordinator::count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     using State = ReplicaRequest::State;
     const bool complete = answer.ok && answer.complete;
@@ -160,7 +160,7 @@ void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart p
     count_answer(op, ask, answer);
 }
 
-/// Counts the replicas whose hash matches a part. Once no matching part can arrive, the others are asked for entries.
+/// Counts the replicas whose hash matches the entries received. If no match can come, asks the others for entries.
 void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
     SegmentState& state = segment_of(op);
     if (state.digests.empty() || (state.parts.empty() && awaits_entries(op))) return;
@@ -194,7 +194,7 @@ void ScanCoordinator::receive_part(const port::Turn& turn, Operation& op, NodeId
     if (!state.joining) advance_segment(turn, op, answer.error);
 }
 
-/// Whether the parts are small enough to be joined on the event loop.
+/// Whether the replicas' responses are small enough to be merged on the event loop.
 bool ScanCoordinator::is_short(const SegmentState& state) {
     std::size_t lines = 0, bytes = 0;
     for (const RangePart& part : state.parts) {

@@ -20,13 +20,13 @@ namespace ashlar::request {
 
 class SlowRequests {
 public:
-    /// The entry is valid during the call, and its node IDs are never 0.
+    /// Receives each slow request. The entry is valid only during the call, and its node IDs are never 0.
     using Observer = std::function<void(Instant now, const wire::SlowEntry&)>;
 
     SlowRequests(tables::Catalogue& catalogue, const member::Members& members)
         : catalogue_(catalogue), members_(members) {}
 
-    /// Returns the previous observer.
+    /// Sets the observer, and returns the previous one.
     Observer observe(Observer observer) { return std::exchange(observer_, std::move(observer)); }
 
     [[gnu::always_inline]] void admit(const port::Turn& turn, const port::Request& request, const port::Table& table,
@@ -59,8 +59,8 @@ public:
     /// Like answered(), for a request that is answered in the step in which it arrived and has no operation left.
     const port::Timing* answered_at_once(const port::Turn& turn, const port::Request& request, bool failed);
 
-    /// Replies leave at the end of a turn, so a turn that becomes long delays requests that were answered in time. Only
-    /// the last of them is known here. It is often the one that made the turn long.
+    /// Reports a stall of the event loop. Replies are sent at the end of a turn, so a stall also delays requests that
+    /// were answered in time. Only the last of those is remembered and can be logged, but it is often the cause.
     void stalled(const port::Stall& stall);
 
     LateResponses& late() { return late_; }
@@ -68,8 +68,8 @@ public:
     void hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs) {
         if (!late_.empty() && late_.hear(turn, from, ref, theirs, members_)) release(turn.now.steady, false);
     }
-    /// A request that waited for a silent replica is held back until a late response explains it. This passes on those
-    /// that are explained or have been held for too long, or else all of them. The observer's owner must call it often.
+    /// Passes on the slow requests that were held back until a silent replica reports the cause of its delay: those
+    /// whose cause is now known or that have waited too long, or `all`. Whoever set the observer must call this often.
     void release(Instant now, bool all);
 
 private:
@@ -95,7 +95,7 @@ private:
         TableId table;
         Requester requester;
         std::size_t key_bytes = 0;
-        char key[wire::slow_key_bytes_max + 1];  ///< One more byte shows that the key was cut.
+        char key[wire::slow_key_bytes_max + 1];  ///< The extra byte shows whether the key was truncated.
     } latest_;
     // These buffers are reused by every request.
     port::Timing timing_;

@@ -26,11 +26,11 @@ enum class Stage : std::uint8_t {
     with_leader,      ///< The TableProtocol waits for the key's leader, or pauses before it asks again.
 };
 
-/// Whether an operation may go from one stage to another. A stage follows itself when a new ring makes it start over.
+/// Whether an operation may go from one stage to another. A stage can repeat when the ring changes.
 [[gnu::always_inline]] constexpr bool may_follow(Stage from, Stage to) {
     using enum Stage;
     const bool starts = from == admitted || from == queued;
-    // A request starts over after a read has confirmed its context, or when a forwarded write met a newer ring.
+    // A request is routed again after a read has confirmed its context, or after the ring changed during forwarding.
     const bool is_routed = starts || from == deciding || from == forwarded;
     const bool makes_version = is_routed || from == looking_up || from == resending || from == writing;
     switch (to) {

@@ -34,7 +34,7 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
         return repeat_stage(turn, id);
     }
     if (op.reading.count_returned_at <= turn.now.steady) {
-        // The other replicas have not responded in time, so those that have just returned count after all.
+        // The other replicas have not responded in time, so recently restarted replicas count after all.
         op.reading.count_returned_at = port::never;
         ops_.note_pending(turn, op);
         if (op.stage() == Stage::reading && ops_.count_returned(op))
@@ -49,9 +49,9 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
     ops_.park(id);
 }
 
-/// Covers one slow replica with one more read. The slow replica's response still counts when it arrives.
+/// Makes a speculative read in place of one slow replica, whose own response still counts if it arrives.
 void Supervisor::speculate(const port::Turn& turn, Operation& op) {
-    // An operation that stayed unchanged would be due again at once, and for ever.
+    // If the table was dropped, the operation must end here, or its timer would fire again at once, for ever.
     if (context_.catalogue.find(op.table) == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     const auto slow = std::ranges::find_if(op.asks, [](const ReplicaRequest& ask) {
         return ask.state == ReplicaRequest::State::waiting && !ask.is_covered;
@@ -112,7 +112,7 @@ void Supervisor::lost(const port::Turn& turn, NodeId peer, TableProtocol* protoc
 }
 
 void Supervisor::ring_changed(const port::Turn& turn) {
-    // If a late response adds the timings of a dropped table again, the next epoch removes them.
+    // Forgets the latencies of dropped tables. Any that a late response adds again are removed at the next change.
     ops_.timings().forget([this](TableId table) { return context_.catalogue.find(table) == nullptr; });
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         Operation* op = ops_.find(ops_.tenant(index));
@@ -157,11 +157,11 @@ void Supervisor::report_unanswered(const port::Turn& turn, const Operation& op) 
         const Duration waited = turn.now.steady - ask.sent;
         const bool is_read =
             op.stage() == Stage::reading || op.stage() == Stage::deciding || op.stage() == Stage::reading_segment;
-        // Without these lower bounds, only fast responses would be measured. A node that has been silent ever since may
-        // be hung, and counting it would make each read wait longer than the one before.
+        // The time waited so far is recorded as a latency, or else only fast responses would be measured. Replicas that
+        // have been silent ever since are left out: a hung one would delay speculative reads more and more.
         if (is_read && ask.sent <= members_.heard(ask.target.node))
             ops_.timings().replica(op.table, Operations::read_kind(op), waited);
-        // A short client deadline is no evidence that the replica is slow.
+        // A timeout counts against the replica only after `silent_after`, since the client's deadline may be short.
         if (op.deadline <= turn.now.steady && silent_after <= waited)
             members_.data_path(ask.target.node, false, Duration{0}, turn.now);
     }

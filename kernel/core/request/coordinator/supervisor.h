@@ -10,7 +10,7 @@ namespace ashlar::request {
 
 class Supervisor {
 public:
-    /// The parts in whose stages an operation can wait.
+    /// The coordinator's components in which an operation can be waiting.
     struct Parts {
         ReadPhase& reads;
         VersionMaker& versions;
@@ -26,8 +26,8 @@ public:
     void look_at(const port::Turn& turn, base::SlotId id);
     /// Fails the unanswered requests to a node whose connection has broken. `protocol` is null if the node has none.
     void lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol);
-    /// Repeats every read and write whose partition has a new term. A response, even this node's own, counts only under
-    /// the term in which it was requested.
+    /// Restarts every read and write whose partition has changed its replicas or its stage of a move. A response, even
+    /// this node's own, counts only for the replica set for which it was requested.
     void ring_changed(const port::Turn& turn);
     /// Reports the replicas that an ending operation still waits for to the latency tracker and the failure detector.
     void report_unanswered(const port::Turn& turn, const Operation& op);

@@ -8,7 +8,7 @@
 namespace ashlar::request {
 namespace {
 
-/// An older node lets an expired form of a version win over a later expiry, so it would lose a value that was touched.
+/// The protocol that all nodes need for touches. Older nodes would prefer an expired copy to one with an extended TTL.
 constexpr std::uint8_t protocol_of_touches = 11;
 
 bool expires_before(const Reading& reading, WallTime until) {
@@ -38,7 +38,7 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
     tables::ServedTable& table = context_.catalogue.at(op.table);
     const WallTime least = turn.now.wall + op.touch;
     const bool is_due = expires_before(reading, least);
-    // If only some replicas have an expiry time, its touch failed or is in progress, and no client may rely on it yet.
+    // If the replicas differ, an earlier touch may be incomplete, so the expiry is rewritten before it is reported.
     const bool is_unsure = !is_held_by_all(op) && expires_before(reading, WallTime{INT64_MAX});
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
@@ -47,7 +47,7 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
         if (is_due) missed_.add();
         return false;
     }
-    // With an extra quarter of the duration, a value that is read constantly is rewritten only once per quarter.
+    // Adds an extra quarter of the duration, so that a constantly read value is rewritten only once per quarter.
     const tables::RequestRecords records(entry);
     const Bytes later =
         is_due ? kit::with_expiry(records.plain(), turn.now.wall, least + Duration{op.touch.us / 4}) : Bytes();

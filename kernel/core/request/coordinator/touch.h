@@ -1,4 +1,4 @@
-// Extends the TTL of the values that a get finds.
+// Performs a *touch*: a get that extends the TTL of the values that it finds.
 //
 // A touch writes the entry that was read again, with later expiry times and no new version. It therefore needs no dot
 // and no lock, any node may coordinate it, and a write that has replaced a version still replaces it. The get succeeds

@@ -13,8 +13,8 @@
 namespace ashlar::request {
 namespace {
 
-/// A blind put does not wait for the disk to look up the stored entry, unless this many puts before it have not seen
-/// theirs. A key that only gets blind puts therefore still reaches limits.siblings_refuse.
+/// A put without a context normally skips reading the stored entry from disk, but not after this many puts in a row
+/// have skipped it. limits.siblings_refuse is therefore enforced even for a key that gets only such puts.
 constexpr std::uint32_t unseen_puts_most = 15;
 /// The space that an entry needs for its key, its context and the metadata of its versions.
 constexpr std::uint64_t entry_head_room = 64 * 1024;
@@ -38,8 +38,8 @@ bool is_outdated(const Operation& op, const tables::ServedTable& table, const Re
            tables::latest_of(held) > op.written_at;
 }
 
-/// Whether the writer has seen all stored versions of this actor. A reading shows only one version of a write that two
-/// coordinators applied, so the stored entry is searched too: replacing the hidden version would remove the write.
+/// Whether the client's context `seen` covers all stored versions of this writer ID (actor). `reading` shows only one
+/// copy of a write that two coordinators applied, so the raw entry `held` is searched for hidden copies too.
 bool all_of_actor_seen(const Reading& reading, View held, const Actor& actor, View seen) {
     const auto is_unseen = [&](const Dot& dot) { return dot.actor == actor && !kit::context_holds(seen, dot); };
     if (std::ranges::any_of(reading.versions, is_unseen, &Version::dot)) return false;
@@ -105,14 +105,14 @@ void VersionMaker::resend(const port::Turn& turn, Operation& op) {
 
 VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Operation& op,
                                               const tables::ServedTable& table) const {
-    // A remove reports whether there was a value, and a node that only finishes a write has nothing else to send.
+    // A remove must report whether there was a value, and finishing a forwarded write needs the stored copy.
     if (op.call == port::Call::remove || op.forwarding.only_finishes) return Lookup::required;
     if (table.resolver.resolver->needs_held(change_of(op, turn.now))) return Lookup::required;
-    // A full table accepts only writes that are no larger than what they replace.
+    // A table that is over its quota accepts only writes that are no larger than what they replace.
     if (context_.catalogue.usage().is_full(*table.table)) return Lookup::required;
     // The stored version may have a timestamp from the future, which the new version must exceed.
     if (table.resolver.stamps_decide() && context_.stamps.knows_stamps_ahead(turn.now.wall)) return Lookup::required;
-    // The context says what the put replaces, and without a request ID the put cannot be a retry.
+    // No lookup is needed if the context says what the put replaces, and the put cannot be a retry.
     if (op.has_context() && !op.may_be_made()) return Lookup::none;
     if (op.may_be_made() && retries_.may_have_forgotten(turn.now.steady)) return Lookup::required;
     // A restored value must not replace a newer one.
@@ -121,10 +121,10 @@ VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Oper
     return may_be_crowded ? Lookup::required : Lookup::if_in_memory;
 }
 
-/// Records what is true at the start of a lookup, since the result may arrive after other writes or a new ring.
+/// Records this node's state at the start of a lookup, since the result may arrive after other writes or a new ring.
 void VersionMaker::note_lookup(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
-    // A replica holds every version that its current actor has made, because it writes its own copy first and takes a
-    // new actor whenever it gains partitions.
+    // A replica holds every version with its current writer ID (actor), because it writes its own copy first and takes
+    // a new ID whenever it gains partitions.
     op.lookup.complete_through = context_.catalogue.is_read_here(table, op.token) ? dots_.last() : 0;
     op.lookup.past.reset();
     if (context_.catalogue.answers_for(table, TokenRange{op.token, op.token}))
@@ -160,7 +160,7 @@ void VersionMaker::observe_stamps(const port::Turn& turn, Operation& op, const t
     op.stamp = std::max(op.stamp, tables::latest_of(reading));
 }
 
-/// Checks that a new entry does not make its key larger.
+/// For a table that is over its quota, rejects the new entry `made` if it would make its key take up more space.
 Result<void> VersionMaker::admit_to_full_table(const tables::ServedTable& table, View stored, View made, WallTime now) {
     const auto joined = stored.empty() ? Result<Bytes>(Bytes(made)) : table.resolver.resolver->join(stored, made);
     if (!joined) return joined.error();
@@ -186,7 +186,7 @@ Result<void> VersionMaker::admit_sibling(const Operation& op, const Reading& rea
     return {};
 }
 
-/// Returns the change with its final time. A new tombstone is never dated into a period that may already be purged.
+/// Builds the change with its timestamp. A tombstone is never dated into a period whose tombstones may be purged.
 Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     Change change = change_of(op, turn.now);
     if (const WallTime least = context_.catalogue.tombstones_from();
@@ -201,8 +201,8 @@ Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const
     return change;
 }
 
-/// Decides whether the entry records the request ID. Under last-write-wins, a late duplicate loses by its timestamp
-/// anyway, and a CRDT operation cannot be told apart from the value that it has become part of.
+/// Decides whether the entry stores the request ID, to recognise late duplicates. Last-write-wins tables need none,
+/// since a duplicate loses by its timestamp. CRDT operations get none, since they are merged into the value.
 tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
                                              const Held* held) {
     tables::Recording out;
@@ -216,7 +216,7 @@ tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Opera
     return out;
 }
 
-/// `held` is nullptr if this node's entry was not looked up.
+/// Creates the new version and starts the write phase. `held` is nullptr if this node's entry was not looked up.
 void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held) {
     const auto refuse = [&](const Error& error) { lifecycle_.refuse(turn, op.id, error); };
     tables::ServedTable* table = context_.catalogue.find(op.table);
@@ -224,7 +224,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
     const tables::DeduplicatingResolver& resolver = *table->resolver.resolver;
     const bool per_key = (table->resolver.capabilities & per_key_counters) != 0;
     Dot dot{dots_.actor(per_key), 0};
-    // Per-key counters could repeat a dot on a node that does not hold all the versions that it has made.
+    // With per-key counters, a node that lacks some of its own versions of the key could issue the same dot twice.
     if (per_key && !context_.catalogue.is_read_here(*table, op.token))
         return refuse(fail(Code::unavailable,
                            "this node is still rebuilding the key, and the table's conflict resolver needs all its "
@@ -241,7 +241,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
         if (saw_nothing(op.seen) && !table->resolver.stamps_decide())
             if (auto admitted = admit_sibling(op, reading, stored); !admitted) return refuse(admitted.error());
         if (is_outdated(op, *table, reading)) {
-            // The stored entry is replicated instead, and the client gets a context that covers nothing.
+            // The restored value is too old. The stored entry is replicated instead, and the context is empty.
             op.writing.made = reading.versions.front().dot;
             return writes_.begin(turn, op, stored);
         }
@@ -250,7 +250,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
     }
     const auto counter = dots_.take();
     if (!counter) {
-        // A full disk has no room for the lease on further counters either.
+        // No version counter is left. If a full disk prevents reserving more, another replica takes the write.
         const bool is_full = !context_.health.takes_writes(context_.catalogue.self());
         if (is_full && forwarder_.forward_unkept(turn, op, Code::no_space)) return;
         return refuse(fail(Code::overloaded, "this node's disk is too slow to reserve version counters; try again"));

@@ -21,7 +21,7 @@ public:
                  LocalReplica& replica, DotCounters& dots, RecordKeeping records, Forwarder& forwarder,
                  Retries& retries, WritePhase& writes, Meter& meter);
 
-    /// Makes the version and starts the write phase. `own` saves the lookup if the caller has just read the entry.
+    /// Creates the version and starts the write phase. Pass `own` if this node's entry was just read, to skip a lookup.
     void begin(const port::Turn& turn, Operation& op, const Held* own = nullptr);
     /// Replicates the stored entry again, for a write that this node has already applied.
     void resend(const port::Turn& turn, Operation& op);
@@ -56,7 +56,7 @@ private:
     Meter::Counter& siblings_warned_;
     Meter::Counter& over_quota_;
     ManySiblings crowded_;
-    std::uint32_t unseen_puts_ = 0;  ///< The number of puts since the last one that saw the stored entry.
+    std::uint32_t unseen_puts_ = 0;  ///< The number of puts since a put last looked up its stored entry.
     Reading reading_;
     kit::CausalContext after_;
 };

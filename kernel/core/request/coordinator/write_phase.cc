@@ -9,8 +9,8 @@ void WritePhase::begin(const port::Turn& turn, Operation& op, View entry) {
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     if (auto chosen = replicas_.begin(turn, op, *table, entry); !chosen)
         return lifecycle_.refuse(turn, op.id, chosen.error());
-    // A node must hold every version that it numbers, so it writes its own copy first, and leaves the write to another
-    // replica if that fails. A touch numbers no version and continues with the other replicas.
+    // A node must store every version that it creates, so it writes its own copy first, and forwards the write to
+    // another replica if that fails. A touch creates no version, so it continues with the other replicas.
     const auto kept = replicas_.write_here(turn, op, entry);
     if (!kept && !op.is_touching()) {
         if (!forwarder_.forward_unkept(turn, op, kept.error().code)) lifecycle_.refuse(turn, op.id, kept.error());

@@ -33,7 +33,7 @@ struct LocalReadResult {
     bool is_lookup = false;
     Instant began{0};  ///< For Listener::read_done(), when the read was handed to a worker thread.
 };
-/// Whether a replica whose entry has the hash `held` (0 for none) needs read repair with the joined entry. A tombstone
+/// Whether a replica whose entry has the hash `held` (0 for none) needs read repair with the merged entry. A tombstone
 /// is not sent to a replica that holds nothing, because the replica may have purged it.
 constexpr bool is_behind(std::uint64_t held, std::uint64_t joined, bool shows_value) {
     return held != joined && (held != 0 || shows_value);
@@ -75,7 +75,7 @@ public:
     std::optional<LocalWriteResult> write(const port::Turn& turn, const LocalWrite& ask);
     /// Like write(), for an entry that is already applied as `sequence` and only has to become durable.
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, base::SlotId name, Sequence sequence, Sync sync);
-    /// Returns the sequence number of the last write through this object.
+    /// Returns the engine's sequence number of the last write that was made through this object.
     Sequence applied() const { return applied_; }
 
 private:

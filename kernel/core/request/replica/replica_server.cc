@@ -118,7 +118,7 @@ bool ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::WriteR
 
 void ReplicaServer::keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask) {
     const auto answer = replica_.write(turn, ask);
-    // A fallback node drops the entry once it has delivered the hint, so it could not answer a retry.
+    // A fallback node does not remember request IDs: it deletes the entry with the hint, so it cannot answer a retry.
     if ((!answer || answer->ok) && ask.absent.value == 0) remember_request_ids(turn, table, ask.key, ask.entry);
     if (answer) write_done(turn, ask.name, *answer);
 }
@@ -141,7 +141,7 @@ void ReplicaServer::remember_request_ids(const port::Turn& turn, const tables::S
     }
 }
 
-/// If the write cannot be relayed to a node, the coordinator gets no response from that node and then asks it directly.
+/// Stores a write and relays it to other replicas. If relaying fails, the coordinator later writes to them directly.
 void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::RelayRequest& ask) {
     const NodeId origin = ask.origin.value != 0 ? ask.origin : from;
     if (!hear(turn, origin, ask.write)) return;
@@ -222,8 +222,8 @@ void ReplicaServer::scan_done(const port::Turn& turn, const ScanAsked& scan, con
 }
 
 Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from, const wire::PushHint& hint) const {
-    // Purges do not wait for a node that has left the ring. The tombstones that cover its entries may therefore be
-    // gone, and its hints would bring deleted values back.
+    // Rejects hints from a node that has left the ring. Tombstones are purged without waiting for such a node, so its
+    // hints could bring deleted values back.
     if (catalogue_.ring()->member(from) == nullptr)
         return fail(Code::not_authorized, "hint from a node that is not in the ring");
     if (auto room = admit(hint.key.table); !room) return room.error();
@@ -233,7 +233,7 @@ Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from
     // The partition has moved away, so a copy here would never be read. The sender looks up the current replicas.
     if (std::ranges::count(table->placement->holders(hint.key.token, true), catalogue_.self()) == 0)
         return fail(Code::conflict, "this node is not a replica of the key");
-    // The next replicas may already be in sync with this node, so a late hint would be dropped with its copy.
+    // This node may already have handed its data to the new replicas, so a late hint stored here could be lost.
     if ((table->placement->sides(hint.key.token, catalogue_.self()) & ring::wanted_side) == 0)
         return fail(Code::conflict, "this node is handing the key over to its new replicas");
     return table;
@@ -287,7 +287,7 @@ void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const 
     if (hint)
         return send_to_peer(turn, from, port::Channel::background,
                             wire::HintAck{ref, fault, members_.self().load_milli});
-    // Even a late response is sent, because it saves the coordinator a hint.
+    // The response is sent even after the deadline, because it saves the coordinator from storing a hint.
     send_to_peer(turn, from, port::Channel::link, wire::WriteResponse{ref, fault, write.synced, waited});
 }
 

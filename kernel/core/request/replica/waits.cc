@@ -12,7 +12,7 @@ void Waits::add(Instant since, const wire::Wait& wait) {
         longest_ = wait;
 }
 
-/// Divides the time from `since` until now among what another node accounts for, a stall of this node, and `rest`.
+/// Splits the time since `since` into the other node's reported waits, a stall of this node, and the cause `rest`.
 void Waits::note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs) {
     const Duration whole = turn.now.steady - since;
     // Usually the other node reports no wait and there was no stall.
@@ -35,7 +35,7 @@ void Waits::note_long(const port::Turn& turn, Instant since, wire::Wait rest, co
 
 void Waits::note_long_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
                                const member::Members& members) {
-    // The leader of a serial table responds to its own node without the network.
+    // A response from this node itself, as the leader of a serial table's key, involves no network.
     if (from == members.self().node) return note_long(turn, sent, {wire::WaitCause::queue}, theirs);
     const wire::RosterEntry* entry = members.entry(from);
     const bool accounts = entry != nullptr && entry->protocol_max >= wire::protocol_of_waits;

@@ -13,21 +13,21 @@ namespace ashlar::request {
 
 class Waits {
 public:
-    /// Starts with a request that waited for `unread` before this turn.
+    /// Starts tracking a request that spent the time `unread` in its socket before this turn.
     void begin(Instant now, Duration unread) {
         arrived_.us = now.us - unread.us;
         idle_since_ = now;
         if (unread.us != 0) longest_ = {wire::WaitCause::stall, {}, {}, unread};
     }
-    /// Starts over for a message from another node. It is not known when during a stall the message arrived, so it is
-    /// charged with the whole stall. The sender caps this at the round trip that it has measured.
+    /// Starts tracking a message from another node. Its arrival time during a stall of the event loop is unknown, so
+    /// the whole stall counts as waiting time. The sender caps this at the round trip that it has measured.
     void begin_heard(const port::Turn& turn) {
         const Instant now = turn.now.steady;
         longest_ = {};
         begin(now, turn.stall.has_backlog(now) ? now - turn.stall.began : Duration{0});
     }
 
-    /// Notes a wait that ends now.
+    /// Records a wait that began at `since` and ends now.
     void note(const port::Turn& turn, Instant since, wire::WaitCause cause, NodeId node = {}) {
         if (turn.now.steady.us - since.us > ignored.us) note_long(turn, since, {cause, node}, {});
     }
@@ -38,7 +38,7 @@ public:
                        const member::Members& members) {
         if (turn.now.steady.us - sent.us > ignored.us) note_long_response(turn, sent, from, theirs, members);
     }
-    /// Notes the longest wait of a part of this request that ends now.
+    /// Records the longest wait of a sub-request, such as a scan segment, that has just finished.
     void include(const port::Turn& turn, const Waits& part);
 
     Instant arrived() const { return arrived_; }

@@ -6,7 +6,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Both bounds of a list are sent with each request to a replica. Longer bounds are applied only as a filter.
+/// Both key bounds are sent with each request to a replica. If they exceed this size, the coordinator filters instead.
 constexpr std::size_t bounds_bytes_max = 1024 * 1024;
 
 /// Returns the lowest key above all keys with this prefix, or an empty string if there is none.

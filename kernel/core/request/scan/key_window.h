@@ -17,17 +17,17 @@ struct KeyWindow {
     bool is_list = false;
 
     bool holds(View key) const { return View(low) <= key && (high.empty() || key < View(high)); }
-    /// Returns the key at which a list ends in this direction, for RangeQuery::stop.
+    /// Returns the bound at which a scan of contiguous keys ends in this direction, for RangeQuery::stop.
     View stop(bool reverse) const { return reverse ? low : high; }
     /// Moves a page position into this window. The position may come from a scan with other bounds.
     Page within(Page page) const;
 };
 
-/// `keeps_order` says whether the partitioner has the capability keeps_key_order.
+/// Returns the keys and tokens that a scan request selects. `keeps_order` is the partitioner's keeps_key_order.
 KeyWindow window_of(const port::Request& request, const Partitioner& partitioner, bool keeps_order,
                     ring::Separator separator);
 
-/// Whether a list that stops at `stop` has ended before this key.
+/// Whether `key` lies beyond the bound `stop` in the direction of the scan. An empty `stop` means no bound.
 inline bool is_behind_stop(View key, View stop, bool reverse) {
     return !stop.empty() && (reverse ? key < stop : stop <= key);
 }

@@ -11,9 +11,9 @@ namespace ashlar::request {
 namespace {
 
 constexpr std::size_t usual_lines = 24;
-/// A block has room for `usual_lines` lines of the size of its first one, up to this limit.
+/// A memory block has room for `usual_lines` entries of the size of its first entry, up to this limit.
 constexpr std::size_t line_block_bytes_max = 64 * 1024;
-/// A larger line gets a block of its own, so that little space in shared blocks is wasted.
+/// An entry above this size gets a block of its own, so that little space in shared blocks is wasted.
 constexpr std::size_t shared_line_bytes_max = line_block_bytes_max / 8;
 
 /// Whether this entry of another table shows that no more entries of the scanned table can follow.
@@ -29,7 +29,7 @@ ScanRange of_all_tables(ScanRange range) {
     return range;
 }
 
-/// Returns false if `on_loop` is set and the range is too large to be read on the event loop.
+/// Reads the query's entries into `part`. Returns false if `on_loop` is set and they are too many for the event loop.
 Result<bool> read_lines(Cursor& cursor, const RangeQuery& query, bool on_loop, RangePart& part) {
     std::uint64_t bytes = 0, lines = 0;
     for (std::size_t looked = 0;; ++looked) {
@@ -45,8 +45,8 @@ Result<bool> read_lines(Cursor& cursor, const RangeQuery& query, bool on_loop, R
         if (is_behind_stop(key.key, query.stop, query.range.reverse)) return true;
         const View entry = cursor.entry();
         const std::uint64_t with_it = bytes + key.key.size() + entry.size();
-        // Always take the first entry, so that the scan advances. An entry that would make the frame too large begins
-        // the next part.
+        // The first entry is always taken, so that the scan advances. An entry that would make the response too large
+        // is left for the next request.
         if (lines != 0 && (lines >= query.entries_max || bytes >= query.bytes_max || with_it > wire::entry_bytes_max)) {
             part.more = true;
             return true;

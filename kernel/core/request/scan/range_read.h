@@ -1,5 +1,5 @@
-// Reads this node's raw entries of a range, for a scan that joins the entries of several replicas. The read runs on a
-// worker thread. A short list that is in memory is read on the event loop, because the hand-over would cost more.
+// Reads this node's raw entries of a range, for a scan that merges the entries of several replicas. The read runs on a
+// worker thread, except for a few contiguous keys in memory, for which switching threads would cost more than it saves.
 #pragma once
 
 #include <memory>
@@ -12,17 +12,17 @@
 
 namespace ashlar::request {
 
-/// A list up to this size is read and joined on the event loop.
+/// A scan of contiguous keys with up to this many entries and bytes is read and merged on the event loop.
 inline constexpr std::size_t loop_lines_max = 128, loop_bytes_max = 128 * 1024;
 
 /// One replica's entries of a range, in scan order. `more` is set if a limit ended the read before the range did.
 class RangePart {
 public:
-    std::vector<wire::ScanLine> lines;  ///< They point into this object's blocks, which do not move with it.
+    std::vector<wire::ScanLine> lines;  ///< The entries. Their bytes are in `blocks_`, and survive a move.
     bool more = false;
-    std::uint64_t hash = 0;  ///< The hash of a list's lines. For lines that are kept, it is computed only when needed.
+    std::uint64_t hash = 0;  ///< The hash of the entries. If they are kept, it is computed only when needed.
 
-    /// Copies a line.
+    /// Appends a copy of an entry to `lines`.
     void keep(const wire::ScanLine& line);
     /// Returns the total size of the keys and entries that were kept.
     std::size_t bytes() const { return bytes_; }
@@ -34,7 +34,7 @@ private:
     char* allocate(std::size_t size);
 
     std::vector<std::unique_ptr<char[]>> blocks_;
-    std::span<char> room_;  ///< The free part of the block that small lines share.
+    std::span<char> room_;  ///< The free part of the block that small entries share.
     std::size_t bytes_ = 0;
 };
 
@@ -42,12 +42,12 @@ struct RangeQuery {
     ScanRange range;
     std::uint32_t entries_max = 0;
     std::uint64_t bytes_max = 0;
-    bool is_list = false;      ///< See key_window.h.
+    bool is_list = false;      ///< The scan reads only contiguous keys (key_window.h).
     Bytes stop = {};           ///< If not empty, the bound at which a list ends (is_behind_stop()).
-    bool only_digest = false;  ///< Hashes a list, and keeps only the key of its first line.
+    bool only_digest = false;  ///< Only the hash of the entries and the first key are returned.
 };
 
-/// Reads a short list from memory. Returns nullopt if the query needs a RangeRead on a worker thread.
+/// Reads a few contiguous keys from memory. Returns nullopt if the query needs a RangeRead on a worker thread.
 std::optional<RangePart> read_list_now(StorageEngine& engine, const RangeQuery& query);
 
 class RangeRead final : public Work {

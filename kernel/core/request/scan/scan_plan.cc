@@ -5,7 +5,7 @@
 namespace ashlar::request {
 namespace {
 
-/// This many parallel segments hide the round trips, and still leave room for other requests.
+/// The most segments read in parallel. This hides the round trips, and still leaves room for other requests.
 constexpr std::uint64_t side_by_side = 16;
 /// A page ends after examining this many entries, which takes about 10 ms on a worker thread.
 constexpr std::uint64_t looks_max = 20'000;
@@ -71,7 +71,7 @@ void ScanPlan::add_finished_segments() {
             return;
         }
         add(std::move(*result));
-        // If the segment was cut short, its rest is read before the following ones.
+        // If a limit ended the segment's read early, the rest of that segment is read before the following ones.
         if (next_ && first.tokens.holds(next_->token)) {
             first.from = *next_;
             continue;
@@ -87,7 +87,7 @@ void ScanPlan::add(ScannedRange result) {
     looked_ += result.looked;
     next_ = std::move(result.next);
     if (next_ && !filter.keys.tokens.holds(next_->token)) next_.reset();
-    // The first result can be adopted as a whole, because it was read within the bounds of the page.
+    // The first result always fits, because it was read within the page's limits, so it is moved without copying.
     if (entries_.empty()) {
         entries_ = std::move(result.entries);
         return;

@@ -39,15 +39,15 @@ public:
     Segment* next_segment(ring::Placement& placement);
     /// Returns a segment that is being read. It is valid until add_finished_segments().
     Segment& at(std::uint64_t place) { return segments_[place - done_]; }
-    /// How much a segment may return: its share of the space left on the page.
+    /// Returns how many entries and bytes one segment may return, which is a fraction of the space left on the page.
     ScanBounds share() const;
-    /// Estimates how many entries a replica must examine to fill the page, from the fraction that was kept so far.
+    /// Estimates how many entries a replica must examine to fill the page, from the fraction that has matched so far.
     std::uint32_t entries_to_read(std::uint32_t ceiling) const;
 
     /// Adds finished segments to the page, in order.
     void add_finished_segments();
     bool ended(Instant now) const;
-    /// Whether any part of the scan is done, so that the page is worth sending.
+    /// Whether the page has made any progress, and is therefore worth sending even if it is empty.
     bool moved() const { return moved_; }
     /// Returns the number of entries that the page has examined.
     std::uint64_t looked() const { return looked_; }
@@ -80,7 +80,7 @@ private:
     std::optional<Page> next_;    ///< Where the scan continues after the entries that were added.
     std::optional<Page> beyond_;  ///< Where the scan continues after all planned segments.
     std::deque<Segment> segments_;
-    std::uint64_t done_ = 0;  ///< The number of added segments, which is the `place` of the first one left.
+    std::uint64_t done_ = 0;  ///< The number of segments added to the page, and the `place` of the next.
     bool moved_ = false;
 };
 

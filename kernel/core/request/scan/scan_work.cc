@@ -12,14 +12,14 @@ Result<void> ScanWork::walk() {
         auto more = gathered_->next();
         if (!more) return more.error();
         if (!*more) {
-            // If a replica's part was cut short, the scan continues there.
+            // If a replica's response ended early because of a limit, the next read resumes at that key.
             result.next = gathered_->cut() ? Page{table_, reverse_, gathered_->cut_token(), gathered_->cut_key()}
                                            : page_behind(tokens_, table_, reverse_);
             return {};
         }
         const EntryKey key = gathered_->key();
         ++result.looked;
-        // Replicas before protocol 11 read past the end of a list.
+        // Replicas older than protocol 11 ignore the scan's end key, so it is enforced here.
         if (keys.is_list && is_behind_stop(key.key, keys.stop(reverse_), reverse_)) return {};
         if (!keys.holds(key.key)) continue;
         if (auto read = resolver_.read(gathered_->entry(), now_, reading); !read) return read;
@@ -29,7 +29,7 @@ Result<void> ScanWork::walk() {
                             filter_.keys_only ? 0 : std::min<std::uint64_t>(gathered_->bytes_about(), bounds_.bytes));
         entries.add(key.token, key.key, reading, filter_.keys_only);
     }
-    // A list that exactly fills its page needs no further page.
+    // If a scan of contiguous keys ends exactly as the page fills up, the client is spared an empty last page.
     if (keys.is_list && gathered_->is_finished())
         result.next = page_behind(tokens_, table_, reverse_);
     else

@@ -1,5 +1,5 @@
 // The entries of a scan page, or of part of one, in the form that the client receives. All bytes are in one buffer,
-// because an allocation per key, value and context would be a third of the extra cost of a list over a get.
+// because an allocation per key, value and context would be a large part of the cost of a short scan.
 #pragma once
 
 #include <vector>
@@ -25,7 +25,7 @@ public:
     View key(std::size_t index) const { return View(bytes_).substr(entries_[index].at, entries_[index].key_bytes); }
     /// Returns the latest timestamp among the entry's versions.
     WallTime stamp(std::size_t index) const { return entries_[index].stamp; }
-    /// The item's causal context is not yet wrapped for the client. It is valid until this object is changed or moved.
+    /// Returns an entry, with its raw causal context. The result is valid until this object is changed or moved.
     port::ReplyItem item(std::size_t index);
 
 private:
@@ -38,7 +38,7 @@ private:
     };
 
     std::vector<Entry> entries_;
-    std::vector<port::ReplyVersion> versions_;  ///< Their values have only a valid size until item() is called.
+    std::vector<port::ReplyVersion> versions_;  ///< Until item() is called, only each value's size is valid.
     Bytes bytes_;
 };
 

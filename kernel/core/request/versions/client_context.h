@@ -39,10 +39,10 @@ Result<Given> open_context(View bytes, const ContextOf& of);
 /// Whether the context covers nothing, or was not given.
 bool saw_nothing(View causal);
 
-/// Computes the client's context after a write, which covers what the client had seen and the write itself. Unseen
-/// siblings are left out, because the client's next write would replace them. `all` says that the client has seen every
-/// other version of the dot's actor. One number then covers them all, which keeps the context of a client that never
-/// reads short. `context` is a scratch buffer.
+/// Computes the context to return after a write. It covers what the client had seen and the write itself, but no unseen
+/// siblings, which the client's next write would otherwise replace. `all` means that the client has seen every other
+/// version from the writer of `dot`. One counter then covers them all, so the context stays short even for a client
+/// that never reads. `context` is a scratch buffer.
 void context_after(View seen, const Dot& dot, bool all, kit::CausalContext& context, Bytes& out);
 
 }  // namespace ashlar::request

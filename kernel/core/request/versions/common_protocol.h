@@ -14,7 +14,7 @@ public:
     CommonProtocol(const ledger::Changes& changes, const member::Members& members)
         : changes_(changes), members_(members) {}
 
-    /// A member that is down counts with the protocol that it spoke last. Returns 0 if a member was never heard from.
+    /// Returns the protocol, using the last known one for members that are down, or 0 if a member was never heard from.
     std::uint8_t get();
 
 private:

@@ -22,8 +22,8 @@ DotCounters::DotCounters(ledger::Changes& changes, Epoch heard) : changes_(chang
 Actor DotCounters::actor(bool per_key_counters) const {
     const ledger::State& state = changes_.state();
     if (per_key_counters) return Actor{state.node, state.keyed_life(), 0};
-    // If the disk is an outdated copy, contexts may already cover the actors of all epochs that this node knows, and
-    // would hide its new versions. Until it has caught up, the node uses the latest epoch that was reported.
+    // If the disk is an outdated copy, vector clocks may already cover the writer IDs of all epochs that it knows, and
+    // would hide new versions. Until it has caught up, the node uses the latest epoch that others have reported.
     const Epoch from = state.agreed.epoch() < heard_ ? heard_ : state.agreed.named_from;
     constexpr std::uint64_t most = 0xffff'ffff;
     return Actor{state.node, state.incarnation, static_cast<std::uint32_t>(std::min(from.value, most))};

@@ -1,13 +1,13 @@
-// Issues the counters for the dots of this node's versions. They are leased in blocks, each durable before its first
-// use.
+// Issues the counters for the dots of this node's versions. Counters are reserved in blocks, called *leases*, each of
+// which is stored durably before its first use.
 //
-// Counters belong to the actor, and not to a key. After a crash the node continues above the lease, because any of its
-// counters may have been used (node/first_start.h). A lease is renewed when half of it is used. If the ledger cannot be
-// written before the lease runs out, writes are rejected, so no dot is ever issued twice. Event loop only.
+// One sequence serves all keys. After a crash the node continues above the lease, because any of its counters may have
+// been used (node/first_start.h). A lease is renewed when half of it is used. If the node metadata cannot be written
+// before the lease runs out, writes are rejected, so no dot is ever issued twice. Event loop only.
 //
-// Members remember the lease, and recognise an outdated copy of this node's disk by it. The lease is therefore also
-// raised after the node has issued a counter or stored any write, well before a tombstone among those writes can be
-// purged.
+// Other members remember the lease, and use it to recognise an outdated copy of this node's disk. The lease is
+// therefore also raised after the node has issued a counter or stored any write, well before a tombstone among those
+// writes can be purged.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,7 @@ namespace ashlar::request {
 
 class DotCounters {
 public:
-    /// The longest time between two renewals at a node that receives writes.
+    /// The longest time between two renewals of the counter lease at a node that receives writes.
     static constexpr Duration stale_after = seconds(300);
 
     /// `heard` is the latest epoch that other members had when this node started.
@@ -30,16 +30,16 @@ public:
     std::optional<std::uint64_t> take();
     /// The last counter issued, or possibly issued before this start.
     std::uint64_t last() const { return used_; }
-    /// No version of this node has a higher counter.
+    /// Returns the end of the lease. No version that this node has created has a higher counter.
     std::uint64_t leased() const { return leased_; }
-    /// Returns the actor for new versions. With per-key counters, it changes at every unclean start. It always changes
-    /// when the node loses versions that it created (ledger::forget_held), and when ledger::Agreed::named_from
-    /// advances.
+    /// Returns this node's writer ID (actor) for new versions. With per-key counters, the ID changes at every unclean
+    /// start. Otherwise it changes when the node loses versions that it created (ledger::forget_held), and when
+    /// ledger::Agreed::named_from advances.
     Actor actor(bool per_key_counters) const;
-    /// Returns the highest epoch that the actor of any version can contain, as far as this node knows.
+    /// Returns the highest epoch that any writer ID (actor) can contain, as far as this node knows.
     Epoch named_from() const { return changes_.state().agreed.named_from; }
     NodeId node() const { return changes_.state().node; }
-    /// Renews the lease in time. Call at the end of a turn.
+    /// Renews the lease before it runs out. Call this at the end of a turn.
     void keep_ahead(const port::Turn& turn);
     /// Raises the lease if the last renewal is old, and the engine has `applied` more writes or a counter was issued.
     void renew_after_writes(const port::Turn& turn, Sequence applied, Duration tombstone_grace);
@@ -56,8 +56,8 @@ private:
     bool is_held_ = false;
     Instant not_before_{0};  ///< Delays the next attempt after a failed renewal.
     Instant renewed_at_{-1};
-    /// The sum of the last counter and the last sequence number, now and at the last renewal. It grows with every
-    /// write.
+    /// The sum of the last counter and the engine's last sequence number, now and at the last renewal. The two differ
+    /// if anything has been written in between.
     std::uint64_t progress_ = 0, renewed_progress_ = 0;
 };
 

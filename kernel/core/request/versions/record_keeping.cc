@@ -8,7 +8,7 @@ namespace {
 constexpr Duration members_look_pause = seconds(1);
 /// A client may retry a write for this long after its first attempt. It is the longest deadline of the libraries.
 constexpr Duration repeated_within = seconds(60);
-/// The libraries switch to another node after half a second. The replicas of a busy key respond far more often.
+/// A replica that is silent for this long may have failed. Client libraries retry at another node after half a second.
 constexpr Duration fallen_silent_after = milliseconds(300);
 
 }  // namespace
@@ -41,7 +41,7 @@ void RecordKeeping::look(Instant now) {
     if (now < look_at_) return;
     look_at_ = now + members_look_pause;
     const ledger::State& state = changes_.state();
-    // A member may have been downgraded before it learned that all members had been upgraded.
+    // Checks again for old members, since one may have been downgraded after the cluster enabled request records.
     has_older_member_ = std::ranges::any_of(state.addresses, [](const ledger::Address& noted) {
         return noted.protocol != 0 && noted.protocol < ledger::protocol_of_request_records;
     });

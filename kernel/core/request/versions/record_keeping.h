@@ -1,5 +1,5 @@
-// Decides which writes leave a request record in their entry, and when records can be dropped
-// (tables/request_records.h).
+// Decides which writes leave a record of their request ID in the entry, by which duplicates are recognised, and when
+// such records can be dropped (tables/request_records.h).
 //
 // A record is needed until every duplicate of its write has reached the replicas. That is the case once all members
 // were up at the same time with no hints to deliver, and all replicas have been compared since. Records therefore
@@ -22,11 +22,11 @@ public:
     RecordKeeping(const ledger::Changes& changes, const member::Members& members, const port::Limits& limits)
         : changes_(changes), members_(members), limits_(limits) {}
 
-    /// Whether writes leave records: another node could apply a retry, and all members can read records.
+    /// Whether writes store their request IDs, as they do if there are other nodes and all of them support this.
     bool is_on(Instant now);
     /// Whether one of these replicas has just fallen silent, so that a client may be retrying a write that it applied.
     bool is_in_doubt(Instant now, const Walk& walk) const;
-    /// Returns Recording::horizon for a node that has complete data for the key.
+    /// Returns the time before which request records can be dropped. This node must have complete data for the key.
     WallTime horizon(const Now& now);
 
 private:
