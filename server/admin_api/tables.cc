@@ -12,7 +12,7 @@
 namespace ashlar::server {
 namespace {
 
-/// `engine` is this node's storage engine.
+/// Converts a table's definition to its Thrift form. `engine` is the name of this node's storage engine.
 thrift::TableDescription described(const port::Table& table, const std::string& engine) {
     thrift::TableDescription out;
     out.name = table.name;
@@ -46,7 +46,7 @@ Result<void> read_table_consistency(const thrift::Consistency& from, Consistency
 Result<void> read_table_replication(const thrift::CreateTableRequest& from, Replication& into) {
     constexpr std::string_view allowed = "it must be 0 (the default) to 1000";
     if (from.replicas < 0 || from.replicas > 1000) return out_of_range("replicas", from.replicas, allowed);
-    // With 0, the node fills in its default.
+    // A value of 0 makes the node use its default number of replicas.
     into.replicas = static_cast<std::uint32_t>(from.replicas);
     if (!from.__isset.per_datacentre) return {};
     for (const thrift::ReplicationEntry& entry : from.per_datacentre) {

@@ -17,7 +17,7 @@ struct AskCheckpoint {
     std::uint64_t number = 0;  ///< If 0, a new checkpoint is created.
     std::string files_after{};
     bool remove = false;
-    bool complete = false;  ///< With `remove`, a backup has copied the whole checkpoint.
+    bool complete = false;  ///< With `remove`, reports that a backup has copied the whole checkpoint.
     bool count = false;     ///< Counts the entries of a new checkpoint.
     port::Need need() const { return {kit::right::backup, "create a backup"}; }
 };
@@ -29,7 +29,7 @@ struct ReadCheckpoint {
     port::Need need() const { return {kit::right::backup, "create a backup"}; }
 };
 
-/// Files with the same name, size and mark have the same contents, even in different checkpoints of one node.
+/// Files with the same name, size and fingerprint (`mark`) are identical, even in different checkpoints of a node.
 struct CheckpointFile {
     std::string name;
     std::uint64_t bytes = 0;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t end_bytes = 64 * 1024;
 constexpr std::uint64_t step_bytes = 1024 * 1024;
 constexpr std::uint64_t count_slice_entries = 4096;
-/// After this many read errors in one slice, the engine is assumed not to get past the damage.
+/// The count gives up after this many read errors in one slice, because the engine seems unable to skip the damage.
 constexpr std::uint64_t count_slice_errors = 100'000;
 
 class Step final : public Work {

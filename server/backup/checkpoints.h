@@ -59,7 +59,7 @@ public:
 private:
     struct One {
         std::string directory;
-        bool entries = false;  ///< The engine has no files, so the node wrote the entries out.
+        bool entries = false;  ///< The engine has no files of its own, so the checkpoint holds exported entries.
         bool ready = false;
         std::shared_ptr<FileList> files = std::make_shared<FileList>();
         Error failure;  ///< Set if `failed` is true.

@@ -15,7 +15,7 @@ constexpr std::uint32_t format = 1;
 constexpr std::size_t header_bytes = 12;
 constexpr std::size_t piece_head_bytes = 12;
 constexpr std::size_t piece_bytes = 256 * 1024;
-/// The largest valid piece. A piece may exceed piece_bytes by one entry, whose size is limited too.
+/// The size limit of a piece, which is a checksummed block of entries. A piece may exceed piece_bytes by one entry.
 constexpr std::size_t piece_bytes_max = 64 * 1024 * 1024;
 constexpr int slice_bits = 4;
 

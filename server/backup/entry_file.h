@@ -18,8 +18,8 @@ namespace ashlar::server {
 Result<void> write_entry_files(Disk& disk, const std::string& directory, const Snapshot& snapshot,
                                const std::atomic<bool>& cancelled);
 
-/// Returns a cursor over all entries in such a directory. At a damaged piece, next() fails with corrupt, and the
-/// following call continues after that piece.
+/// Returns a cursor over all entries in a directory that write_entry_files() created. At a damaged block, next() fails
+/// with corrupt, and the following call continues after that block.
 Result<std::unique_ptr<Cursor>> read_entry_files(Disk& disk, const std::string& directory);
 
 }  // namespace ashlar::server

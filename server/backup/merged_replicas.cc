@@ -6,7 +6,7 @@
 namespace ashlar::server {
 namespace {
 
-/// After this many consecutive errors, the engine is assumed not to get past the damage.
+/// The rest of a node is skipped after this many consecutive errors, because its engine seems stuck at the damage.
 constexpr int errors_in_a_row_max = 100'000;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// A cursor that merges the data of several nodes. It yields each key once, in the engine's order, with the replicas'
-// entries joined.
+// A cursor that merges the data of several nodes. It yields each key once, in the engine's order, with the entries of
+// its replicas merged into one.
 //
 // A damaged block does not end the scan, because other replicas may have its keys. damage() reports which nodes had
 // damaged blocks, and how many. Use the class on a worker thread or in an offline program.
@@ -26,7 +26,7 @@ public:
 
     MergedReplicas(std::vector<std::unique_ptr<Cursor>> nodes, const Joiner& joiner);
 
-    /// Fails only if entries cannot be joined.
+    /// Advances to the next key. Fails only if the entries of that key cannot be merged.
     Result<bool> next() noexcept override;
     EntryKey key() const noexcept override { return EntryKey{token_, table_, key_}; }
     View entry() const noexcept override { return entry_; }

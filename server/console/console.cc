@@ -162,8 +162,8 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             return ask_members(std::move(*asked), user, wanted, answer);
         }
         const Result<RingReport> change = route == "rights" ? Result<RingReport>(RingReport{}) : ring_status(user);
-        // The other routes are still useful without the ring status, but here an empty report would wrongly say that no
-        // change is waiting.
+        // Only the route `change` fails if the ring status is unavailable, because an empty report would wrongly say
+        // that no change is waiting. The other routes are still useful without it.
         if (!change && route == "change" && change.error().code == Code::unavailable)
             return answer(error_response(503, change.error().detail));
         auto body = made(route, parse_query(request.query), request.host, user, change ? *change : RingReport{});
@@ -178,7 +178,7 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
     answer(out);
 }
 
-/// Serves the routes that ask all members.
+/// Serves a route whose answer the node has to collect from all members.
 void Console::ask_members(port::AdminCall call, const port::User& user, const std::string& wanted,
                           const HttpServer::Answer& answer) {
     if (node_calls_.under_way() >= calls_max)
@@ -247,7 +247,7 @@ void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& 
     change_ring(*user, *asked, answer);
 }
 
-/// Requests the key's value and the explanation of its replicas in parallel, and responds when both have arrived.
+/// Requests the key's value and the state of its replicas in parallel, and responds when both have arrived.
 void Console::look_up_key(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
     const std::string shown = asked_text(asked, "key"), table = asked_text(asked, "table");
     const auto key = asked_flag(asked, "hex") ? from_hex(shown) : shown;
@@ -268,7 +268,7 @@ void Console::look_up_key(const port::User& user, const json::object& asked, con
                     {kit::hash64(version.value), std::string(version.value.substr(0, value_shown_max))});
         if (const auto* explanation = NodeCalls::answer_in<Explanation>(told)) found->explanation = *explanation;
         if (--found->awaited != 0) return;
-        // Show the explanation even if the read failed.
+        // Show the state of the replicas even if reading the value failed.
         if (found->explanation)
             answer(json_response(200, key_json(*found->explanation, shown, found->values)));
         else

@@ -43,7 +43,7 @@ private:
     struct Ticket {
         port::User user;
         Instant until;
-        /// PortSecurity's count at creation. Removing a trusted CA invalidates the ticket.
+        /// How often a trusted CA had been removed when the ticket was created. Another removal invalidates it.
         std::uint32_t authorities_removed = 0;
     };
     /// Returns the user of the request's ticket, with the request's current address, or nothing if there is no valid

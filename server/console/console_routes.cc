@@ -292,7 +292,7 @@ json::object overview_json(const ConsoleFacts& facts) {
         hints += node->entry.hints;
         if (node->state != PeerState::down) oldest_ms = std::max(oldest_ms, node->entry.convergence_age.us / 1000);
     }
-    // These totals cover only this node's partitions, because other nodes report only their convergence age.
+    // These totals cover only this node's partitions, because gossip carries no such counts from other nodes.
     std::uint64_t partitions = 0, never_proven = 0;
     for (const ConvergenceFacts& table : status.convergence) {
         partitions += table.figures.partitions;

@@ -9,7 +9,7 @@
 
 namespace ashlar::server {
 
-/// The beginning of a value that a read returned, with the hash that matches it to a version in the explanation.
+/// The first bytes of a value that a read returned. The hash identifies the ExplainedVersion that it belongs to.
 struct FoundValue {
     std::uint64_t hash = 0;  ///< kit::hash64 of the whole value.
     std::string begin;

@@ -13,12 +13,12 @@ namespace ashlar::server {
 /// Receives the JSON response or the error.
 using Listed = std::function<void(const Result<boost::json::object>&)>;
 
-/// `asked` has the fields table, prefix, from, to, hex, reverse, page and count. With `count`, the response gives only
-/// the number of keys in the page, which is then as large as the node allows. The response includes the token of the
-/// next page, if there is one.
+/// Lists one page of keys. `asked` has the fields table, prefix, from, to, hex, reverse, page and count. With `count`,
+/// the page is as large as the node allows, and the response gives only its number of keys. The response includes the
+/// token of the next page, if there is one.
 void list_keys(NodeCalls& calls, const port::User& user, const boost::json::object& asked, Instant until, Listed then);
-/// `asked` has the fields table, hex and context from a listing. The causal context ensures that later writes by others
-/// survive the removal.
+/// Removes a key. `asked` has the fields table, hex and context from a listing. The causal context ensures that writes
+/// made after the listing survive the removal.
 void remove_listed(NodeCalls& calls, const port::User& user, const boost::json::object& asked, Instant until,
                    Listed then);
 

@@ -18,7 +18,7 @@ public:
 
     NodeCalls(host::PendingCalls& calls, host::EventSink& node) : calls_(calls), node_(node) {}
 
-    /// `then` may be called before this returns.
+    /// Sends a call to the node and passes the answer to `then`, possibly before ask() returns.
     void ask(port::AdminRequest request, Then then);
     void ask(port::Request request, Then then);
     std::size_t under_way() const { return waiting_.size(); }

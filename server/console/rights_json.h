@@ -1,4 +1,4 @@
-// Describes permissions, ungranted uses and the change history for the console. The functions are pure.
+// Converts permissions, accesses without a grant and the history of changes to the console's JSON. The code is pure.
 #pragma once
 
 #include <boost/json/object.hpp>

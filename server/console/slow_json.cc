@@ -8,7 +8,7 @@
 namespace ashlar::server {
 namespace {
 
-/// Keys and library names are arbitrary bytes from clients, and a key may have been cut within a character.
+/// Escapes all but printable ASCII. Keys and library names are arbitrary bytes, and may be cut within a character.
 std::string ascii_or_escaped(View bytes) {
     std::string out;
     for (const char c : bytes) {

@@ -10,7 +10,7 @@ namespace ashlar::server {
 
 /// Reads the parameters `since`, `table` and `trace`. Fails with invalid_request.
 Result<AskSlow> parse_slow_query(const Query& query);
-/// The field names are those of `ashlar slow --json`, but a key is given as text that is safe to show.
+/// Converts the report to JSON with the fields of `ashlar slow --json`, except that keys are escaped for display.
 boost::json::object slow_json(const SlowReport& report);
 
 }  // namespace ashlar::server

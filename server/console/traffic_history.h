@@ -15,7 +15,7 @@
 
 namespace ashlar::server {
 
-/// The traffic of one step. Counts are per second.
+/// The traffic of one two-second interval (a step). Counts are per second.
 struct TrafficPoint {
     std::uint32_t reads = 0;
     std::uint32_t writes = 0;

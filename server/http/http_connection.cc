@@ -178,7 +178,7 @@ void HttpConnection::send_continue() {
     write("HTTP/1.1 100 Continue\r\n\r\n", [this] { read(); });
 }
 
-/// Returns why the client is not authenticated, or nothing if it may request every page.
+/// Returns why the client is not authenticated, or nothing if it is or no authentication is required.
 std::optional<Error> HttpConnection::refusal() const {
     if (server_.security_mode() != host::SecurityMode::required) return std::nullopt;
     if (!tls_) return host::PortSecurity::tls_only();

@@ -86,7 +86,7 @@ void HttpServer::accept() {
     });
 }
 
-/// Accepts no further connection until there is room for the waiting one.
+/// Admits the waiting connection if there is room for it. Until then, no further connection is accepted.
 void HttpServer::admit_waiting() {
     if (connections_.size() < limits_.connections || make_room())
         admit(std::move(*waiting_));

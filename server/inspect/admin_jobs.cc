@@ -86,7 +86,7 @@ void AdminJobs::scrub(const port::Turn& turn, port::Ticket ticket) {
     turn.effects.answer(ticket, JobStarted{number});
 }
 
-/// Verifies the ledger file. This is the last part of a scrub, and runs whatever the earlier parts found.
+/// Verifies the node metadata file. This is the last part of a scrub, and runs whatever the earlier parts found.
 void AdminJobs::check_ledger(const port::Turn& turn, std::uint64_t number, const Result<void>& scrubbed) {
     changes_.check(turn, [this, number, scrubbed](const port::Turn& later, const Result<void>& good) {
         Kept* ended = find(number);

@@ -11,7 +11,7 @@
 
 namespace ashlar::server {
 
-/// The answer is an Explanation.
+/// The call behind `ashlar key explain`. Its answer is an Explanation.
 struct ExplainKey {
     std::string table;
     Bytes key;
@@ -30,7 +30,7 @@ struct Repair {
     std::string table;  ///< If empty, all tables are repaired.
     TokenRange tokens{};
     std::string datacentre{};  ///< If empty, all data centres take part.
-    bool as_first = false;     ///< Covers only the partitions whose comparison this node starts.
+    bool as_first = false;     ///< Covers only the partitions whose first live replica is this node.
     bool dry_run = false;
     port::Need need() const {
         return {kit::right::operate,

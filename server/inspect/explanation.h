@@ -17,7 +17,7 @@ namespace ashlar::server {
 struct ExplainedVersion {
     VersionKind kind = VersionKind::value;
     Dot dot;
-    std::string writer;  ///< The name of the dot's node, or empty if it is unknown.
+    std::string writer;  ///< The name of the node that coordinated the write, or empty if it is unknown.
     WallTime wall;
     WallTime expires{0};
     std::uint64_t bytes = 0;  ///< The size of the value.
@@ -55,10 +55,10 @@ struct ExplainedReplica {
     Epoch epoch;  ///< The epoch of the node's ring when it responded.
     ExplainedEntry entry;
     std::vector<NodeId> owes;  ///< The replicas for which the node has a hint of this key.
-    // The remaining fields compare the node's entry with the join of all responses.
-    std::uint32_t lacks = 0;     ///< The number of versions of the join that the node lacks.
-    std::uint32_t outdated = 0;  ///< The number of the node's versions that the join has replaced.
-    bool repaired = false;       ///< A read of all replicas would send the join to this one.
+    // The remaining fields compare the node's entry with the merged entry of all responses.
+    std::uint32_t lacks = 0;     ///< The number of merged versions that the node lacks.
+    std::uint32_t outdated = 0;  ///< The number of the node's versions that newer ones have replaced.
+    bool repaired = false;       ///< A read of all replicas would repair this node.
 };
 
 struct Explanation {
@@ -70,7 +70,7 @@ struct Explanation {
     Epoch epoch;
     std::uint32_t owners = 0;
     std::vector<ExplainedReplica> replicas;  ///< In the order of the preference list.
-    ExplainedEntry joined;                   ///< What a read of all replicas would find.
+    ExplainedEntry joined;                   ///< The merged entry, which a read of all replicas would find.
     bool is_serial = false;
 };
 

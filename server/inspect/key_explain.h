@@ -1,10 +1,10 @@
-// Explains one key to an operator: asks all members what they hold of it and which hints they have for its owners, and
+// Implements `ashlar key explain`. It asks all members for their entry of a key and for their hints of that key, and
 // compares the responses.
 //
-// Read-only: it repairs nothing, stores no hints, and tells the failure detector nothing. Works on any node. Nodes at
-// other epochs respond as well, since that may be the problem. Nodes that cannot be reached or do not respond are
-// listed as such. Contains both sides, asking and responding. The number of questions and their time are bounded. Loop
-// only.
+// The module changes nothing: it makes no read repair, stores no hints and reports nothing to the failure detector. Any
+// node can run it. Nodes with a different ring epoch respond too, since that difference may be the problem, and nodes
+// that cannot be reached or do not respond are listed as such. The class implements both the asking and the responding
+// side, and bounds the number and duration of the queries. Use it only on the event loop.
 #pragma once
 
 #include <list>
@@ -32,7 +32,7 @@ public:
     void lost(const port::Turn& turn, NodeId peer) override;
     void pump(const port::Turn& turn) override;
     Instant due() const override;
-    /// Refuses the open questions, and all new ones.
+    /// Fails the queries in progress, and rejects all new ones.
     void close(const port::Turn& turn) override;
 
 private:
@@ -42,8 +42,8 @@ private:
         Bytes key;
         Instant deadline;
         Explanation explanation;
-        std::vector<Bytes> entries;  ///< by replica: the entry it holds
-        std::vector<bool> waits;     ///< by replica: no response yet
+        std::vector<Bytes> entries;  ///< For each replica, the entry that it holds.
+        std::vector<bool> waits;     ///< For each replica, whether its response is still awaited.
     };
     using Said = ExplainedReplica::Said;
 
@@ -66,7 +66,7 @@ private:
     const node::Peers peers_;
     std::list<Question> questions_;
     std::uint64_t refs_ = 0;
-    std::size_t serving_ = 0;  ///< requests of other nodes that wait for a worker thread
+    std::size_t serving_ = 0;  ///< The number of requests from other nodes that wait for a worker thread.
     bool closed_ = false;
 };
 

@@ -9,7 +9,7 @@
 
 namespace ashlar::server {
 
-/// Asks for a node's entry for a key, whatever its epoch, and for which of `owners` the node has a hint of that key.
+/// Asks a node, whatever its ring epoch, for its entry of a key and for which of the replicas `owners` it has a hint.
 struct ExplainRequest {
     wire::Ref ref;
     EntryKey key;
@@ -41,8 +41,8 @@ struct ConditionResponse {
     bool stores_hints = false;
     bool damaged = false;               ///< The node has a corrupt block that it cannot repair.
     bool is_volatile = false;           ///< The node's storage engine loses all data when it stops.
-    std::vector<NodeId> behind = {};    ///< The nodes that it knows to have missed writes.
-    std::vector<NodeId> suspects = {};  ///< The members that it considers suspect or down.
+    std::vector<NodeId> behind = {};    ///< The nodes that the sender knows to have missed writes.
+    std::vector<NodeId> suspects = {};  ///< The members that the sender considers suspect or down.
     bool disk_hangs = false;            ///< The sync for this check has not completed. Since protocol 15.
     static const wire::MessageType type;
 };

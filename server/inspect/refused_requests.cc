@@ -11,7 +11,7 @@
 namespace ashlar::server {
 namespace {
 
-/// Treats a node whose disk is full as down, because a fallback node takes its writes.
+/// A view of the nodes' health for writes, in which a node with a full disk counts as down.
 class WithRoom final : public tables::Health {
 public:
     explicit WithRoom(const tables::Health& health) : health_(health) {}
@@ -24,8 +24,8 @@ private:
     const tables::Health& health_;
 };
 
-/// Returns the first token of each partition that has to be checked. These are the partitions of unhealthy nodes, and
-/// one for each stage of a rebalancing, which represents all partitions in that stage whose replicas are healthy.
+/// Returns the first token of each partition that has to be checked: every partition with an unhealthy replica, and one
+/// sample partition for each stage of a rebalancing, which stands for the healthy partitions in that stage.
 std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring::Topology& topology,
                                    const tables::Health& health) {
     const Ring& ring = placement.ring();
@@ -47,10 +47,10 @@ std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring:
 
 class Look {
 public:
-    /// `moves` says that rebalancing is in progress, when a node may lack partitions for which it serves no reads yet.
+    /// `writes` selects the check for writes instead of reads, and `moves` says that a rebalancing is in progress.
     Look(const tables::Health& health, bool writes, bool moves) : health_(health), writes_(writes), moves_(moves) {}
 
-    /// Whether every key with this placement can be served at this level.
+    /// Whether enough nodes are up to meet the consistency level `level` for each of `tokens`.
     bool reaches(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level) {
         for (const Token token : tokens) {
             auto needs = writes_ ? placement.write_needs(level, token) : placement.needs(level, token);

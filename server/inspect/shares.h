@@ -10,7 +10,7 @@ namespace ashlar::server {
 
 struct Share {
     NodeId node;
-    std::uint32_t partitions = 0;   ///< The number of partitions that the member claims.
+    std::uint32_t partitions = 0;   ///< The number of partitions that are assigned to the member.
     std::uint32_t claimed_ppm = 0;  ///< The millionths of all tokens for which it is the first replica.
     std::uint32_t held_ppm = 0;     ///< The millionths of all tokens for which it is any replica.
 };

@@ -13,13 +13,13 @@ namespace {
 
 constexpr std::size_t stop_surveys_max = 64;
 constexpr Duration condition_timeout = seconds(2);
-/// A member must be able to report a hung disk before the check gives up on it.
+/// Shorter than condition_timeout, so that a member can report a hung disk before the asking node gives up on it.
 constexpr Duration sync_timeout = milliseconds(1500);
 constexpr Duration sync_poll_interval = milliseconds(5);
 constexpr std::size_t inquiries_max = 1024;
 constexpr Duration recent_gossip = seconds(3);
 
-/// Derives the condition of a member that cannot be asked from its gossip.
+/// Derives a member's condition from its gossip. This is for members whose release is too old to be asked.
 ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
     ConditionResponse out{{}, entry.epoch, entry.incarnation};
     out.rebuilding = entry.refilling_milli != 0;
@@ -30,7 +30,7 @@ ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
     return out;
 }
 
-/// Returns the members of every ring that still places some partition, except those that were force-removed.
+/// Returns the members of the current ring and those that are still leaving it, except force-removed ones.
 std::set<NodeId> living_members(const ledger::Agreed& agreed) {
     std::set<NodeId> out;
     for (const Member& member : agreed.ring.members) out.insert(member.node);
@@ -51,7 +51,7 @@ bool StopCheck::administer(const port::Turn& turn, const port::AdminRequest& req
                      fail(Code::overloaded, kit::text(surveys_.size(), " checks are already running on this node")));
         return true;
     }
-    // References start from the time, so that no response to a request from before a restart matches.
+    // Request IDs start from the wall-clock time, so that a response to a request from before a restart never matches.
     ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     Survey& survey =
         surveys_.emplace_back(Survey{request.ticket, *call, wire::Ref{ref_}, turn.now.steady + condition_timeout});
@@ -88,7 +88,7 @@ void StopCheck::note_condition(NodeId from, const ConditionResponse& condition) 
 void StopCheck::respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs) {
     ConditionResponse condition = own_condition(inquiry.ref);
     condition.disk_hangs = disk_hangs;
-    // Earlier releases do not read `disk_hangs`, and must not rely on this node either.
+    // Earlier releases ignore `disk_hangs`, so also set a flag that keeps them from relying on this node.
     condition.rejects_writes = condition.rejects_writes || disk_hangs;
     if (inquiry.from == metadata_.catalogue.self()) return note_condition(inquiry.from, condition);
     (void)peers_.send(turn, inquiry.from, condition);
@@ -180,7 +180,7 @@ std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant 
             const bool is_recent = !entry->stopping && now - peers_.members.heard(node) < recent_gossip;
             member.source = is_older && is_recent ? Source::gossip : Source::silent;
             member.condition = gossiped_condition(*entry);
-            // Gossip does not name the engine, and a cluster normally uses the same one throughout.
+            // Assume that the member uses this node's storage engine, because gossip does not name the engine.
             member.condition.is_volatile = !storage_.is_persistent;
         }
     }

@@ -55,12 +55,12 @@ void find_troubles(std::vector<SurveyedMember>& members, const MemberIndex& inde
     for (const SurveyedMember& reporter : members) {
         if (reporter.source < Source::gossip) continue;
         blame(reporter.condition.behind, "has not yet received writes that " + reporter.about.name + " knows of");
-        // A node that is cut off suspects all others, which is no reason to keep it running.
+        // Ignore the suspicions of a node that is to be stopped, since a node that is cut off suspects all others.
         if (!reporter.is_target) blame(reporter.condition.suspects, "cannot be reached by " + reporter.about.name);
     }
 }
 
-/// Returns the replicas of a token: those of both rings if `while_moving` is set, and otherwise those that serve reads.
+/// Returns a token's old and new replicas if `while_moving` is set, and otherwise only those that serve reads.
 std::span<const NodeId> replicas_of(ring::Placement& placement, Token token, bool while_moving) {
     if (!while_moving) return placement.owners(token);
     const Walk& walk = placement.writers(token);
@@ -76,14 +76,14 @@ bool has_local_levels(const tables::ServedTable& served) {
     return !served.is_serial() && is_local_level(served.table->read) && is_local_level(served.table->write);
 }
 
-/// A group of replicas in which too few would remain.
+/// A replica set in which too few replicas would remain if the nodes were stopped.
 struct Shortfall {
     Need need;
     std::uint32_t remaining = 0;
-    std::vector<std::string> troubles;  ///< The problems of the unreliable replicas, other than the targets.
+    std::vector<std::string> troubles;  ///< The problems of the unreliable replicas that are to keep running.
 };
 
-/// The first shortfall of each kind.
+/// The first shortfall that would persist, and the first that would end once the other replicas recover.
 struct Shortfalls {
     std::optional<Shortfall> lasting;  ///< Too few would remain even if all other replicas were healthy.
     std::optional<Shortfall> passing;
@@ -108,7 +108,7 @@ public:
     }
 
 private:
-    /// Checks one consistency level for a token. Groups of fewer than `replicas_least` replicas are skipped.
+    /// Checks one consistency level for a token. Replica sets smaller than `replicas_least` are skipped.
     void check(Token token, const Consistency& level, bool writes, std::uint32_t replicas_least = 0) {
         const auto needs_of = [&](const Consistency& at) {
             return writes ? placement_.write_needs(at, token) : placement_.needs(at, token);
@@ -117,7 +117,7 @@ private:
         const bool is_local = is_local_level(level);
         auto needs = needs_of(is_local ? Consistency{Level::each_quorum, 0} : level);
         if (!needs && is_local) needs = needs_of(level);
-        // The table lies in a single data centre, and this node is in another one.
+        // Use a plain quorum if the table lies in a single data centre and this node is in another one.
         if (!needs && is_local) needs = needs_of({Level::quorum, 0});
         if (!needs) return;  // Requests at this level fail whichever nodes are up.
         for (std::size_t group = 0; group < (*needs)->groups.size(); ++group) {
@@ -197,7 +197,7 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
     for (const auto& [reason, tables] : passing) add_passing_reason(sentence(reason, tables), report);
 }
 
-/// Whether the target's hints survive a restart, and are all for nodes that are down in other data centres.
+/// Whether the hints of a node to be stopped survive a restart, and are all for down nodes in other data centres.
 bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& index) {
     const auto is_remote_and_down = [&](NodeId node) {
         const SurveyedMember* member = index.find(node);
@@ -209,8 +209,8 @@ bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& i
            std::ranges::all_of(condition.behind, is_remote_and_down);
 }
 
-/// Adds the reasons that concern the target itself. `reads_are_local` means that no table promises that reads see the
-/// writes of other data centres.
+/// Adds the reasons against stopping `target` that lie in its own state. `reads_are_local` means that no table promises
+/// that reads see the writes of other data centres.
 void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, bool reads_are_local,
                         StopReport& report) {
     const std::string& name = target.about.name;
@@ -232,7 +232,7 @@ void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, 
         add_passing_reason(name + " has a corrupt block that it cannot repair: its status says what to do", report);
 }
 
-/// A node whose engine is volatile is rebuilt at its next start, which needs every other replica of its partitions.
+/// Adds the reasons against stopping a node that keeps no data on disk, whose rebuild needs all its other replicas.
 void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const MemberIndex& index,
                          tables::Catalogue& catalogue, const std::vector<std::string>& ignored, StopReport& report) {
     const auto loses_data = [](const SurveyedMember& one) { return one.is_target && one.condition.is_volatile; };

@@ -1,9 +1,9 @@
 // Decides from the condition of all members whether some of them can be stopped.
 //
-// They can if, in every group of replicas to which they belong, the remaining reliable replicas satisfy the table's
-// default consistency levels without fallback nodes, and also form a majority where there are three or more replicas.
-// For a table with local levels, such a group is the replicas of a partition in one data centre. In addition, the nodes
-// to be stopped must not store hints that reads depend on, or have damage that they cannot repair.
+// Nodes can be stopped if, in every replica set that they belong to, the remaining reliable replicas meet the table's
+// default consistency levels without fallback nodes, and are a majority if the set has three or more replicas. For a
+// table with local consistency levels, each data centre's replicas form a set of their own. In addition, the nodes to
+// be stopped must not store hints that reads depend on, or have damage that they cannot repair.
 #pragma once
 
 #include <string>

@@ -43,7 +43,7 @@ void secure(host::PortSecurity& security, const host::Config& config, Keys keys)
 /// minutes.
 struct StartingNode {
     explicit StartingNode(const Process& given) : process(given) {}
-    /// Opens the port for monitoring, the data directory and the ledger.
+    /// Opens the port for monitoring, the data directory and the node metadata.
     Result<void> open();
 
     const Process& process;
@@ -104,7 +104,7 @@ private:
     std::string health() const;
     host::KeyWatch::Handlers on_renewal();
     host::ConfigReload::Handlers on_reload();
-    // Both return a description of how the credentials changed, for the log.
+    // These two apply reloaded credentials or settings, and describe how the credentials changed, for the log.
     std::string use_keys(Keys keys);
     std::string use_settings(Keys keys);
 
@@ -151,7 +151,7 @@ private:
     /// Reports the node's state to systemd from the event loop, so that a stuck loop trips the watchdog and is
     /// restarted.
     ServiceReport report_{reactor_, process_.service, [this] { return health(); }};
-    // These two modify the parts above while the node runs, so they are destroyed first.
+    // These two members modify the ones above while the node runs, so they are declared last and destroyed first.
     host::KeyWatch renewals_{reactor_, log_, on_renewal()};
     host::ConfigReload reload_{reactor_, process_.flags, setup_, process_.descriptors, log_, on_reload()};
 };

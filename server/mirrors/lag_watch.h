@@ -1,5 +1,5 @@
-// Reads the progress records of the mirrors that write into this cluster, so that their lag is available as a metric
-// even when a mirror is dead.
+// A mirror copies a table from another cluster, and stores its progress in records in this one. This module reads those
+// records, so that the lag is available as a metric even when the mirror has died.
 //
 // Only the first few members that are not down do this, because listing the records involves every node. A record that
 // cannot be read keeps its last state, so its lag grows. Use the class only on the event loop.
@@ -48,9 +48,9 @@ private:
     Instant pumped_{0};
     Instant next_round_{0};
     std::map<Bytes, Record, std::less<>> records_;
-    bool has_read_ = false;  ///< Whether a round has ended, so that a missing record really is absent.
+    bool has_read_ = false;  ///< Whether the records have been read once, so that a missing one really is absent.
 
-    // A round lists the keys and reads them, one request at a time.
+    // Each round lists the records' keys and then reads the records, one request at a time.
     bool is_in_round_ = false, is_waiting_ = false;
     std::optional<request::ScanPlace> unlisted_;
     std::set<Bytes> unread_;

@@ -67,7 +67,7 @@ void RecordWrites::propose(const port::Turn& turn, const port::Request& request,
         (change.second ? table->promoted : table->mirror_target) = true;
         return request::settle_mirror_role(before, state.epoch(), *table);
     };
-    // Allow the change half of the remaining time, and leave the other half for the write itself.
+    // Allow the metadata change half of the remaining time, and leave the other half for the write itself.
     const Instant deadline = turn.now.steady + Duration{(request.deadline - turn.now.steady).us / 2};
     settings_.change_for_client(
         turn, {std::move(call), deadline, {}, request.user != nullptr ? *request.user : port::node_user()}, edit,

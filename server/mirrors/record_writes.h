@@ -1,9 +1,9 @@
-// Intercepts writes to a mirror's record that imply a change of the target table's role, and holds each write back
-// until the role has changed.
+// Intercepts the writes to a mirror's progress record that turn a table into a mirror target or back into an ordinary
+// table. Each such write is held back until the cluster metadata has been changed.
 //
 // Storing a record makes its table a mirror target, so a mirror needs neither the admin port nor an admin permission.
-// Removing a record promotes the target, because that is how version 0.11.0 fails over. Both require the write
-// permission on the table. Use the class only on the event loop.
+// Removing a record promotes the table, which opens it to ordinary writes, because that is how version 0.11.0 fails
+// over. Both require the write permission on the table. Use the class only on the event loop.
 #pragma once
 
 #include <map>
@@ -28,7 +28,7 @@ private:
         port::Request request;
         Bytes key, value, context;
     };
-    /// A table, and whether the change promotes it rather than making it a mirror target.
+    /// A table, and whether it is to be promoted (true) or made a mirror target (false).
     using Change = std::pair<TableId, bool>;
 
     bool defers(const port::Turn& turn, const port::Request& request) override;

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::int64_t shares_most = 65'536, record_number_most = std::int64_t{1} << 52;
 
-/// Returns the text that follows a member's name. A record is a flat JSON object without spaces, and quotes inside its
-/// strings are escaped, so the search cannot match inside a string.
+/// Returns the text that follows the name of a JSON field. A record is a flat JSON object without spaces, and quotes
+/// inside its strings are escaped, so the search cannot match inside a string.
 View record_member(View record, View name) {
     const std::string start = kit::text("\"", name, "\":");
     const std::size_t at = record.find(start);
@@ -46,7 +46,7 @@ std::optional<ShareProgress> parse_progress(View record) {
     out.generation = number("generation");
     out.lost_nodes = number("lost_nodes");
     const auto flag = [record](View name) { return record_member(record, name).starts_with("true"); };
-    // In a chain of mirrors, the lag of the source itself must be added.
+    // If the source table is itself the target of another mirror, add that mirror's lag.
     const std::int64_t upstream_lag_us = number("upstream_lag_us");
     if (number("synced_us") != 0 && !flag("incomplete") && !flag("upstream_unknown"))
         out.synced = WallTime{number("synced_us") - upstream_lag_us};
@@ -56,7 +56,7 @@ std::optional<ShareProgress> parse_progress(View record) {
 }
 
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady) {
-    // Different fractions with denominators up to 2^16 stay different at this scale, and equal ones stay equal.
+    // The fixed-point value of all keys. It is large enough to tell apart fractions with denominators up to 2^16.
     constexpr std::int64_t whole = std::int64_t{1} << 40;
     std::map<std::int64_t, std::vector<std::size_t>> borders{{0, {}}};
     for (std::size_t i = 0; i < shares.size(); ++i)

@@ -1,5 +1,5 @@
-// Computes the lag of a mirror's target table from the progress records of its shares (see
-// clients/cli/mirror/record.h). The functions are pure.
+// Computes how far a mirrored table lags behind its source. A mirror divides the keys into shares, such as 3/8, and
+// stores a progress record for each (see clients/cli/mirror/record.h). The functions are pure.
 #pragma once
 
 #include <optional>
@@ -12,16 +12,16 @@ namespace ashlar::server {
 
 struct TableLag {
     std::string table;
-    std::optional<Duration> lag;  ///< Unset while some keys have no recovery point.
+    std::optional<Duration> lag;  ///< Unset while some keys have never been in sync with the source.
     bool is_stopped = false;
 };
 
-/// What a record says about the progress of one share.
+/// The contents of the progress record for one share of a mirrored table's keys.
 struct ShareProgress {
     std::int64_t number = 1, count = 1;
     std::string target;  ///< The IDs of the cluster and of the table.
     std::int64_t term = 0;
-    std::int64_t generation = 0;  ///< Of two overlapping records, the one claimed later has the higher generation.
+    std::int64_t generation = 0;  ///< Where the keys of two records overlap, the higher generation applies.
     std::int64_t lost_nodes = 0;
     std::optional<WallTime> synced;
     Duration stored_lag{0};  ///< The lag when the record was written.
@@ -29,11 +29,11 @@ struct ShareProgress {
     Instant seen;  ///< When this node first read this version of the record.
 };
 
-/// Returns nothing if the text is not a record.
+/// Parses a mirror's progress record. Returns nothing if the text is not a valid record.
 std::optional<ShareProgress> parse_progress(View record);
 
-/// Each key's lag is taken from the latest record whose share contains the key. The steady clock provides a lower
-/// bound, so the lag of a dead mirror grows even if the wall clocks disagree.
+/// Returns the largest lag of any key, taking each key's lag from the newest record that covers it. The steady clock
+/// provides a lower bound, so the lag of a dead mirror grows even if the wall clocks disagree.
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady);
 
 }  // namespace ashlar::server

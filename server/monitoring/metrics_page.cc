@@ -77,7 +77,7 @@ void write_storage(const StatusFacts& status, MetricText& out) {
         .value(health.cache_misses);
 }
 
-/// Every table with a quota is reported, because an alert depends on it.
+/// Writes the quota metrics. They are exempt from the limit on reported tables, because an alert depends on them.
 void write_quotas(const MetricsFacts& facts, MetricText& out) {
     std::vector<const port::Table*> measured;
     for (const port::Table& table : facts.tables)

@@ -20,7 +20,7 @@ struct Readiness {
 };
 
 /// A node is not ready while it stops, is outside the ring, cannot reach most members, or is being rebuilt. Load
-/// balancers ask in order to route requests, and rolling restarts ask before they stop the next replica.
+/// balancers use readiness to route requests, and rolling restarts wait for it before they stop the next node.
 Readiness readiness_of(const StatusFacts& status, bool stopping);
 
 class NodePages {

@@ -20,7 +20,7 @@ struct ProcessFigures {
 class DescriptorCount {
 public:
     std::uint64_t now();
-    /// The fallback of now() for kernels that do not report the number directly.
+    /// Counts by listing /proc/self/fd. now() falls back to this on kernels that do not report the number directly.
     std::uint64_t counted();
 
 private:

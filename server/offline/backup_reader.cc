@@ -80,7 +80,7 @@ struct OpenNode {
     host::ReadOnlyDisk disk;
     std::optional<host::PluginInstance<StorageEngine>> engine;
     std::shared_ptr<const Snapshot> snapshot;
-    bool is_exact = true;  ///< Whether the files contain no write later than the node's count of its entries.
+    bool is_exact = true;  ///< Whether the files hold exactly the entries that the node counted, and no later ones.
 };
 
 class BackupReader {
@@ -141,8 +141,8 @@ Result<void> BackupReader::load_resolvers() {
     return {};
 }
 
-/// Opens a node's files with their engine. Nodes before 0.8.0 do not report their engine, so a backup may name the one
-/// that the cluster began with. If the named engine ignores the files, the other installed engines are tried.
+/// Opens a node's files with their storage engine. A backup of nodes older than 0.8.0 may name the wrong engine, so if
+/// the named engine does not recognise the files, the other installed engines are tried.
 Result<void> BackupReader::open(OpenNode& node) {
     if (node.wanted.entries) return {};
     std::vector<std::string> names = {node.wanted.engine};
@@ -169,14 +169,14 @@ Result<void> BackupReader::open(OpenNode& node) {
 Result<std::unique_ptr<Cursor>> BackupReader::scan(OpenNode& node) const {
     if (node.wanted.entries) return read_entry_files(node.disk, "");
     ScanRange range = plan_.range;
-    // Count from the beginning, because the count must include the entries that an interrupted restore has already
-    // stored.
+    // When entries are counted, scan from the beginning even if a restore is resumed, because the count must include
+    // the entries that it has already stored.
     if (plan_.counts) range.resume = false;
     return node.snapshot->scan(range);
 }
 
-/// Whether `partitioner` could have produced the entry's token. The plan does not say how other tables group their
-/// keys, so the token may come from any prefix of the key.
+/// Whether `partitioner` could have produced the entry's token. The entry's table may have key groups, whose token is
+/// that of a prefix of the key, so every prefix is tried.
 bool may_have_placed(const Partitioner& partitioner, const EntryKey& at) {
     for (View part = at.key; !part.empty(); part.remove_suffix(1))
         if (partitioner.token(part) == at.token) return true;

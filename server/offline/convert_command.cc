@@ -32,9 +32,9 @@ constexpr Duration progress_interval = seconds(2);
 /// The progress report reads the clock only once per this many entries.
 constexpr std::uint64_t entries_per_clock_reading = 256;
 
-/// A joiner that preserves entries byte for byte. A resolver's settle() may re-encode an entry even if nothing has
-/// expired, but the verification compares bytes. Entries are therefore left alone at time 0, which is the time that the
-/// conversion passes to maintenance.
+/// Merges entries for the engines, but keeps compaction from changing their bytes. A resolver's settle() may re-encode
+/// an entry even if nothing has expired, which would fail the byte-wise verification. The conversion passes time 0 to
+/// the engines' maintenance, and at that time entries are left as they are.
 class VerbatimJoiner final : public Joiner {
 public:
     VerbatimJoiner(const std::map<std::string, ConflictResolver*>& resolvers, node::DroppedTables dropped)
@@ -156,7 +156,7 @@ void InstalledEngines::report(Stage stage, std::uint64_t entries, std::uint64_t 
     std::fprintf(stderr, "%s\n", line.c_str());
 }
 
-/// The new files must belong to the node's user, so root continues as the owner of the node metadata.
+/// Switches from root to the user who owns the node metadata, so that the new files belong to the node's user.
 Result<void> become_owner(const std::string& data) {
     const std::string path = kit::text(data, "/", ledger::Ledger::name);
     struct stat file {};

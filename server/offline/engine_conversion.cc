@@ -25,7 +25,7 @@ Result<void> remove_tree(Disk& disk, const std::string& path) {
     return disk.remove(path);
 }
 
-/// Whether a name in engine/ belongs to neither engine. Checkpoints hold files of the old engine, so they go with it.
+/// Whether a name in engine/ is kept when the old engine's files are deleted. Backup checkpoints are not kept.
 bool outlives_engine(const std::string& name) {
     return name == conversion_directory || name == "lost+found" || name.starts_with(last_backup_prefix);
 }
@@ -68,7 +68,7 @@ Result<Conversion> Converter::run() {
             kit::text(error.detail, ". The conversion is unfinished: fix the cause, and run `ashlard --convert-engine ",
                       target_, "` again"));
     };
-    // An earlier run may have left an update that is visible but not durable, even after a sync of the directory.
+    // Store the node metadata again, because an interrupted run may have left an update that is not yet durable.
     if (auto durable = ledger_.store_now(ledger_.state()); !durable) return durable.error();
     if (auto discarded = discard_unfinished_copy(ledger_, files_); !discarded) return discarded.error();
 
@@ -82,7 +82,7 @@ Result<Conversion> Converter::run() {
             (void)discard_unfinished_copy(ledger_, files_);  // If this fails, the next start does it.
             return fail(made.error().code, kit::text(made.error().detail, ". The node still uses ", stored.name));
         }
-        // The copy stays after a failure, because the update may have reached the disk.
+        // Keep the copy even if the commit fails, because the metadata update may still have reached the disk.
         if (auto committed = commit(); !committed) return unfinished(committed.error());
     }
     if (auto replaced = replace_files(); !replaced) return unfinished(replaced.error());
@@ -122,7 +122,7 @@ Result<void> Converter::make_copy(Conversion& conversion) {
         if (!copied) return copied.error();
         conversion.copied = *copied;
     }
-    // A new instance reads the copy from its files, as the node will.
+    // Open the new engine afresh, so that the verification reads the copy from its files, as the node will.
     const auto target = host_.open(target_, conversion_directory);
     if (!target) return target.error();
     const EntryProgress progress = [this, total = conversion.copied.entries](std::uint64_t entries) {
@@ -132,7 +132,7 @@ Result<void> Converter::make_copy(Conversion& conversion) {
     return verify_entries(**target, conversion.copied, progress);
 }
 
-/// The size of the copy is only an estimate. A quarter is added for the commit log and for compaction.
+/// Fails unless the copy is likely to fit on the disk. A quarter is added for the commit log and for compaction.
 Result<void> Converter::check_space(const StorageEngine& source, std::uint64_t reserve_bytes) {
     const EngineStats stats = source.stats();
     const std::uint64_t size = stats.disk_bytes + stats.log_bytes;
@@ -152,9 +152,9 @@ Result<void> Converter::commit() {
     ledger::State state = ledger_.state();
     // The saved Merkle trees are tied to the sequence numbers of the old engine.
     if (auto removed = repair::TreeFile(data_).remove(); !removed) return removed;
-    // The watermarks are tied to those sequence numbers too.
+    // The watermarks, which record how far the engine had synced, also refer to the old engine's sequence numbers.
     if (auto detached = node::WatermarkFiles(data_, files_).detach_engine(); !detached) return detached;
-    // The next start will see a persistent engine, and so would not notice by itself that the node has lost its data.
+    // If the old engine kept nothing on disk, record the loss, which the next start would otherwise not notice.
     if (has_lost_data_ && state.agreed.members().size() > 1)
         if (auto forgotten = ledger::forget_held(state, {TokenRange{}}); !forgotten) return forgotten;
     return store(StoredEngine::Step::removing, std::move(state));

@@ -1,9 +1,9 @@
 // Converts the data directory of a stopped node to another storage engine (decision 122).
 //
 // The copy is built and verified in a subdirectory of engine/, because engine/ may be a mount point. One update of the
-// node metadata then commits the conversion. Before that update the old engine's files count, and the copy may be
-// deleted. After it the node refuses to start until the copy has replaced the old files, which a second run completes.
-// The functions block, and the caller holds the lock on the data directory.
+// node metadata then commits the conversion. Before the commit, the old engine's files are authoritative and the copy
+// may be deleted. After it, the node refuses to start until the copy has replaced the old files, which a second run
+// completes. The functions block, and the caller must hold the lock on the data directory.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ public:
     virtual Result<Traits> traits(const std::string& engine) = 0;
     /// `directory` is relative to engine/, and empty for engine/ itself. Releasing the pointer closes the engine.
     virtual Result<std::shared_ptr<StorageEngine>> open(const std::string& engine, const std::string& directory) = 0;
-    /// Each stage begins with 0 entries. While copying, `total` is the engine's estimate.
+    /// Reports the progress of a stage, beginning with 0 entries. While copying, `total` is the engine's estimate.
     virtual void report(Stage stage, std::uint64_t entries, std::uint64_t total) = 0;
 };
 

@@ -126,7 +126,7 @@ Result<CopiedEntries> copy_entries(StorageEngine& source, StorageEngine& target,
             const auto hint = tables::decode_hint(entry);
             if (!hint) return source_failed(hint.error());
             if (!hint->open()) continue;
-            // The new engine counts from 1. With the old numbers, later hints for this key would look delivered.
+            // Renumber the hint for the new engine. With the old sequence numbers, later hints would look delivered.
             renumbered = tables::encode_hint({1, 0, hint->bytes});
             entry = renumbered;
             ++copied.hints;

@@ -1,5 +1,5 @@
 // Implements `ashlard --give-to`, which transfers a node's files from root to the user that the node runs as. The
-// systemd service and the container need it, because they know the user while only the settings know the files.
+// systemd service and the container need it, because only the configuration says where those files are.
 #pragma once
 
 #include <sys/types.h>

@@ -39,8 +39,8 @@ struct ReadingPlan {
     ScanRange range;
     std::optional<Bytes> key;
     bool counts = false;
-    /// If set, each count ends with a byte that says whether it must equal the node's own count. Commands before 0.10.0
-    /// do not expect that byte.
+    /// If set, each count in the output ends with a byte that says whether it must equal the count that the node made.
+    /// `ashlar backup` before 0.10.0 does not expect that byte.
     bool tells_exactness = false;
 };
 

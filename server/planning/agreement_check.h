@@ -10,8 +10,8 @@ class AgreementCheck : public balance::VersionCheck {
 public:
     using VersionCheck::VersionCheck;
 
-    /// Fails with unavailable, naming the nodes that are down, unless a majority of the voters is up. If "no-majority"
-    /// is allowed, a minority suffices to force-remove all other voters as `dead`.
+    /// Fails with unavailable, naming the nodes that are down, unless a majority of the members that vote on metadata
+    /// changes is up. If "no-majority" is allowed, a minority suffices for a plan that force-removes all the others.
     Result<void> enough_are_up(const std::vector<NodeId>& dead, const std::vector<std::string>& allowed) const;
     /// Fails, naming the nodes, unless every member supports a change of the replicator and has a matching plugin.
     Result<void> all_have(const std::string& replicator, const std::vector<balance::MeasuredNode>& measured) const;

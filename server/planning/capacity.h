@@ -13,7 +13,7 @@ namespace ashlar::server {
 struct CapacityRules {
     std::uint32_t load_milli = 600;  ///< The target utilisation of a node, in thousandths.
     std::uint32_t disk_milli = 700;  ///< The target fill level of a disk, in thousandths.
-    std::uint32_t requests = 0;      ///< The target requests per second of a replica, or 0 for none.
+    std::uint32_t requests = 0;      ///< The target requests per second on each node, or 0 for no target.
     std::uint32_t least = 0;         ///< The minimum number of nodes. 0 means the replication factor.
     Duration short_for = seconds(180);
     Duration ample_for = seconds(1800);
@@ -24,9 +24,9 @@ struct CapacityRules {
 struct CapacityAdvice {
     enum class State : std::uint8_t {
         steady,
-        quiet,      ///< Fewer nodes would suffice, but that has not lasted long enough yet.
+        quiet,      ///< Fewer nodes would suffice, but not yet for long enough to remove one.
         ample,      ///< Fewer nodes have sufficed for CapacityRules::ample_for.
-        rising,     ///< More nodes are needed, but that has not lasted long enough yet.
+        rising,     ///< More nodes are needed, but not yet for long enough to add one.
         lacking,    ///< More nodes have been needed for CapacityRules::short_for.
         moving,     ///< Rebalancing is in progress.
         blocked,    ///< A node is down, or its metrics are missing.
@@ -44,16 +44,16 @@ struct CapacityAdvice {
     std::string leave;                 ///< In the state `ample`, the node that could be removed.
     std::vector<std::string> down;     ///< The names of the members that are down and not force-removed.
     std::vector<std::string> leaving;  ///< The names of the members that are leaving.
-    /// `have` and `wanted` count machines, and `waiting` and `leave` name whole ones (kit/machine_word.h).
+    /// If set, `have` and `wanted` count machines instead of nodes, and `waiting` and `leave` name machines.
     bool counts_machines = false;
 };
 
 /// The state that `ashlar cluster autoscale` stores on a node.
 struct AutoscaleNote {
     std::map<std::string, std::string> sentences;  ///< Failure messages, by CapacityAdvice::datacentre.
-    Duration lasts{0};           ///< How long the messages are shown. An autoscaler that has exited cannot clear them.
+    Duration lasts{0};           ///< How long the messages are shown, since a dead autoscaler cannot clear them.
     std::string memory;          ///< Opaque state for the next run of the autoscaler.
-    std::int64_t written_s = 0;  ///< By the autoscaler's clock, or 0 if there is no note.
+    std::int64_t written_s = 0;  ///< When the note was written, by the autoscaler's clock. 0 if there is no note.
 };
 
 /// Whether the state is shown to an operator who did not ask for advice. Transient states are not, and neither are

@@ -16,8 +16,8 @@ namespace {
 using State = CapacityAdvice::State;
 
 constexpr Duration average_most = seconds(60);
-/// Before scaling down, the remaining nodes must meet targets that are scaled by this factor, so that the next rise in
-/// load does not bring the removed nodes back.
+/// Nodes are removed only if the remaining ones would stay below this fraction of the targets, in thousandths, so that
+/// the next rise in load does not bring the removed nodes back.
 constexpr std::uint32_t spare_milli = 800;
 /// Adding a node counts as ineffective only if the work per request is now above this percentage of what it was before.
 constexpr std::uint32_t dearer_percent = 115;
@@ -117,7 +117,7 @@ private:
         return true;
     }
 
-    /// Describes the measurement that determines the need, such as "71% busy".
+    /// Describes the measurement that determines how many nodes are needed, such as "71% busy".
     std::string cause(const CapacitySample& load) const {
         CapacityRules no_requests = rules_;
         no_requests.requests = 0;

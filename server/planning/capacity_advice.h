@@ -1,4 +1,4 @@
-// Computes how many nodes a group needs, and explains the result in one sentence. The functions are pure.
+// Computes how many nodes a data centre or cluster needs, and explains the result in a sentence. The code is pure.
 //
 // The need is the largest of the numbers that load, disk usage and request rate call for. It must persist for some
 // minutes before the advice is to add a node, and for longer before it is to remove one, because every change moves
@@ -21,7 +21,7 @@ struct CapacityNode {
     std::string machine{};         ///< Empty if the node has a machine to itself.
     std::uint32_t capacity = 1;    ///< The node's weight in the target ring, or 0 if it is leaving.
     std::uint32_t busy_milli = 0;  ///< The utilisation in thousandths, or 0 if the node does not report it.
-    std::uint32_t load_milli = 0;  ///< The load in thousandths. From 500 on, clients wait too long.
+    std::uint32_t load_milli = 0;  ///< The use of request slots or of the latency budget, in thousandths.
     std::uint64_t data_bytes = 0;
     std::string hot_key;        ///< A description such as "'cart:7' of table orders", or empty.
     bool is_group_hot = false;  ///< Whether `hot_key` names a key group.

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t note_bytes_max = 64 * 1024;
 
-/// Counts the units (see count_units) among the members in `datacentre`.
+/// Counts the members in `datacentre`, or their machines if machines run several nodes.
 std::uint32_t units_among(const std::vector<Member>& members, const NamedMachines& machines,
                           const std::string& datacentre) {
     CapacityGroup group;
@@ -46,7 +46,7 @@ CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& me
         out.data_bytes += entry->data_bytes;
         out.disk_bytes += entry->data_bytes + disks.free_bytes(*entry);
     }
-    // Express the load in nodes, or machines, of average capacity.
+    // Scale the load so that 1,000 stands for one fully busy node, or machine, of average capacity.
     out.load_milli =
         out.load_milli * units_among(agreed.members(), machines, datacentre) / std::max<std::uint64_t>(capacity, 1);
     return out;
@@ -79,7 +79,7 @@ void CapacityWatch::pump(const port::Turn& turn) {
     for (const CapacityAdvice& advice : advice({})) log_advice(advice);
 }
 
-/// Logs the advice if its state or the cluster's size has changed. The figures alone change all the time.
+/// Logs the advice only if its state or the cluster's size has changed, because its figures change all the time.
 void CapacityWatch::log_advice(const CapacityAdvice& advice) {
     if (advice.state != CapacityAdvice::State::steady && !is_for_operators(advice.state)) return;
     std::optional<CapacityAdvice>& said = watched_[advice.datacentre].said;

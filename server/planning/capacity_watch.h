@@ -33,7 +33,7 @@ public:
     /// Returns the advice under the default rules, with the autoscaler's note for each data centre appended.
     std::vector<CapacityAdvice> status() const;
 
-    /// `cause` supplies CapacityGroup::slow_cause.
+    /// Sets the function that says what slow requests waited for, which the advice then mentions.
     void explain_slowness(std::function<std::string()> cause) { slow_cause_ = std::move(cause); }
 
     /// Replaces the autoscaler's note. The note is kept only on this node.

@@ -7,7 +7,7 @@
 namespace ashlar::server {
 namespace {
 
-/// Counters that cover a shorter time are ignored as unreliable.
+/// A node's request counters are ignored as unreliable if they cover less than this time.
 constexpr Duration counted_least = seconds(5);
 /// Writing this many bytes costs about as much as one more request.
 constexpr std::uint64_t bytes_a_request = 4096;

@@ -1,5 +1,5 @@
-// Converts the members' per-partition counters into the load that would move with each claim of the ring. The functions
-// are pure.
+// Converts the members' per-partition counters into the load that would move with each claim, which is one virtual node
+// of the ring. The functions are pure.
 #pragma once
 
 #include <map>
@@ -22,7 +22,7 @@ struct ClaimLoads {
     std::vector<NodeId> unknown;  ///< Members that did not report, or have only just started.
 };
 
-/// The placement of keys for the table with the most replicas.
+/// The replicas of every key, for the table with the highest replication factor.
 struct KeyOwners {
     const Ring& ring;
     const Replicator& replicator;
@@ -35,10 +35,10 @@ struct KeyOwners {
     }
 };
 
-/// Computes the load of each claim. A partition's requests are divided evenly among its current owners, whichever nodes
-/// served them, so that the result reflects a rebalancing as soon as it finishes. Each owner's part is attributed to
-/// its next claim along the ring, which is the claim that puts it on the preference list. An owner without measurements
-/// is assumed to serve the average of the others.
+/// Computes the load of each claim (virtual node). A partition's requests are divided evenly among its current
+/// replicas, whichever nodes served them, so that the result reflects a rebalancing as soon as it finishes. Each
+/// replica's part is attributed to that node's next claim along the ring, which is the one that makes it a replica. A
+/// replica without measurements is assumed to serve the average of the others.
 ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<balance::MeasuredNode>& measured);
 
 /// Returns each member's share of the total load, in parts per million, under the placement `owners`. `measured` is the

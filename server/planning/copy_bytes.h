@@ -9,9 +9,9 @@ namespace ashlar::server {
 /// The assumed rate at which a node receives data while it serves clients. It is used only to estimate durations.
 inline constexpr std::uint64_t bytes_a_second = 30'000'000;
 
-/// Estimates the size of one copy of each table. Each member's size is extrapolated from its share, and the median is
-/// used, because some members may still be receiving data and others may still hold data that has moved away. Tables
-/// that no member reports are omitted.
+/// Estimates the size of one copy of each table. The size that each member reports is extrapolated from its share of
+/// the ring. The median of these is used, because some members may still be receiving data and others may still hold
+/// data that has moved away. Tables that no member reports are omitted.
 CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread,
                      const std::vector<balance::MeasuredNode>& measured);
 

@@ -12,13 +12,13 @@ namespace ashlar::server {
 
 class DataSpread {
 public:
-    /// The value that represents all data.
+    /// The fixed-point value that stands for 100% of the data.
     static constexpr std::uint64_t whole = std::uint64_t{1} << 44;
 
-    /// An even spread.
+    /// Assumes that the data is spread evenly over all tokens.
     DataSpread() = default;
-    /// A spread by `sizes`, the bytes of one copy of each partition. A small amount of data is treated as evenly
-    /// spread, because its differences are random.
+    /// Uses `sizes`, the bytes of one copy of each partition. If there is little data, it is treated as evenly spread,
+    /// because the differences between partitions are then random.
     DataSpread(const Ring& ring, const std::vector<std::uint64_t>& sizes);
     /// Like the constructor, but uses the sizes even if there is little data. With ordered keys, the differences are
     /// not random.

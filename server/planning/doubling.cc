@@ -10,7 +10,7 @@
 namespace ashlar::server {
 namespace {
 
-/// The limit of equal_partitions. A ring of this size still fits into the cluster metadata during a rebalancing.
+/// The most partitions that equal_partitions allows. Such a ring still fits into the cluster metadata while it changes.
 constexpr std::size_t doubled_max = 65'536;
 /// A plan warns below per_node_least partitions per node, and recommends per_node_advised.
 constexpr std::size_t per_node_least = 8, per_node_advised = 32;

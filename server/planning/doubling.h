@@ -1,8 +1,8 @@
 // Doubles the number of partitions of a ring, once or several times.
 //
-// Every claim is split into equal parts that keep its owner. A replicator that walks the ring and counts each node once
-// then gives all parts the replicas that the whole had, so no data moves. The new ring is applied like any other, and
-// data does move safely with a replicator that decides otherwise. Pure.
+// Every partition is split into equal parts that stay with its node. A replicator that walks the ring and counts each
+// node once then gives all parts the replicas that the whole had, so no data moves. With any other replicator, the data
+// moves safely as in an ordinary rebalancing. The functions are pure.
 #pragma once
 
 #include <optional>

@@ -21,7 +21,7 @@ std::string group_words(const ledger::Agreed& agreed, const port::Table& table, 
     return kit::text("key group '", shown, cut ? "...' in table " : "' in table ", table.name);
 }
 
-/// The largest figures that any owner of the group reports.
+/// A key group's description, and the largest figures that any of its replicas reports.
 struct NotedGroup {
     std::string words;
     std::uint64_t keys = 0, bytes = 0, load_milli = 0;

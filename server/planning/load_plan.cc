@@ -8,14 +8,14 @@
 namespace ashlar::server {
 namespace {
 
-/// The minimum requests per minute in the whole cluster. With fewer, the distribution is mostly random.
+/// Below this many requests per minute in the whole cluster, the load is too random to be worth balancing.
 constexpr std::uint64_t requests_least = 600;
-/// The busiest member's load relative to the mean, in thousandths, must be at least busy_least, and a plan must lower
-/// it by busy_gain.
+/// Balancing is worthwhile only if the busiest member has at least busy_least thousandths of the mean load, and the
+/// plan lowers that figure by busy_gain.
 constexpr std::uint32_t busy_least = 1100;
 constexpr std::uint32_t busy_gain = 50;
-/// Disks are balanced if the fullest is at least full_least percent full and full_apart points above the mean. A plan
-/// must then gain full_gain points.
+/// A plan evens out disk usage instead of requests if the fullest disk is at least full_least percent full, and
+/// full_apart percentage points above the mean. The plan must then lower its usage by full_gain points.
 constexpr std::uint64_t full_least = 70;
 constexpr std::uint64_t full_apart = 10;
 constexpr std::uint64_t full_gain = 5;
@@ -31,7 +31,7 @@ std::uint64_t percent(std::uint64_t used, std::uint64_t size) {
 }
 
 struct Disks {
-    std::uint64_t fullest = 0;  ///< In percent.
+    std::uint64_t fullest = 0;  ///< The usage of the fullest disk, in percent.
     std::uint64_t mean = 0;
     std::uint64_t used = 0, size = 0;
     std::uint64_t largest = 0;
@@ -100,7 +100,7 @@ std::string judge_requests(const RingReport& report) {
 balance::RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks) {
     balance::RingEdit out;
     const Disks all = sum_of(disks);
-    // Pass only the scarcer resource, because a partitioner gives requests and bytes equal weight.
+    // Give the partitioner either requests or bytes, whichever is to be balanced, because it would weigh both equally.
     if (!all.scarce()) {
         for (const ClaimLoad& load : loads.loads) out.loads.push_back({load.requests, 0});
         return out;

@@ -10,21 +10,21 @@
 
 namespace ashlar::server {
 
-/// Returns the risks that a plan may take. With fewer than half of the voters left, no other plan is possible, so the
-/// plan reports the loss of data and of failure domains instead of being refused for each.
+/// Returns the risks that a plan may take. If the majority of the members is lost, no safer plan exists, so the risks
+/// of losing data, racks or machines are added to `allowed` and only reported.
 std::vector<std::string> accepted_risks(const ledger::Agreed& state, const std::vector<NodeId>& dead,
                                         std::vector<std::string> allowed);
 
-/// Says which keys and writes are lost. `keys` and `last_writes` come from lost_with().
+/// Returns warnings that say which keys and writes are lost. `keys` and `last_writes` come from lost_with().
 std::vector<std::string> lost_data_warnings(const std::vector<LostKeys>& keys,
                                             const std::vector<LostKeys>& last_writes);
 
-/// Says which change of the cluster metadata is the last one that the survivors know.
+/// Returns a warning that names the last change of the cluster metadata which the surviving nodes know.
 std::string lost_changes_warning(const ledger::Agreed& state, const member::Members& members,
                                  const std::vector<NodeId>& dead);
 
-/// Warns that mirrors of the tables with a change feed may hold the last copy of what a force-removal loses. Returns an
-/// empty text if no table has a feed.
+/// Returns a warning that a mirror in another cluster may hold the last copy of the data that a force-removal loses.
+/// The text is empty if no table has a change feed, which a mirror needs.
 std::string mirrored_tables_warning(const ledger::Agreed& state);
 
 }  // namespace ashlar::server

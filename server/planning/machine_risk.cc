@@ -28,7 +28,7 @@ MachineSpread machine_spread(const balance::PlacedTables& placed, const Replicat
     return out;
 }
 
-/// Returns one table for each distinct replication. Even a thousand tables use only a few.
+/// Returns one table for each distinct replication setting. Even a thousand tables use only a few settings.
 std::vector<const port::Table*> tables_that_differ(const std::vector<port::Table>& tables) {
     std::vector<const port::Table*> out;
     for (const port::Table& table : tables)

@@ -15,7 +15,7 @@ public:
     void observe(Instant now, NodeId node, std::uint32_t left_milli) {
         if (left_milli == 0) return void(nodes_.erase(node));
         Progress& progress = nodes_[node];
-        // A new plan has given the node more to receive.
+        // Restart the measurement if a new plan has given the node more to receive.
         if (left_milli > progress.left_milli) progress = {now, left_milli};
         progress.left_milli = left_milli;
     }
@@ -36,12 +36,12 @@ public:
     }
 
 private:
-    /// After the copy, the partitions change their owners in several steps.
+    /// The time allowed after the copy for handing the partitions over to their new replicas.
     static constexpr std::uint64_t handover_seconds = 10;
 
     struct Progress {
         Instant since{0};
-        std::uint32_t first_milli = 0;  ///< What was left at `since`.
+        std::uint32_t first_milli = 0;  ///< The value of left_milli at the time `since`.
         std::uint32_t left_milli = 0;
     };
     std::map<NodeId, Progress> nodes_;

@@ -50,7 +50,7 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
                                                   ": use the node's 16-digit ID instead (see `ashlar status --json`)"));
         found = &entry;
     }
-    // A node greets its seeds in its oldest protocol, which has neither formats nor machines.
+    // A node's first gossip uses its oldest protocol version, which has no fields for its disk formats or machine.
     if (found != nullptr && is_new && !agreed().machines.empty() && found->protocol_max >= 11 && found->formats.empty())
         return fail(Code::unavailable, name + " has just started and has not reported its machine yet: try again");
     if (found != nullptr) return found;
@@ -65,7 +65,7 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
 
 Result<NodeId> NamedEdits::find_member(const std::string& name) const {
     if (auto entry = find(name, false)) return (*entry)->node;
-    // The member may not have been reachable since this node started.
+    // Search the cluster metadata too, because gossip lacks a member that has been down since this node started.
     for (const Member& member : agreed().members())
         if (name_of(member.node) == name || kit::hex16(member.node.value) == name) return member.node;
     return find(name, false).error();

@@ -17,8 +17,8 @@ public:
     NamedMachines(const ledger::Changes& changes, const member::Members& members)
         : NodeMachines(changes, members), names_(changes, members) {}
 
-    /// Returns the names by which a plan can add the waiting nodes. A complete machine gets one name
-    /// (kit/machine_word.h).
+    /// Returns the names by which a plan can add the waiting nodes. If all nodes of a machine are waiting, they get one
+    /// name, "machine:NAME".
     std::vector<std::string> words_for(const Entries& waiting) const;
 
     /// Works like NamedEdits::edit_of, but also accepts the names of whole machines.

@@ -14,8 +14,8 @@ bool is_in(const std::vector<NodeId>& sorted, NodeId node) {
     return std::ranges::binary_search(sorted, node);
 }
 
-/// Returns the lost share in parts per million. The sizes come from the surviving nodes, so a partition that looks
-/// empty may still hold keys. If all lost partitions look empty, their share of the ring is used instead.
+/// Returns the share of the data that is lost, in parts per million. The sizes come from the surviving nodes, so a
+/// partition that looks empty may still hold keys. If all lost ones look empty, their share of the ring is used.
 std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
                          const std::vector<NodeId>& without, AtStake what) {
     std::uint64_t lost = 0, of_ring = 0;
@@ -25,8 +25,8 @@ std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, c
     for (std::size_t at = 0; at < is_affected.size(); ++at) {
         if (!is_affected[at]) continue;
         const TokenRange tokens = placement.ring().range_of(at);
-        // While a partition moves, both its old and its new owners hold its keys. Only the owners that serve reads are
-        // sure to have the latest write.
+        // While a partition moves, both its old and its new replicas hold its keys. Only the replicas that serve reads
+        // are sure to have the latest write.
         const Walk& walk = what == AtStake::keys ? placement.writers(tokens.first) : placement.walk(tokens.first);
         const auto owners = std::span(walk.nodes).first(walk.owners);
         const auto gone =

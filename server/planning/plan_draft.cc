@@ -17,7 +17,7 @@ namespace ashlar::server {
 namespace {
 
 /// Estimates how many bytes each node receives, and how full its disk becomes. Received data eventually takes as much
-/// space per share as existing data does, but at first it is in the write-ahead log, at the size in which it was sent.
+/// space as the same share of existing data, but at first it lies in the commit log, at the size in which it was sent.
 void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
     constexpr std::uint64_t log_most = 128 << 20;
     std::uint64_t bytes = 0, shares = 0, one_copy = 0;
@@ -28,7 +28,7 @@ void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<
         shares += node.held_now;
     }
     for (const auto& [table, size] : copies) one_copy += size;
-    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // Bytes per share, times 1000.
+    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // Bytes per millionth, times 1000.
     std::uint64_t most = 0;
     for (PlannedNode& node : report.nodes) {
         const std::uint64_t stored = by_share * node.receives / 1000;
@@ -38,7 +38,7 @@ void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<
         const DiskUse& disk = nodes.at(node.node).disk;
         if (disk.size == 0) continue;
         node.disk_bytes = disk.size;
-        // Incoming data arrives before outgoing data is deleted.
+        // Count the peak usage, because incoming data arrives before outgoing data is deleted.
         node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
     }
     report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
@@ -116,8 +116,8 @@ private:
         const std::uint32_t partitions = inputs_.asked.partitions;
         auto wanted = partitions != 0 ? plan_doubling(state_, partitions, partitioner_, replicators_)
                                       : balance::plan_ring(state_, out_.edit, partitioner_, replicators_);
-        // Reject the plan if the partitioner places nodes at random, because it would turn the greater weights into
-        // many more claims.
+        // Reject a plan that balances disks if the partitioner places virtual nodes at random, because such a
+        // partitioner can follow the weights only by adding many more virtual nodes.
         if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
             return fail(Code::unsupported,
                         "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "
@@ -127,8 +127,8 @@ private:
         return {};
     }
 
-    /// A table whose nodes are all force-removed is lost anyway. One that still has a living replica would lose its
-    /// last copy, so the plan is refused whatever risks the operator accepts.
+    /// Handles tables that the plan leaves without any node. If one of them still has a live replica, the plan is
+    /// refused whatever risks the operator accepts. A table whose nodes are all force-removed is lost anyway.
     Result<void> judge_unplaced_tables(const balance::PlacedTables& then) {
         for (const std::string& name : balance::unplaced_tables(then)) {
             const auto& datacentres =

@@ -37,7 +37,7 @@ private:
     bool known_ = false;
 };
 
-/// Returns each distinct replication with the total weight of the tables that use it.
+/// Returns each distinct replication setting, with the total weight of the tables that use it.
 std::vector<std::pair<Replication, std::uint64_t>> replications(const std::vector<port::Table>& tables,
                                                                 const Weights& weights) {
     std::vector<std::pair<Replication, std::uint64_t>> out;
@@ -76,7 +76,7 @@ void lower(Survival& least, const Survival& found) {
     if (found.machines) least.machines = std::min(least.machines.value_or(*found.machines), *found.machines);
 }
 
-/// Computes how many failures the owners of each partition tolerate. The console calls this for every partition on the
+/// Computes how many failures the replicas of each partition tolerate. The console runs this for every partition on the
 /// event loop, so the class compares numbers instead of names and does not allocate per partition.
 class Losses {
 public:
@@ -104,7 +104,7 @@ public:
     }
 
 private:
-    /// Returns how many groups (racks or machines) can fail, largest first, without losing more than `spare` owners.
+    /// Returns how many racks or machines can fail, largest first, without losing more than `spare` replicas.
     std::uint32_t losable(const std::vector<std::uint32_t>& group, std::uint32_t spare) {
         for (const std::size_t owner : owners_) ++owners_by_group_[group[owner]];
         sizes_.clear();
@@ -188,7 +188,7 @@ RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables
     const Weights weights(then.tables, copies);
     const auto held_now = held_shares(now, spread, copies);
     const auto held_then = held_shares(then, spread, copies);
-    // Data moves for each token range that a node owns after the plan but not before.
+    // Data moves for each token range of which a node is a replica after the plan but not before.
     std::set<Token> cuts;
     for (const Ring* ring : {&now.ring, &then.ring})
         for (const Claim& claim : ring->claims) cuts.insert(claim.first);
@@ -229,7 +229,7 @@ RingReport figures(const balance::PlacedTables& now, const balance::PlacedTables
     out.busiest_then = busiest(then.ring, held_then);
     out.before = survival(now, datacentre);
     out.after = survival(then, datacentre);
-    // For a few seconds, writes to a moving partition need both the old and the new quorum.
+    // While partitions move, writes need a quorum of both the old and the new replicas, so the lower tolerance applies.
     out.during = out.before;
     lower(out.during, out.after);
     return out;

@@ -82,7 +82,7 @@ Result<void> check_racks(const balance::PlacedTables& now, const balance::Placed
     for (const Member& member : then.ring.members)
         if (member.capacity > 0) racks.emplace(member.datacentre, member.rack);
     if (racks.size() < 2) return {};
-    std::vector<Replication> judged;  // Even a thousand tables use only a few replications.
+    std::vector<Replication> judged;  // Check each replication setting once, however many tables use it.
     for (const port::Table& table : then.tables) {
         if (std::ranges::find(judged, table.replication) != judged.end()) continue;
         judged.push_back(table.replication);

@@ -8,7 +8,7 @@
 namespace ashlar::server {
 namespace {
 
-/// An increase by fewer parts per million of the keys is treated as random variation between plans.
+/// The risk is reported only if the share of affected keys grows by this many parts per million. Less may be random.
 constexpr std::uint32_t more_least = 20'000;
 
 /// Formats parts per million, for example 123456 as "12.3%".

@@ -11,7 +11,7 @@ namespace {
 
 using Replications = std::vector<std::pair<TableId, Replication>>;
 
-/// Returns the tables whose replication has changed since the first running plan began, with their earlier replication.
+/// Returns the tables whose replication has changed since the rebalancing began, each with its earlier replication.
 Replications altered_since(const ledger::Agreed& state) {
     Replications out;
     for (const auto& [id, replication] : state.move.former.front().replication) {
@@ -32,8 +32,8 @@ std::vector<port::Table> with(const ledger::Agreed& state, const Replications& r
     return out;
 }
 
-/// Returns the ring from before the first running plan. It is planned again only if nodes were force-removed or the
-/// number of replicas has changed.
+/// Returns the ring from before the rebalancing began. That ring is planned afresh only if nodes were force-removed or
+/// the number of replicas has changed.
 Result<Ring> ring_back(const ledger::Agreed& state, const std::vector<port::Table>& tables,
                        const Partitioner& partitioner, const Replicator& replicator) {
     const Ring& first = state.move.former.front().ring;
@@ -66,15 +66,15 @@ Result<balance::WantedRing> plan_back(const ledger::Agreed& state, const Partiti
                     "this plan has already been cancelled and its partitions are moving back: `ashlar cluster status` "
                     "shows the progress");
     const std::string& before = state.move.former.front().replicator;
-    // A cancellation has an even, non-zero number, whereas plans have odd numbers.
+    // Give the cancellation an even, non-zero plan ID, which distinguishes it from ordinary plans with their odd IDs.
     balance::WantedRing out{{}, {}, {}, (state.move.plan | 2) & ~std::uint64_t{1}, before, {}};
     const Replicator& replicator = replicators.of(before);
     auto back = ring_back(state, state.tables, partitioner, replicator);
     if (!back) return back.error();
     const Replications altered = altered_since(state);
     const bool is_same = same(*back, state.ring) && before == state.replicator;
-    // A change of replication alone also moves partitions, and only such a rebalancing reverts a table. If nodes were
-    // force-removed, there was a plan, which cannot be undone, and the tables were altered independently of it.
+    // Revert a table's replication only if altering it is what started the rebalancing, in which case the ring is
+    // unchanged. If nodes were force-removed, that started the rebalancing instead, and it cannot be undone.
     if (!altered.empty() && is_same && state.move.dead.empty()) {
         if (altered.size() > 1) {
             std::string tables;
@@ -94,7 +94,7 @@ Result<balance::WantedRing> plan_back(const ledger::Agreed& state, const Partiti
                           "cannot be undone");
     } else if (const auto unserved = balance::unserved_then(
                    {state.ring, state.tables, replicators.of(state.replicator)}, {*back, state.tables, replicator})) {
-        // The table was altered to suit the newer ring.
+        // A table was altered meanwhile in a way that only the new ring can satisfy.
         return fail(Code::conflict, kit::text("table '", unserved->name, "' could not be served by the previous ring: ",
                                               unserved->why, ". Alter the table first (`ashlar table alter`)"));
     }

@@ -5,10 +5,10 @@
 
 namespace ashlar::server {
 
-/// Plans the cancellation of the running rebalancing. The target is the ring from before the first running plan, with
-/// its replicator, and without the nodes that were force-removed since. Tables keep a replication that was altered
-/// meanwhile, unless altering one table is all that the rebalancing does. Fails with conflict if there is nothing to
-/// cancel.
+/// Plans the cancellation of the running rebalancing. The target is the ring and replicator from before the
+/// rebalancing began, without the nodes that were force-removed since. A table whose replication was altered meanwhile
+/// keeps the new setting, unless that change is the only cause of the rebalancing. Fails with conflict if there is
+/// nothing to cancel.
 Result<balance::WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& partitioner,
                                       const ring::Replicators& replicators);
 

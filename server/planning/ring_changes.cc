@@ -113,7 +113,7 @@ Result<void> RingChanges::offer(PlanDraft& draft, const RingRequest& asked) {
     if (report.plan == 0) return {};
     if (auto able = check(draft.edit, draft.spread, asked.allow); !able) return able;
     for (std::string& warning : warnings_of(draft)) report.warnings.push_back(std::move(warning));
-    // This is only a warning, so that a plan can still be previewed during a rolling upgrade.
+    // Outdated members only cause a warning here, so that a plan can still be previewed during a rolling upgrade.
     if (auto able = agreement_.all_can_read(draft.edit); !able) report.warnings.push_back(able.error().detail);
     // Keep only the latest balancing plan, because its load measurements take memory and soon become outdated.
     std::erase_if(planned_, [&](const Planned& known) {
@@ -243,8 +243,8 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
             if (planned == planned_.end()) return Result<void>(outdated);
-            // A recovery builds on a change that a survivor has accepted but never seen decided, which no plan can
-            // have known. The planned ring still applies unless that change was another plan.
+            // After a lost majority, `state` may include a change that a survivor accepted but never saw decided, and
+            // that the plan could not know. The plan still applies, unless that change altered the ring.
             const bool is_undecided = state.epoch() > agreed().epoch() && state.ring.members == agreed().ring.members &&
                                       state.replicator == agreed().replicator;
             if (!balance::is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))
@@ -340,7 +340,7 @@ RingReport RingChanges::status() const {
     out.paused = progress.paused;
     if (agreed().move.any() && !progress.paused) out.seconds = estimate_.seconds_left(observed_at_);
     out.waits_for = progress.waits_for;
-    // Whichever node the next step waits for, that node may in turn be waiting for the hung disk.
+    // Name hung disks first, because the node that the rebalancing waits for may itself be waiting for one of them.
     if (const std::string hung = hung_disks_text(agreed(), parts_.members); agreed().move.any() && !hung.empty())
         out.waits_for = hung + (out.waits_for.empty() ? "" : "; " + out.waits_for);
     for (const std::string& table : balance::unplaced_tables(agreed(), parts_.replicators))

@@ -36,7 +36,7 @@ struct RingRequest {
     std::vector<std::pair<std::string, std::string>> datacentre;
     std::vector<std::pair<std::string, Replication>> replication;  ///< By table name.
     std::string replicator;                                        ///< The replicator to switch to, or empty.
-    std::vector<std::string> allow;  ///< The names of the PlanRisk values that the operator accepts.
+    std::vector<std::string> allow;  ///< The names of the risks that the operator accepts with --allow.
     bool balance = false;            ///< Plans only to move load off busy nodes.
     std::uint32_t partitions = 0;    ///< If not 0, plans to split the partitions until there are this many.
     // The numbers of hypothetical nodes that join and leave. Such a plan cannot be committed.
@@ -81,7 +81,7 @@ struct PlannedNode {
     std::uint64_t data_then = 0;
 };
 
-/// A key that gets most of the requests to a partition, which itself gets at least a quarter of a node's requests.
+/// A hot key: it gets most of the requests to a partition that itself gets at least a quarter of a node's requests.
 struct HotKeyReport {
     std::string table;
     Bytes key;

@@ -9,7 +9,7 @@
 namespace ashlar::server {
 namespace {
 
-/// A display of more flows would be unreadable.
+/// The limit on the data transfers between nodes that are shown. More would be unreadable.
 constexpr std::size_t flows_max = 40;
 
 using Shares = std::map<std::pair<NodeId, NodeId>, std::uint64_t>;
@@ -27,7 +27,7 @@ void add_flows(const TokenRange& tokens, const ring::PreferenceLists& now, const
         const std::span<const NodeId> old_owners = now.owners(from), new_owners = then.owners(onto);
         if (old_owners.empty()) continue;
         const std::uint64_t share = even.of(part);
-        // Pair each new owner with an owner that leaves. If none leaves, the first old owner is shown as the sender.
+        // Pair each new replica with one that leaves. If none leaves, the first old replica is shown as the sender.
         std::size_t sender = 0;
         for (const NodeId to : new_owners) {
             if (std::ranges::count(old_owners, to) != 0) continue;

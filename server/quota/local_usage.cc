@@ -6,7 +6,7 @@
 namespace ashlar::server {
 namespace {
 
-/// How often the written bytes are compared with the quotas: while the node is busy, and while it is idle.
+/// The intervals between comparisons of the written bytes with the quotas, on a busy node and on an idle one.
 constexpr Duration look_pause_least = milliseconds(20), look_pause_most = milliseconds(500);
 constexpr Duration routine_pause = seconds(1);
 /// After a measurement that needed long scans, the next routine one waits this many times as long, up to a maximum.
@@ -14,7 +14,7 @@ constexpr std::int64_t rest_factor = 4;
 constexpr Duration rest_most = seconds(30);
 /// Even a table that seems unchanged is measured this often, for example in case the clock was set back.
 constexpr Duration measurement_age_most = seconds(60);
-/// The limit on scans per step, which bounds how long anti-entropy and other tables wait.
+/// The limit on scans in one step of a measurement, which bounds how long anti-entropy and other tables wait.
 constexpr std::size_t scans_per_step = 32;
 /// Steps that need no scan run on the event loop, where they delay clients, so their number per turn is limited.
 constexpr std::size_t steps_per_turn = 16;
@@ -56,7 +56,7 @@ void LocalUsage::follow(Instant now) {
         if (table.owned != nullptr && *table.owned == *owned.at(id)) continue;
         table.owned = owned.at(id);
         table.not_after = Instant{0};
-        // The data of a range that this node no longer owns may be deleted before the measurement reaches it.
+        // Abandon the measurement, because data that has moved to other nodes may be deleted before it is measured.
         table.running.reset();
         std::erase(queue_, id);
     }
@@ -102,8 +102,8 @@ void LocalUsage::begin_due_measurements(const port::Turn& turn) {
     hashes_.hurry(hurries);
 }
 
-/// Whether the recent writes could have used half of the remaining quota, assuming that the other nodes have received
-/// as many in proportion to their share of the ring.
+/// Whether the recent writes could have used half of the remaining quota, assuming that the rest of the ring has
+/// received writes at the same rate as this node's part.
 bool LocalUsage::may_reach_quota(TableId id, const Table& table, std::uint64_t written_bytes) const {
     const std::uint64_t quota = catalogue_.at(id).table->quota_bytes;
     const std::uint64_t used = catalogue_.usage().of(id).value_or(quota - quota / 8);

@@ -1,10 +1,10 @@
 // Measures how much this node stores of each table that has a quota.
 //
-// The sizes come from the Merkle trees, which follow every write and expiry, so a measurement reads only the buckets
-// that have become stale. It covers the token ranges of which this node is a complete replica, and so leaves out hints
-// and data that is being moved. A table is measured once a second if it may have changed. If the writes since then
-// could have used half of its remaining quota, it is measured at once, and without throttling. Use the class only on
-// the event loop.
+// The sizes come from the Merkle trees, which follow every write and expiry, so a measurement scans only the leaves
+// whose size is stale. It covers the token ranges of which this node is a complete replica, and so leaves out hints and
+// data that is being moved. A table is measured once a second if it may have changed. If the writes since the last
+// measurement could have used half of the remaining quota, the table is measured at once and without throttling. Use
+// the class only on the event loop.
 #pragma once
 
 #include <deque>
@@ -24,7 +24,7 @@ inline constexpr std::uint64_t whole_ring = std::uint64_t{1} << 32;
 
 class LocalUsage {
 public:
-    /// `notify` is called with each measurement that should not wait for the next routine report.
+    /// `notify` is called after each urgent measurement, which should not wait for the next routine report.
     LocalUsage(const node::Metadata& metadata, const node::Storage& storage, const node::Controls& controls,
                std::function<void()> notify);
 
@@ -72,7 +72,7 @@ private:
     repair::RangeHashes& hashes_;
     std::function<void()> notify_;
     std::map<TableId, Table> tables_;
-    std::deque<TableId> queue_;  ///< The tables whose measurement has a step to take.
+    std::deque<TableId> queue_;  ///< The tables whose measurement is ready for its next step.
     Epoch ring_epoch_;           ///< The epoch for which Table::owned was computed.
     Instant looked_at_{0};
     bool is_asking_ = false;

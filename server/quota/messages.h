@@ -13,9 +13,9 @@ namespace ashlar::server {
 struct MeasuredTable {
     TableId table;
     std::uint64_t bytes = 0;
-    std::uint64_t coverage = 0;  ///< The sum of the token ranges that were measured. The whole ring is 2^32.
+    std::uint64_t coverage = 0;  ///< The total width of the token ranges that were measured. The whole ring is 2^32.
 };
-/// The sums of a node and its descendants, which it sends to its parent (usage_exchange.h).
+/// The table sizes of a node and its descendants in the reporting tree (usage_exchange.h), sent to its parent.
 struct UsageReport {
     std::vector<MeasuredTable> tables;
     bool urgent = false;  ///< A table may be about to reach its quota.

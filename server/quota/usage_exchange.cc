@@ -10,11 +10,11 @@ namespace ashlar::server {
 namespace {
 
 constexpr Duration exchange_pause = seconds(1);
-/// Urgent exchanges follow each other more slowly if they are about many tables.
+/// The minimum pause between urgent reports, which grows with the number of tables.
 constexpr Duration urgent_pause = milliseconds(50), urgent_pause_per_table{500};
-/// After this time without a message, a child no longer counts and a parent is no longer waited for.
+/// After this time without a message, a node drops a child's report, or stops waiting for its parent.
 constexpr Duration silence_most = seconds(5);
-/// Keeps the sums of a node's children from overflowing, whatever they report.
+/// The cap on a child's reported figures, which keeps their sums from overflowing.
 constexpr std::uint64_t reported_most = std::uint64_t{1} << 52;
 
 }  // namespace
@@ -110,9 +110,9 @@ std::vector<MeasuredTable> UsageExchange::subtree_sums() const {
     return out;
 }
 
-/// Turns the sums of the whole tree into totals.
+/// On the root of the tree, computes each table's cluster-wide usage from the sums of all nodes.
 void UsageExchange::decide(const port::Turn& turn, const std::vector<MeasuredTable>& sums) {
-    // A new root must not report a full table as nearly empty before its children have started to report to it.
+    // A new root waits for its children's reports before it trusts partial sums, or a full table could look empty.
     const bool is_established = *placed_at_ + silence_most <= turn.now.steady;
     UsageTotals totals;
     for (const MeasuredTable& sum : sums)

@@ -30,7 +30,7 @@ struct SlowRow {
     wire::WaitCause cause = wire::WaitCause::none;
     std::string node;
     std::string from;
-    std::string waited_for;  ///< The three fields above in words: "disk of n3".
+    std::string waited_for;  ///< `cause`, `node` and `from` in words, such as "disk of n3".
     std::uint64_t count = 0;
     std::uint64_t failed = 0;
     Duration latest_ago{0};
@@ -40,7 +40,7 @@ struct SlowRow {
     std::string coordinator;
     std::string key;  ///< Empty if the user may not read it.
     bool key_cut = false;
-    /// If the key is withheld, a number from 1 that is equal for equal keys within this report. Otherwise 0.
+    /// If the key is withheld, a positive number that stands for it throughout this report. Otherwise 0.
     std::uint32_t hidden_key = 0;
     std::string trace;  ///< 32 hex digits, or empty.
 };
@@ -49,8 +49,8 @@ struct SlowReport {
     std::string summary;
     Duration since{0};
     std::uint64_t requests = 0;    ///< The number of client requests to all tables.
-    std::uint64_t slow = 0;        ///< This includes requests for which `groups` had no room.
-    std::vector<SlowRow> groups;   ///< The largest comes first.
+    std::uint64_t slow = 0;        ///< The number of slow requests, including those that `groups` omits.
+    std::vector<SlowRow> groups;   ///< The largest group comes first.
     std::vector<SlowRow> slowest;  ///< Single requests. The slowest comes first.
     // The names of members whose requests are missing, in whole or in part.
     std::vector<std::string> silent, older, restarted;

@@ -23,7 +23,7 @@ struct SlowLogRequest {
 struct SlowLogResponse {
     wire::Ref ref;
     Duration uptime{0};
-    std::uint64_t requests = 0;   ///< All client requests of that time, whatever their table and latency.
+    std::uint64_t requests = 0;   ///< All client requests in the period, whatever their table and latency.
     std::uint64_t ungrouped = 0;  ///< Slow requests for which no group had room.
     std::vector<wire::SlowEntry> groups;
     std::vector<wire::SlowEntry> slowest;

@@ -10,7 +10,7 @@ namespace ashlar::server {
 /// Counts requests by table, call, client and cause, and keeps the slowest of each group as its example.
 ///
 /// Once three quarters of the capacity (`room`) is used, new groups no longer distinguish clients, so that thousands of
-/// clients cannot hide a cause. Once all of it is used, requests of new groups are only counted.
+/// clients cannot crowd out a cause. Once it is all used, requests that would need a new group are only counted.
 class Groups {
 public:
     explicit Groups(std::size_t room) : room_(room) {}
@@ -24,11 +24,11 @@ private:
     bool place(const wire::SlowEntry& entry, std::size_t room);
 
     std::size_t room_;
-    std::vector<wire::SlowEntry> groups_;  ///< Sorted by what defines a group.
+    std::vector<wire::SlowEntry> groups_;  ///< Sorted by the fields that identify a group.
     std::uint64_t ungrouped_ = 0;
 };
 
-/// Adds a request to a list of at most `room`, in which the slowest comes first.
+/// Adds a request to a list of the `room` slowest requests, which is sorted with the slowest first.
 void keep_if_slowest(std::vector<wire::SlowEntry>& slowest, std::size_t room, const wire::SlowEntry& entry);
 /// Sorts the groups by their count, largest first.
 void sort_by_count(std::vector<wire::SlowEntry>& groups);

@@ -7,7 +7,7 @@ namespace ashlar::server {
 namespace {
 
 constexpr Duration minute_length = seconds(60);
-/// These bound a response to some tens of kilobytes, since the node that asks may receive a thousand of them.
+/// These limits keep a response to some tens of kilobytes, since the asking node may receive a thousand responses.
 constexpr std::size_t groups_sent = 128, slowest_sent = 32;
 static_assert(groups_sent <= slow_entries_max && slowest_sent <= slow_entries_max);
 
@@ -63,7 +63,7 @@ SlowLogResponse History::collect(Instant now, const SlowLogRequest& asked) const
         for (const wire::SlowEntry& entry : minute.slowest) keep_single(entry);
         for (const wire::SlowEntry& group : minute.groups.groups()) {
             if (!asked.trace.given() && is_wanted(group)) groups.push_back(aged(group));
-            // The example of a group is a single request too, and may be the only record of a trace.
+            // Also search each group's example request, which may be the only record of the wanted trace.
             if (!asked.trace.given() || group.trace != asked.trace) continue;
             if (std::ranges::any_of(minute.slowest, [&](const auto& kept) { return is_same_request(kept, group); }))
                 continue;
@@ -74,7 +74,7 @@ SlowLogResponse History::collect(Instant now, const SlowLogRequest& asked) const
             keep_single(example);
         }
     }
-    // Large groups come first, so that they keep their clients if there is not room for all.
+    // Merge the largest groups first, because only the groups that are added early stay separate for each client.
     sort_by_count(groups);
     Groups merged(groups_sent);
     for (const wire::SlowEntry& group : groups) merged.add(group);

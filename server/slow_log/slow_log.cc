@@ -34,7 +34,7 @@ SlowLog::SlowLog(const node::Environment& environment, const node::Metadata& met
     source_.observe([this](Instant now, const wire::SlowEntry& entry) {
         if (entry.wait.cause != wire::WaitCause::silent || !peers_.members.disk_hangs(entry.wait.node))
             return record(now, entry);
-        // A replica that waits for its disk never sends the response that would say so.
+        // Blame the disk if it is known to hang, because such a replica never sends the response that would say so.
         wire::SlowEntry explained = entry;
         explained.wait.cause = wire::WaitCause::disk;
         record(now, explained);
@@ -83,7 +83,7 @@ bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& reque
         return true;
     }
     const Instant now = turn.now.steady;
-    // References start from the time, so that no response to a question from before a restart matches.
+    // Request IDs start from the wall-clock time, so that a response to a request from before a restart never matches.
     refs_ = std::max(refs_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
     const SlowLogRequest asked{{refs_}, call->since, table == nullptr ? TableId{} : table->table->id, call->trace};
     const Instant until =

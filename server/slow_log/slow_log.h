@@ -27,7 +27,7 @@ public:
     void lost(const port::Turn& turn, NodeId peer) override;
     void pump(const port::Turn& turn) override;
     Instant due() const override;
-    /// Answers the open questions with the responses that have arrived.
+    /// At shutdown, answers the pending `ashlar slow` calls with the responses that have arrived so far.
     void close(const port::Turn& turn) override;
 
     /// Returns what most of this node's slow requests waited for lately, such as "the disk of n3", or an empty string

@@ -40,7 +40,7 @@ std::string wait_words(const wire::Wait& wait, const std::function<std::string(N
     return node + " (cause unknown)";
 }
 
-/// Turns entries into rows. It numbers the keys that it withholds, because a hash would let a reader test guesses.
+/// Converts slow log entries to report rows. Withheld keys are numbered, since a hash would let a reader test guesses.
 class RowWriter {
 public:
     explicit RowWriter(const Naming& naming) : naming_(naming) {}
@@ -130,7 +130,7 @@ void ReportBuilder::add(NodeId from, const SlowLogResponse& response) {
 std::string ReportBuilder::summary(const SlowReport& report, const Naming& naming) const {
     std::string out = kit::text("in the last ", kit::written_seconds(asked_.since.us / 1'000'000), ", ");
     const bool is_filtered = !asked_.table.empty() || asked_.trace.given();
-    // A request that began before the period may have ended within it.
+    // The slow requests can outnumber the total, because one that began before the period may have ended within it.
     const std::uint64_t all = std::max(report.requests, report.slow);
     if (is_filtered || all == 0)
         out += report.slow == 0 ? "no request"
@@ -146,7 +146,7 @@ std::string ReportBuilder::summary(const SlowReport& report, const Naming& namin
     if (!hung_.empty()) {
         out = kit::text(hung_.size() == 1 ? "the disk of " : "the disks of ", kit::joined(sorted_names(hung_, naming)),
                         hung_.size() == 1 ? " hangs; " : " hang; ", out);
-        // Requests avoid a hung disk or go on without it, so most slow ones may have waited for a healthy node.
+        // If a disk hangs, do not also blame a healthy node, although most slow requests may have waited for one.
         if (most && std::ranges::count(hung_, most->wait.node) == 0) return out;
     }
     if (!most || report.slow == 0) return out;

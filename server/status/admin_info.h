@@ -24,7 +24,7 @@
 
 namespace ashlar::server {
 
-/// Another node, or this one, as this node sees it.
+/// The status of a node, possibly this one, as this node sees it.
 struct NodeStatus {
     wire::RosterEntry entry;
     PeerState state = PeerState::alive;
@@ -39,8 +39,8 @@ struct NodeStatus {
     std::uint64_t partitions_missed = 0;  ///< Partitions for which hints were dropped for lack of space.
     bool member = false;
     Duration clock_lead{0};          ///< How far the node's clock is ahead of ours.
-    std::uint32_t ring_machine = 0;  ///< Member::machine, if the node is a member.
-    bool is_force_removed = false;   ///< It remains a member only until its replicas are rebuilt elsewhere.
+    std::uint32_t ring_machine = 0;  ///< The number of the node's machine in the ring, if it is a member.
+    bool is_force_removed = false;   ///< The node remains a member only until its data is rebuilt elsewhere.
 };
 
 /// The overall health of the cluster (see server/status/cluster_health.h).
@@ -82,7 +82,7 @@ struct ClientCertificate {
 
 struct StatusFacts {
     std::string cluster;
-    std::uint64_t origin = 0;  ///< ledger::Agreed::origin, or 0 if there is no ring yet.
+    std::uint64_t origin = 0;  ///< Identifies this instance of the cluster, or is 0 if there is no ring yet.
     std::string name;
     NodeId node;
     std::uint32_t incarnation = 0;
@@ -139,7 +139,7 @@ struct PluginStatus {
 };
 
 /// Accessors for the node's state. They are called on the event loop, and the references that they return are valid
-/// until the node's next step.
+/// until the node handles its next event.
 struct AdminInfo {
     /// Checks a user's permission; see access::Guard::admit.
     std::function<Result<void>(const port::User&, const port::Need&)> admit;

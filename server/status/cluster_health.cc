@@ -70,7 +70,7 @@ struct Causes {
     std::string filling;  ///< A note on nodes that are receiving new partitions, which is not a fault.
 };
 
-/// Replacing a member takes a majority. Without one, nodes that have come back with empty disks would wait forever.
+/// Warns if nodes that came back with empty disks cannot rejoin, because no majority of the members is up.
 void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
     std::size_t members = 0, up = 0;
     std::vector<std::string> emptied;
@@ -95,7 +95,7 @@ void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Verdict& verdic
         emptied.front());
 }
 
-/// Adds a warning about each cause to `verdict`.
+/// Collects the reasons why requests fail or may soon fail, and adds a warning about each to `verdict`.
 Causes causes_of(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
     Causes out;
     const auto machines = machines_down(nodes);

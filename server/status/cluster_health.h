@@ -8,8 +8,8 @@
 
 namespace ashlar::server {
 
-/// `nodes` lists all known nodes, with their names and whether they are members of the ring. `own` is an additional
-/// warning about this node, and may be empty.
+/// Returns the cluster's health, with a summary and warnings. `nodes` lists all known nodes, including those that are
+/// not members of the ring. `own` is an additional warning about this node, and may be empty.
 Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, const std::vector<NodeStatus>& nodes,
                    const std::string& own);
 

@@ -26,7 +26,7 @@ std::string name_of(const node::Facts& facts, NodeId node) {
     return kit::hex16(node.value);
 }
 
-/// Shows a refused node as suspect rather than down, because it runs although requests avoid it.
+/// Marks a node that was rejected as incompatible. It is shown as suspect rather than down, because it is running.
 void add_refusal(const node::Facts& facts, NodeStatus& node) {
     const auto refused = facts.refused.find(node.entry.node);
     if (refused == facts.refused.end()) return;
@@ -177,7 +177,7 @@ void add_convergence(const NodeInfo& at, const node::Facts& facts, StatusFacts& 
     for (NodeId node : facts.convergence.waiting_for) out.tombstones_wait_for.push_back(name_of(facts, node));
 }
 
-/// Adds the repair figures, which describe a state and so are not kept as counters.
+/// Adds the anti-entropy metrics. They are computed on demand, because they describe a state rather than count events.
 void add_repair_figures(const repair::Convergence& from, StatusFacts& out) {
     auto add = [&](std::string name, auto figure, View metric = {}, View help = {}) {
         out.counters.push_back({std::move(name), static_cast<std::int64_t>(figure), metric, help});
@@ -235,8 +235,8 @@ void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, En
     add("disk_fullness", health.is_disk_full ? 2 : figures.disk_nearly_full ? 1 : 0);
 }
 
-/// The health of the nodes as the status judges it. Requests still go to a node whose disk hangs, but no write can
-/// count on it.
+/// The health of the nodes for `ashlar status`. It also takes hung disks into account, because requests still go to
+/// such a node although it cannot acknowledge writes.
 class HealthWithDisks final : public tables::Health {
 public:
     explicit HealthWithDisks(const node::Peers& peers) : health_(peers.health), members_(peers.members) {}
@@ -253,8 +253,8 @@ private:
     const member::Members& members_;
 };
 
-/// Returns the tables that no node stores any more. During a rebalancing, an unplaced table may still have its former
-/// replicas.
+/// Returns the tables that no node stores any more. A table without nodes in the new ring is not included while a
+/// rebalancing still keeps it on its former replicas.
 std::vector<std::string> tables_without_replicas(const node::Metadata& node) {
     std::vector<std::string> out = balance::unplaced_tables(node.agreed(), node.replicators);
     std::erase_if(out, [&](const std::string& name) {
@@ -306,7 +306,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
     for (const auto* sentences : {&groups.large, &groups.hot})
         for (const std::string& one : *sentences) out.verdict.warn(one);
-    // Warn only about a lasting failure, because a node that has just stopped still counts as up.
+    // Warn only about addresses that stay unreachable, because a node that has just stopped still counts as up.
     constexpr Duration lasting = seconds(30);
     if (facts.epoch.value != 0)
         for (std::string& one : unreached(at, facts, lasting)) out.verdict.warn(std::move(one));

@@ -15,14 +15,14 @@
 
 namespace ashlar::host {
 
-/// Supplies the answers to hello and ring. The functions are called on the event loop, and their results are valid
-/// until the node's next step.
+/// Supplies the answers to the API calls `hello` and `ring`. The functions are called on the event loop, and their
+/// results are valid until the node handles its next event.
 struct ClientInfo {
     std::function<HelloFacts()> hello;
     std::function<const Ring&()> ring;
     std::function<std::vector<std::string>()> addresses;
     std::function<UserFacts(const port::User&)> rights;
-    /// Returns the grouped and serial tables that the user may see.
+    /// Returns the tables that have key groups or are serial, as far as the user may see them.
     std::function<std::vector<RoutedTable>(const port::User&)> tables = [](const port::User&) {
         return std::vector<RoutedTable>();
     };
@@ -36,7 +36,7 @@ public:
     bool take(Connection& from, View payload) override;
     bool refuse_call(Connection& from, View beginning, const Error& why) override;
     void forget(port::Ticket ticket) override;
-    /// Sets the deadline rules for future requests.
+    /// Sets the default and maximum timeouts for future requests.
     void set_rules(DeadlineRules rules) { rules_ = rules; }
 
 private:

@@ -10,7 +10,7 @@ enum class CloseReason : std::uint8_t {
     by_peer,
     shutdown,
     idle,
-    made_room,  ///< It had been idle longest, and was evicted for a new connection.
+    made_room,  ///< The connection had been idle longest, and was evicted for a new one.
     malformed,
     error,
     buffers_full,

@@ -138,10 +138,10 @@ void Connection::note_read() {
 
 void Connection::measure_backlog(Instant now, const StallWatch& stalls) {
     Duration age = receive_age(descriptor());
-    // Latency is counted from the start of the turn, so the time since then must not count twice.
+    // Subtract the time since this turn of the event loop began, which the request's latency already includes.
     if (age.us != 0) age = std::max(age - (steady_now() - now), Duration{0});
-    // Data from before the last activity was left unread on purpose, so that time does not count. A new connection,
-    // however, may have had data before it was accepted.
+    // Cap the wait at the time since the connection was last active, because older data was left unread on purpose. A
+    // new connection has no such cap, since its data may have arrived before it was accepted.
     const Duration most = is_.first_taken ? now - moments_.active : std::max(age, stalls.backlog_age());
     unread_.last = std::min(age, most);
     unread_.earlier = std::min(std::max(age, stalls.backlog_age()), most);
@@ -218,7 +218,7 @@ std::size_t Connection::handle_frames(View data) {
         }
         View rest = data.substr(taken);
         FrameCut cut = cut_frame(rest, listener_.limits().frame_bytes);
-        // The fifth byte is Thrift's protocol ID, which exposes garbage long before the frame is complete.
+        // The fifth byte must be a Thrift protocol ID. Checking it rejects garbage without awaiting a whole frame.
         bool noise =
             rest.size() > 4 && static_cast<std::uint8_t>(rest[4]) != 0x80 && static_cast<std::uint8_t>(rest[4]) != 0x82;
         if (cut.state == FrameCut::State::refused || noise) {
@@ -275,7 +275,7 @@ std::size_t Connection::reject_request(View frame, std::size_t frame_bytes, cons
     return here;
 }
 
-/// Answers the first call with the reason, and ends the connection once the client has read it.
+/// Answers a rejected client's next call with the error refusal_, and ends the connection once that has been read.
 std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
     if (reject_request(frame, frame_bytes, *refusal_) == 0) return 0;
     if (!is_.turned_away) listener_.tell(*this, refusal_->detail);
@@ -334,8 +334,8 @@ void Connection::send() {
     if (out_.capacity() > keep_bytes) free_buffer(out_);
 }
 
-/// Shuts down only the sending side. Closing with unread input would reset the connection, and the client could lose
-/// the rejection.
+/// Ends a rejected connection by shutting down only its sending side. Closing it with unread input would reset the
+/// connection, and the client could lose the error message.
 void Connection::end_refused() {
     moments_.frame_began = listener_.shared().reactor.now().steady;
     if (threaded_ != nullptr) return threaded_->shut_down();
@@ -370,8 +370,8 @@ void Connection::sweep(Instant now, Duration stalled) {
     if ((handshake_ || (is_.refused && quiet)) && now - moments_.frame_began > limits.handshake)
         return close(handshake_ ? CloseReason::handshake_timeout : CloseReason::refused);
     if (handshake_) return;
-    // The guard (access/guard.h) rejects requests as soon as a certificate is revoked. This check also stops hello and
-    // ring, which bypass the guard.
+    // Check for revoked certificates. Access control (access/guard.h) already rejects their requests, but the calls
+    // `hello` and `ring` bypass it.
     if (tls_ && judged_by_ != listener_.shared().security->revocations_changed()) security_changed();
     close_before_expiry();
     if (is_.closed) return;

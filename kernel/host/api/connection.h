@@ -34,8 +34,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
 public:
     Connection(Listener& listener, boost::asio::ip::tcp::socket socket);
 
-    /// Marks the connection as rejected. Its first call is answered with `why` if it arrives within a second. Call this
-    /// before start().
+    /// Marks the connection as rejected because it exceeds a limit. If its first call arrives within a second, that
+    /// call is answered with the error `why`. Call this before start().
     void turn_away(Error why);
     void start();
 
@@ -53,17 +53,17 @@ public:
         write(slot_buffer(slot));
         finish_slot(slot);
     }
-    /// Admits the connection as one whose calls may wait for writes. If the limit on such connections is reached, the
-    /// caller must answer the call with the returned error, and the connection then closes.
+    /// Counts the connection among those with calls that wait for a write, such as watches. If their limit has been
+    /// reached, the caller must answer the call with the returned error, and the connection then closes.
     Result<void> admit_wait(port::Call call);
     const port::User& user() const { return user_; }
-    /// Records the client library's name, as given in hello.
+    /// Records the name of the client library, which the client sends in its `hello` call.
     void set_library(View name);
     /// Returns how long the frame that is being handled waited in the socket because the event loop was stalled.
     Duration unread() const { return unread_.current; }
 
     // The following methods are for the Listener.
-    /// Sends the collected replies and continues with unread requests. Called once per turn.
+    /// Sends the collected replies and resumes reading requests. Called at the end of a turn of the event loop.
     void turn_ended();
     /// Closes the connection if a timeout has expired, and frees unused buffers. `stalled` is how long the event loop
     /// was stalled since the last sweep, which does not count against the client.
@@ -141,7 +141,7 @@ private:
     IoSocket* threaded_ = nullptr;  ///< Replaces socket_ if threads.io is set.
     struct Inbox {
         Bytes bytes;            ///< Received by the I/O thread while the connection was not reading.
-        std::size_t count = 0;  ///< The sum of the counts passed to io_received().
+        std::size_t count = 0;  ///< The I/O thread's receive credit that `bytes` have used up.
     } inbox_;
     boost::asio::ip::address address_;
     port::User user_;
@@ -160,12 +160,12 @@ private:
     std::size_t accounted_ = 0;     ///< The memory that is charged to the listener's budget.
     struct Moments {
         Instant opened;
-        Instant active;       ///< When bytes were last received or sent, or else when it was opened.
+        Instant active;       ///< When bytes were last received or sent. Initially equals `opened`.
         Instant frame_began;  ///< When the first byte of the incomplete frame arrived.
         Instant stuck_since;  ///< When the client stopped reading its replies.
     } moments_;
-    /// How long the frames of the last read waited in the socket. The OS reports the time only for the last frame; for
-    /// earlier frames, the length of the stall is an upper bound.
+    /// How long the frames of the last read waited in the socket's receive buffer. The OS reports this only for the
+    /// last frame, so for earlier frames the length of the event loop's stall serves as an upper bound.
     struct {
         Duration current{0}, earlier{0}, last{0};
     } unread_;
@@ -176,7 +176,7 @@ private:
         bool tls_ended : 1 = false;  ///< The peer has sent close_notify.
         bool writing : 1 = false;
         bool behind : 1 = false;    ///< in_ may hold complete requests that have not been handled yet.
-        bool going_on : 1 = false;  ///< A task that will handle those requests is queued.
+        bool going_on : 1 = false;  ///< A task that will handle the requests in in_ is queued.
         bool dirty : 1 = false;     ///< The listener will call turn_ended() after this turn.
         bool frame_open : 1 = false;
         bool first_taken : 1 = false;  ///< The first complete frame was a valid message.
@@ -185,7 +185,7 @@ private:
         bool may_renew : 1 = false;    ///< The connection was opened well before its certificate expires.
         bool refused : 1 = false;      ///< A rejection has been queued or sent, and further input is ignored.
         bool waiter : 1 = false;       ///< The client has made a call that waits for a write.
-        bool turned_away : 1 = false;  ///< The connection exceeds a limit, and is open only to report that.
+        bool turned_away : 1 = false;  ///< The connection exceeds a limit, and is open only to send the error.
         bool closed : 1 = false;
     } is_;
 };

@@ -87,7 +87,7 @@ void Connection::handshake_ended(std::unique_ptr<TlsSession> session, const std:
     handle_received({});
 }
 
-/// Requests in progress are still answered. If the client is no longer accepted, its next request gets the reason.
+/// Authenticates the client again. If that fails, its pending requests are answered, but the next one gets an error.
 void Connection::security_changed() {
     // There is nothing to re-evaluate before the protocol is known, or once the client has been rejected.
     if (!is_watched() || is_.refused || is_.turned_away) return;

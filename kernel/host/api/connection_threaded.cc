@@ -19,7 +19,7 @@ void Connection::io_received(View bytes, std::size_t count) {
     const std::shared_ptr<Connection> self = shared_from_this();
     listener_.received(count);
     Reactor& reactor = listener_.shared().reactor;
-    // A connection that has already been served in this turn waits until the others have been.
+    // Handle the bytes at once, unless this connection was already served in this turn and so must let others go first.
     const bool is_due = is_.reading && !is_.arrived && !reactor.full() && moments_.active != reactor.now().steady;
     if (is_due) return consume_from_thread(bytes, count);
     inbox_.bytes.append(bytes);
@@ -75,8 +75,8 @@ bool Connection::send_to_thread() {
     sent_ += taken;
     listener_.sent(taken);
     if (taken != 0) moments_.active = listener_.shared().reactor.now().steady;
-    // Wait for the thread to drain if the connection is about to close, or if so much is unsent that the memory budget
-    // must learn when it is freed.
+    // Return false, to wait until the thread has sent everything, if the connection is about to close, or if the thread
+    // holds so many bytes that the memory budget must be updated when they are freed.
     const bool ends = (is_.ended || is_.refused) && slots_.empty();
     return sent_ == out_.size() && threaded_->unsent() <= (ends ? 0 : io_send_window / 4);
 }

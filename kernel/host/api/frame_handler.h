@@ -13,8 +13,8 @@ public:
     /// Handles a call by opening one reply slot, which it finishes now or later. `payload` is valid only during the
     /// call. Returns false if the frame is not a valid call, and the connection is then closed.
     virtual bool take(Connection& from, View payload) = 0;
-    /// Answers a call with the error `why`, given only the first bytes of the call. Returns false if they do not begin
-    /// a valid call.
+    /// Answers a call with the error `why`, given only the first bytes of the call. Returns false if those bytes are
+    /// not the beginning of a valid call.
     virtual bool refuse_call(Connection& from, View beginning, const Error& why) = 0;
     /// Reports that the call's connection has closed, so its answer is no longer needed.
     virtual void forget(port::Ticket ticket) = 0;

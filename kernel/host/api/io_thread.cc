@@ -105,7 +105,7 @@ void IoThread::run() {
             may_wait = is_waiting_ = to_thread_.empty() && !is_ending_ && (listed_.empty() || wants_room_);
         }
         if (has_news) wake_();
-        // Handle events before orders, so that no event refers to a socket that an order has closed.
+        // Handle epoll events before the event loop's messages, which may close a socket that an event refers to.
         note_events(may_wait);
         std::size_t room = 0;
         {
@@ -191,7 +191,7 @@ void IoThread::list(ThreadSocket& socket) {
     listed_.push_back(&socket);
 }
 
-/// Reads each listed socket once. A socket with more data goes to the end of the list.
+/// Reads once from each readable socket. A socket that still has data moves to the end of the list.
 void IoThread::read_listed(std::size_t room) {
     const std::size_t count = listed_.size();
     std::size_t served = 0;
@@ -217,8 +217,8 @@ void IoThread::read(ThreadSocket& socket) {
     news_.add(socket, IoBatch::Kind::ended);
 }
 
-/// Passes received bytes to the loop. An incomplete TLS record is reported with an empty payload, so that its credit is
-/// returned.
+/// Passes received bytes to the event loop. An incomplete TLS record is reported with an empty payload, so that the
+/// loop still returns the receive credit that the bytes used.
 void IoThread::deliver(ThreadSocket& socket, View received) {
     socket.credit -= received.size();
     if (!socket.tls) return news_.add(socket, IoBatch::Kind::received, received, received.size());

@@ -77,7 +77,7 @@ struct IoBatch {
     }
     /// Appends the messages of `from` and leaves it empty.
     void take(IoBatch& from);
-    /// Empties the batch, but keeps its memory unless a burst has made the buffer large.
+    /// Empties the batch. Its buffer is kept for reuse, unless a burst has made it large.
     void clear();
     bool empty() const { return pieces.empty(); }
 
@@ -87,15 +87,15 @@ struct IoBatch {
 
 class IoThread {
 public:
-    /// Starts the thread, which calls `wake` whenever there is something to fetch(). Fails with io.
+    /// Starts the thread, which calls `wake` whenever it has messages for fetch(). Fails with Code::io.
     static Result<std::unique_ptr<IoThread>> start(std::function<void()> wake);
-    /// Carries out the remaining orders, as far as the sockets allow without blocking, and joins the thread.
+    /// Handles the remaining messages to the thread, as far as that is possible without blocking, and joins it.
     ~IoThread();
     IoThread(const IoThread&) = delete;
     IoThread& operator=(const IoThread&) = delete;
 
     // Call the following methods only on the event loop.
-    /// Passes `orders` to the thread and leaves the batch empty.
+    /// Passes the messages in `orders` to the thread, and leaves that batch empty.
     void hand_over(IoBatch& orders);
     /// Appends the thread's messages since the last call to `news`.
     void fetch(IoBatch& news);
@@ -125,11 +125,11 @@ private:
     std::mutex lock_;  ///< Protects the next five members.
     IoBatch to_thread_, to_loop_;
     bool is_waiting_ = false;  ///< The thread may be asleep, and must be woken through bell_.
-    bool wants_room_ = false;  ///< The thread has stopped reading until the loop fetches.
+    bool wants_room_ = false;  ///< The thread has stopped reading until the event loop calls fetch().
     bool is_ending_ = false;
 
     IoBatch orders_, news_;
-    std::vector<ThreadSocket*> listed_;  ///< Readable sockets that have credit, oldest first.
+    std::vector<ThreadSocket*> listed_;  ///< Readable sockets with room in their receive window, oldest first.
     Bytes scratch_, plain_, records_;
 
     std::thread thread_;

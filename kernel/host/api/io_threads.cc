@@ -12,8 +12,8 @@ std::size_t IoSocket::send(View bytes) {
     return bytes.size();
 }
 
-/// Credit is returned only once half of the window is used, so that a request usually needs no order other than its
-/// reply.
+/// Consumed bytes are reported to the thread only once they fill half of the receive window, so that a request usually
+/// causes no message to the thread other than its reply.
 void IoSocket::taken(std::size_t count) {
     taken_ += count;
     if (taken_ >= io_receive_window / 2) order(IoBatch::Kind::credit, {}, std::exchange(taken_, 0));

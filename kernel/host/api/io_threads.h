@@ -16,7 +16,7 @@ namespace ashlar::host {
 /// Receives the events of an IoSocket until the socket is closed.
 class IoEvents {
 public:
-    /// Delivers plaintext, which may be empty. Once it is consumed, pass `count` to IoSocket::taken().
+    /// Delivers received plaintext, which may be empty. Once the bytes are consumed, pass `count` to IoSocket::taken().
     virtual void io_received(View bytes, std::size_t count) = 0;
     /// The client has closed its sending side.
     virtual void io_ended() = 0;
@@ -43,8 +43,8 @@ public:
     void taken(std::size_t count);
     /// Shuts down the sending side. Call it only when unsent() is 0.
     void shut_down() { order(IoBatch::Kind::shut_down); }
-    /// Closes the socket, which must not be used afterwards. With `with_notice`, close_notify is sent if all replies
-    /// have been written.
+    /// Closes the socket, which must not be used afterwards. With `with_notice`, the TLS alert close_notify is sent
+    /// first, provided that all replies have been written.
     void close(bool with_notice);
 
 private:
@@ -56,7 +56,7 @@ private:
     IoEvents* events_;  ///< Null once the socket is closed.
     int descriptor_ = -1;
     std::uint64_t handed_ = 0;
-    std::size_t taken_ = 0;  ///< Consumed bytes whose credit has not been returned to the thread yet.
+    std::size_t taken_ = 0;  ///< Consumed bytes that have not been reported to the thread yet.
     ThreadSocket shared_;
 };
 
@@ -72,13 +72,13 @@ public:
     /// Assigns the socket to the thread with the fewest sockets. `tls` is a session that has completed its handshake,
     /// or null. From now on, the loop may use the session only to query the peer's identity.
     IoSocket& adopt(FileDescriptor socket, std::shared_ptr<TlsSession> tls, IoEvents& events);
-    /// Passes the orders that have accumulated to the threads. Call it at the end of each turn.
+    /// Passes the accumulated messages to the I/O threads. Call it at the end of each turn of the event loop.
     void flush();
 
 private:
     struct Worker {
         IoBatch orders;
-        /// A socket is kept until the thread reports `gone`.
+        /// A closed socket stays here until the thread confirms the close with the message `gone`.
         std::unordered_map<const IoSocket*, std::unique_ptr<IoSocket>> sockets;
         std::unique_ptr<IoThread> thread;  ///< Declared last, so that it stops before the sockets are destroyed.
     };

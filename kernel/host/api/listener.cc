@@ -30,8 +30,8 @@ std::size_t for_proven(std::size_t places) {
     return places - places / 16;
 }
 
-/// Returns how many of `places` connections may wait for writes. Followers of a change feed get more, so that watches
-/// cannot stall a mirror.
+/// Returns how many of `places` connections may wait for writes. The limit is higher for readers of a change feed than
+/// for watches, so that watches cannot lock out a mirror, which reads a feed.
 std::size_t for_waiters(std::size_t places, port::Call call) {
     return places - places / (call == port::Call::changes ? 8 : 6);
 }
@@ -231,7 +231,7 @@ void Listener::closed(Connection& connection, CloseReason why) {
     std::size_t position = connection.position;
     connections_.back()->position = position;
     std::swap(connections_[position], connections_.back());
-    // A pending handler or dirty_ may still refer to the connection, and then destroys it later.
+    // If a pending handler or dirty_ still refers to the connection, it is destroyed only when they release it.
     connections_.pop_back();
     if (connection.is_turned_away()) return;
     count(kit::text("closed_", name_of(why)));
@@ -260,7 +260,7 @@ void Listener::tick() {
 }
 
 void Listener::end_turn() {
-    // A connection that calls at_turn_end() during this loop is handled in the next turn.
+    // Swap the list out first, so that a connection that calls at_turn_end() meanwhile is handled in the next turn.
     std::vector<std::shared_ptr<Connection>> now_dirty;
     now_dirty.swap(dirty_);
     for (auto& connection : now_dirty) connection->turn_ended();

@@ -1,10 +1,10 @@
 // Listens on one port, accepts connections within limits, and closes those that time out.
 //
-// The listener limits the number of connections (in total and per address), the duration of each step, and the memory
-// of all buffers, for which several listeners may share a budget. At the connection limit, the connection that has been
-// idle longest is evicted for a new one. With security.mode set to required, an authenticated client is never evicted
-// for an unauthenticated one. Clients that wait for writes are never idle, so they may use only a part of the
-// connections. Every close is counted by its reason, as front_NAME_closed_REASON. Use the class only on the event loop.
+// The listener limits the number of connections (in total and per address), the time for handshakes, requests and
+// replies, and the memory of all buffers. At the connection limit, the connection that has been idle longest is evicted
+// for a new one. With security.mode set to required, an authenticated client is never evicted for an unauthenticated
+// one. Clients that wait for writes, such as watches, are never idle, so only some connections may do that. Every close
+// is counted as front_NAME_closed_REASON. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -24,7 +24,7 @@
 
 namespace ashlar::host {
 
-/// A budget for the memory of connection buffers.
+/// A budget for the memory of connection buffers, which several listeners may share.
 struct BufferBudget {
     std::size_t limit = 256 << 20;
     std::size_t used = 0;
@@ -76,11 +76,11 @@ public:
     void tell(const Connection& connection, View why);
     /// Counts the connection as authenticated. Returns false if the limit on such connections has been reached.
     bool keep_proven(Connection& connection);
-    /// Counts the connection among those that wait for writes. Fails with overloaded if their limit has been reached.
+    /// Counts the connection as one that waits for writes, as a watch does. Fails with overloaded at their limit.
     Result<void> keep_waiter(const Connection& connection, port::Call call);
     /// Sends a TLS alert to a client that tries TLS although it is off on this node, and logs the attempt.
     void refuse_tls(const Connection& connection, int socket);
-    /// Count the traffic. Only the event loop writes these counters, so no atomic addition is needed.
+    /// These two count the traffic. Only the event loop writes the counters, so no atomic addition is needed.
     void received(std::size_t bytes) { add_alone(received_, bytes); }
     void sent(std::size_t bytes) { add_alone(sent_, bytes); }
     void at_turn_end(std::shared_ptr<Connection> connection) { dirty_.push_back(std::move(connection)); }
@@ -120,7 +120,7 @@ private:
         std::size_t waiters = 0;
     };
     std::map<boost::asio::ip::address, Count> per_address_;
-    std::size_t proven_ = 0, waiters_ = 0, turned_away_ = 0;  ///< Counts of such connections in connections_.
+    std::size_t proven_ = 0, waiters_ = 0, turned_away_ = 0;  ///< How many of connections_ have these flags.
     bool accepting_ = false;
     /// After a search for an idle connection has failed, the next search waits until these times. Index 0 is for
     /// unauthenticated connections, and index 1 for authenticated ones.

@@ -1,4 +1,4 @@
-// The calls that are waiting for the node's answer, indexed by ticket.
+// The API calls that are waiting for the node's answer. Each has a ticket, a number that the answer refers to.
 //
 // All ports share one table. A call is removed when it is answered or when its connection closes, and an answer that
 // arrives after that is dropped. Use the class only on the event loop.
@@ -17,7 +17,7 @@ class Connection;
 /// Encodes the node's answer to an admin call, so that the kernel need not know the methods of the admin API.
 class AnswerEncoder {
 public:
-    /// Appends a whole frame to `out`.
+    /// Appends the encoded answer to `out` as a complete frame.
     virtual void tell(const ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const = 0;
 
 protected:
@@ -53,7 +53,7 @@ struct PendingCall {
 class PendingCalls {
 public:
     port::Ticket open(Connection& connection, const ReplyTo& to, const AnswerEncoder& method);
-    /// Opens a client's request, whose result and latency will be counted in the metrics.
+    /// Registers a client's request, whose result and latency will be counted in the metrics.
     port::Ticket open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant arrived);
     port::Ticket open(Asker& asker);
     /// Returns the call, or nullptr if it has been removed.

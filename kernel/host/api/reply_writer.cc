@@ -26,7 +26,7 @@ void encode_either(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
         encode_reply(to, reply, out);
 }
 
-/// Keeps the values of as many items as fit into one frame. The other items fail with `failure`.
+/// Returns the items of a reply that is too large. Those that do not fit into one frame fail with `failure`.
 std::vector<port::ReplyItem> as_many_as_fit(std::span<const port::ReplyItem> items, const port::Failure& failure) {
     std::vector<port::ReplyItem> out(items.begin(), items.end());
     std::size_t used = 0;
@@ -52,7 +52,7 @@ port::Failure too_large(std::size_t bytes, View advice) {
     return out;
 }
 
-/// Returns the result under which a reply is counted, which for a batch is its first error.
+/// Returns the result under which the metrics count a reply. For a batch, that is the error of its first failed item.
 RequestResult result_of_all(const port::Reply& reply) {
     if (reply.call == port::Call::scan) return result_ok;
     for (const port::ReplyItem& item : reply.items)

@@ -1,8 +1,8 @@
 // Counts client requests by call, consistency level and result, and records their latency.
 //
-// Only the event loop uses the class, so it needs no locks. An answered request is first only queued. Its latency ends
-// with the turn in which the reply is sent, so one clock reading serves all requests of a turn. The latency starts when
-// the request arrived, which is before it was read if the loop was stalled.
+// Only the event loop uses the class, so it needs no locks. Answered requests are queued, and counted at the end of the
+// loop's turn when their replies have been sent, so one clock reading serves them all. A request's latency starts when
+// it arrived at the socket, which is earlier than it was read if the loop was stalled.
 #pragma once
 
 #include <array>

@@ -28,8 +28,8 @@ std::string full_name(const ConfigSection& section, const SettingSpec& spec) {
 
 constexpr std::string_view environment = "environment ";
 
-/// Returns the file that a setting came from, or the marker for the environment. Returns an empty string for flags,
-/// which may be repeated.
+/// Returns the source within which a setting may be set only once: its file, or the environment. Returns an empty
+/// string for command-line flags, which may be repeated.
 std::string_view source_of(const WrittenSetting& setting) {
     const std::string_view origin = setting.origin;
     if (origin.starts_with(environment)) return environment;

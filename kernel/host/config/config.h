@@ -1,7 +1,7 @@
 // The effective configuration: the validated value of every setting, and where it was set.
 //
 // It is created on the main thread at startup, and afterwards only lower() and take() change it. make() reports all
-// errors at once, as an invalid_request with one line of the form "origin: reason" for each.
+// errors together in one invalid_request error, with a line of the form "origin: reason" for each.
 #pragma once
 
 #include <map>
@@ -34,7 +34,7 @@ public:
     const Entry& entry(std::string_view name) const;
     /// Returns the numeric value of a setting, given its full name.
     std::int64_t number(std::string_view name) const;
-    /// Returns the settings of this kind that the configured storage engine has declared.
+    /// Returns the settings that the configured storage engine declares as a resource of this kind, such as memory.
     std::vector<const Entry*> engine_resources(Resource::Kind kind) const;
     /// Formats an error about a setting's value, prefixed with the place where the value was set.
     std::string complaint(std::string_view name, std::string_view reason) const;
@@ -56,8 +56,8 @@ private:
     std::vector<std::string> warnings_;
 };
 
-/// Looks up a setting that is needed before the whole schema is known. Returns the value that was set last, or the
-/// default.
+/// Looks up a setting before the plugins, and so the whole schema, are loaded. Returns the value that was set last, or
+/// else the default.
 Config::Entry effective(const std::vector<WrittenSetting>& written, const ConfigSchema& schema, std::string_view name);
 
 }  // namespace ashlar::host

@@ -125,17 +125,17 @@ constexpr std::array security{
                 "if security.mode is required."},
 };
 
-/// The sections whose rows are bound to struct members. They are built on first use, because their defaults are not
-/// compile-time constants.
+/// The definitions of the settings that fill a struct member. They are built on first use, because their defaults are
+/// not compile-time constants.
 struct MemberRows {
-    /// The parts of a bound setting that do not fit into a SettingSpec. Each call of member() adds one.
+    /// A setting's default text and the function that fills its member. Each call of member() adds one.
     struct BoundMember {
         std::string default_text;
         std::function<void(const Config&, ConfiguredLimits&)> fill;
     };
     std::deque<BoundMember> bound_members;
 
-    /// Returns the row for a setting that fills a member of ConfiguredLimits. The member's initialiser is the default.
+    /// Defines a setting that fills a member of ConfiguredLimits. The member's initialiser is the setting's default.
     template <class T, class Owner>
     SettingSpec member(View name, T Owner::*at, std::int64_t min, std::int64_t max, const char* sentence,
                        const char* formerly = nullptr) {
@@ -376,7 +376,7 @@ std::map<std::string, std::string, std::less<>> former_names(const ConfigSchema&
             const std::string& before = section.formerly.empty() ? section.name : section.formerly;
             out.emplace(before + "." + spec.formerly, section.name + "." + spec.name);
         }
-    // A former name that a current setting has reused refers to the current setting.
+    // If a former name has been reused by a current setting, it is no longer an alias.
     for (const ConfigSection& section : schema)
         for (const SettingSpec& spec : section.settings) out.erase(section.name + "." + spec.name);
     return out;

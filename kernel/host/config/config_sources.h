@@ -22,15 +22,15 @@ struct ConfigSources {
 /// The variables of this process that begin with ASHLAR_.
 std::map<std::string, std::string> ashlar_environment();
 
-/// Reads the file, then conf.d/*.yaml and *.yml beside it in name order. Adds a warning for each ignored file there
-/// that may have been meant as a drop-in.
+/// Reads `file`, and then the drop-in files conf.d/*.yaml and *.yml beside it in name order. Adds a warning to
+/// `passed_over` for each other file in conf.d that may have been meant as a drop-in.
 Result<std::vector<WrittenSetting>> read_config_files(const std::string& file, std::vector<std::string>& passed_over);
 
-/// Adds the settings of one node on a machine with several, from nodes/NUMBER.yaml next to `file`. That file is
-/// optional for node 1, and node 0 reads no such file.
+/// On a machine that runs several nodes, adds the settings of node number `node` from nodes/NUMBER.yaml next to `file`.
+/// That file is optional for node 1, and none is read if `node` is 0.
 Result<void> add_node_file(const std::string& file, unsigned node, std::vector<WrittenSetting>& written);
 
-/// Adds the settings in the environment. Their names come from the schema.
+/// Appends the settings that environment variables give to `written`. The variables' names derive from the schema.
 void add_environment(const ConfigSources& sources, const ConfigSchema& schema, std::vector<WrittenSetting>& written);
 
 /// Reports on variables that match no setting. `mistakes` has a line for each variable that was probably meant as a

@@ -27,7 +27,7 @@ std::uint64_t backup_room(const Config& config) {
 
 port::Limits node_limits(const Config& config) {
     port::Limits out = configured_limits(config);
-    // Each item counts as a request in flight, so a larger batch could never be accepted.
+    // Each item of a batch counts as a request in flight, so a batch above that limit could never be accepted.
     out.batch_items = std::min(out.batch_items, out.requests_in_flight);
     out.page_bytes = std::min(out.page_bytes, page_bytes_most);
     out.backup_room_bytes = backup_room(config);
@@ -56,7 +56,7 @@ ListenerLimits admin_limits(const Config& config) {
 PeerLimits peer_limits(const Config& config) {
     PeerLimits out = configured_limits(config);
     out.connections_per_address = out.connections / 4;
-    // A queue may use only as much of the budget as it leaves free, so a full queue needs twice its size.
+    // A send queue may grow only to the size of the budget's free part, so a full queue needs twice its size in budget.
     out.all_queues_bytes = std::max(out.all_queues_bytes, 2 * out.queue_bytes);
     return out;
 }

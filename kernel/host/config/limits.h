@@ -30,7 +30,7 @@ struct PeerLimits {
     std::size_t queue_bytes = 16 << 20;  ///< The send queue for one peer.
     std::size_t connections = 1024;      ///< Incoming connections on each transport.
     std::size_t connections_per_address = 256;
-    /// For incomplete frames on all connections; frames up to 256 KiB are exempt.
+    /// The memory for incomplete frames on all connections together. Frames up to 256 KiB are exempt.
     std::size_t unread_bytes = 256 << 20;
     /// Limits on the received bytes of incomplete background messages. A healthy peer stays below the limit per address
     /// even while this node is busy. A hostile peer can make ZeroMQ use up to 32 bytes of memory per byte received.
@@ -39,7 +39,7 @@ struct PeerLimits {
     Duration handshake = seconds(3);  ///< The time allowed from connecting until the peer's greeting.
     /// The handshake timeout with TLS, which needs two more round trips and may wait for the handshake thread.
     Duration handshake_with_tls() const { return microseconds(3 * handshake.us); }
-    Duration heartbeat = seconds(1);         ///< Something is sent at least this often.
+    Duration heartbeat = seconds(1);         ///< A connection sends at least this often, even if idle.
     Duration silence = seconds(3);           ///< A peer that sends nothing for this long is disconnected.
     Duration unsent = seconds(10);           ///< A peer that accepts no queued data for this long is disconnected.
     Duration redial_min = milliseconds(50);  ///< The first reconnect delay, which doubles up to redial_max.
@@ -49,10 +49,10 @@ struct PeerLimits {
     Duration unused = seconds(60);        ///< A peer is no longer dialled after this long without messages.
     Duration stale = seconds(2);          ///< A background message that has waited this long is dropped.
     Duration name_rest = seconds(2);      ///< The delay before a host name without a working address is resolved again.
-    std::size_t all_queues_bytes = 128 << 20;  ///< The total for all send queues (see QueueBudget).
-    std::size_t links_kept = 64;               ///< A node with more links than this closes the idle ones.
-    /// A link without messages for this long is idle. The time exceeds `unused`, so that the other end does not dial
-    /// again when the link is closed.
+    std::size_t all_queues_bytes = 128 << 20;  ///< The limit on all send queues together (see QueueBudget).
+    std::size_t links_kept = 64;               ///< Above this many connections, idle ones are closed.
+    /// A connection without messages for this long counts as idle. The time exceeds `unused`, so that the other node
+    /// does not dial again when the connection is closed.
     Duration idle_link = seconds(65);
 };
 

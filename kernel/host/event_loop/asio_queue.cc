@@ -10,7 +10,7 @@ using boost::asio::detail::epoll_reactor;
 using boost::asio::detail::op_queue_access;
 using boost::asio::detail::scheduler;
 
-// An explicit instantiation may name private members. Where a version of Asio has others, this does not compile.
+// Reaches Asio's private members through explicit template instantiation. If Asio renames them, compilation fails.
 struct EpollOfAsio {
     using Member = int epoll_reactor::*;
     friend Member member_of(EpollOfAsio);
@@ -35,7 +35,7 @@ AsioQueue::AsioQueue(boost::asio::io_context& io)
 }
 
 bool AsioQueue::has_handlers() const {
-    // The queue always has one entry that stands for the look at the epoll.
+    // Asio's queue always holds one entry for its own epoll task, so only further entries are handlers.
     auto& queue = scheduler_.*member_of(HandlersOfAsio());
     return op_queue_access::next(op_queue_access::front(queue)) != nullptr;
 }

@@ -1,7 +1,7 @@
-// What Asio does not tell: the epoll that it waits on, and whether it has handlers to run.
+// Exposes two internals of Boost.Asio: the epoll descriptor that it waits on, and whether it has handlers to run.
 //
-// With both, Reactor waits for Asio and for its own sockets in one system call, and asks Asio nothing while it has
-// nothing to do. Loop only.
+// With these, the Reactor can wait for Asio and for its own sockets in one system call, and can skip Asio while Asio
+// has nothing to do. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -10,11 +10,11 @@ namespace ashlar::host {
 
 class AsioQueue {
 public:
-    /// `io` outlives it, and is run by one thread.
+    /// `io` must outlive this object, and only one thread may run it.
     explicit AsioQueue(boost::asio::io_context& io);
-    /// Readable when Asio has something to handle.
+    /// Returns Asio's epoll descriptor, which becomes readable when Asio has an event to handle.
     int epoll() const { return epoll_; }
-    /// Handlers are queued that its epoll does not announce: they were posted, or their wait was cancelled.
+    /// Whether handlers are queued that epoll() does not signal, because they were posted or their wait was cancelled.
     bool has_handlers() const;
 
 private:

@@ -16,7 +16,7 @@ struct Quota {
     std::int64_t us = 0, period_us = 0;
 };
 
-/// Without a limit version 2 says "max 100000", and version 1 has a quota of -1.
+/// Returns a cgroup's CPU quota, or nothing if it is unlimited, which cgroup v2 writes as "max" and v1 as -1.
 std::optional<Quota> quota_of(const std::string& group) {
     Quota out;
     const bool is_read = std::ifstream(group + "/cpu.max") >> out.us >> out.period_us ||
@@ -53,7 +53,7 @@ ProcessorLimit processor_limit(const std::string& root) {
 
 std::optional<std::uint32_t> BusyShare::measure(Instant now) {
     if (now - last_ < pause) return std::nullopt;
-    // Each time, since a container's limits are changed while it runs. The kernel answers from memory.
+    // Read the limit each time, because a running container's limits can change. These files need no disk I/O.
     const ProcessorLimit limit = processor_limit(root_);
     const Duration passed = now - last_;
     const Duration loop{clock_us(CLOCK_THREAD_CPUTIME_ID)}, process{clock_us(CLOCK_PROCESS_CPUTIME_ID)};

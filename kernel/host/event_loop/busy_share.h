@@ -1,4 +1,4 @@
-// How busy this node keeps the processors that it may use.
+// Measures how much of the CPU time that is available to this node it uses.
 #pragma once
 
 #include <cstdint>
@@ -10,13 +10,13 @@
 
 namespace ashlar::host {
 
-/// What the system lets this process have.
+/// The CPU time that the operating system allows this process to use.
 struct ProcessorLimit {
-    std::uint32_t milli = 0;  ///< processors x 1000: those that it is bound to, and the limits of its cgroups
-    Duration throttled{0};    ///< all periods so far in which one of these groups had used up its time
+    std::uint32_t milli = 0;  ///< The usable CPUs in thousandths, after CPU affinity and cgroup quotas.
+    Duration throttled{0};    ///< The total length of the cgroup periods in which a quota ran out.
 };
 
-/// `root` is where the system's files are; tests have their own.
+/// Reads the current limit. `root` is prepended to the system paths, so that tests can supply their own files.
 ProcessorLimit processor_limit(const std::string& root = "");
 
 class BusyShare {
@@ -25,15 +25,15 @@ public:
 
     explicit BusyShare(std::string root = "") : root_(std::move(root)) {}
 
-    /// Call on the event loop's thread. Nothing before a pause has passed; then the highest of three shares since the
-    /// last one, x 1000: that of the event loop's thread, that of the process of all processors, and that of the time
-    /// in which it was throttled, which others in its group may have caused.
+    /// Returns the utilisation since the last measurement in thousandths, or nothing until `pause` has passed. It is
+    /// the highest of three figures: the event loop's CPU usage, the process's usage of its CPUs, and the fraction of
+    /// time in which a cgroup was throttled, possibly by other processes. Call it on the event loop's thread.
     std::optional<std::uint32_t> measure(Instant now);
 
 private:
     std::string root_;
     Instant last_{0};
-    Duration loop_{0};  ///< processor time until then
+    Duration loop_{0};  ///< The CPU time of the event loop's thread at the last measurement.
     Duration process_{0};
     Duration throttled_{0};
 };

@@ -1,6 +1,6 @@
-// A thread that works on jobs one at a time and hands them back to the event loop, in batches.
+// A thread that runs jobs one at a time, and returns the finished jobs to the event loop in batches.
 //
-// The thread starts with the first job. Loop only.
+// The thread starts with the first job. Use the class only on the event loop.
 #pragma once
 
 #include <fcntl.h>
@@ -19,13 +19,13 @@ namespace ashlar::host {
 template <class Job>
 class JobThread {
 public:
-    /// `work` runs on the thread, and `done` runs on the loop. `name` is for enter_thread(), and may be nullptr.
+    /// `work` runs each job on the thread, and `done` receives it on the event loop. The thread's `name` may be null.
     JobThread(Reactor& reactor, const char* name, std::function<void(Job&)> work,
               std::function<void(std::vector<Job>)> done)
         : name_(name), done_(std::move(done)), bell_(reactor.io()) {
         shared_->work = std::move(work);
     }
-    /// Waits for the running job and drops the others.
+    /// Waits for the running job to finish, and discards the queued jobs.
     ~JobThread() {
         {
             const std::lock_guard lock(shared_->mutex);
@@ -34,12 +34,12 @@ public:
         shared_->arrived.notify_one();
         if (thread_.joinable()) thread_.join();
     }
-    /// Keeps the destructor from waiting for a job that may hang. `work` then outlives this object.
+    /// Detaches the thread, so that the destructor does not wait for a hung job. `work` may then outlive this object.
     void abandon() {
         if (thread_.joinable()) thread_.detach();
     }
 
-    /// Returns false if `most` jobs are unfinished, or if the thread cannot start, which the next call tries again.
+    /// Queues a job. Returns false if `most` jobs are already unfinished, or if the thread could not be started.
     bool add(Job job, std::size_t most = SIZE_MAX) {
         if (!thread_.joinable() && !start()) return false;
         {
@@ -56,7 +56,7 @@ private:
         std::function<void(Job&)> work;
         std::mutex mutex;
         std::condition_variable arrived;
-        std::deque<Job> queued;  ///< the running job stays at the front
+        std::deque<Job> queued;  ///< The running job stays at the front until it has finished.
         std::vector<Job> finished;
         bool closed = false;
         FileDescriptor bell{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};

@@ -1,4 +1,4 @@
-// Calls a function on the event loop after a pause. Loop only.
+// A timer that calls a function on the event loop after a delay. Use the class only on the event loop.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -12,7 +12,7 @@ class Timer {
 public:
     explicit Timer(Reactor& reactor) : timer_(reactor.io()) {}
 
-    /// Replaces the pending call, unless that is already due. The same holds for cancel() and for the destructor.
+    /// Schedules `then` in place of a pending call. A call that is already due still runs, even after cancel().
     template <class Then>
     void after(Duration pause, Then then) {
         timer_.expires_after(std::chrono::microseconds(pause.us));

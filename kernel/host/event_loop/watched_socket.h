@@ -1,4 +1,4 @@
-// A connected socket that the reactor watches, from Asio's hands to its end. Loop only.
+// Owns a connected socket that the reactor watches after taking it over from Asio. Use it only on the event loop.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -16,7 +16,7 @@ public:
     WatchedSocket(const WatchedSocket&) = delete;
     WatchedSocket& operator=(const WatchedSocket&) = delete;
 
-    /// Takes over a socket that nobody waits for. What has arrived is told as well. False: the system is out of memory.
+    /// Takes over a socket with no pending Asio operation. Data that is already there is reported. False on failure.
     bool open(boost::asio::ip::tcp::socket& from) {
         boost::system::error_code error;
         socket_ = FileDescriptor(from.release(error));

@@ -1,11 +1,11 @@
-// The storage threads: they run Work that may block, and report its id back to the loop.
+// The storage threads, which run Work items that may block and report their completion to the event loop.
 //
-// Each of the two read queues starts threads as it needs them, up to its limit. The other queues have one thread each,
-// so their work never overlaps. run() is called on the loop. `ready` is called on a worker thread when the first
-// finished id waits for take_finished(), so one wake-up of the loop serves a batch. The node owns the Work objects
-// throughout. Work whose deadline has passed is reported back without being run.
+// Each of the two read queues starts threads on demand, up to its limit. The other queues have one thread each, so
+// their items run one at a time. run() is called on the event loop. `ready` is called on a worker thread when the list
+// of finished items becomes non-empty, so one wake-up of the loop serves a whole batch. The node keeps ownership of the
+// Work objects. An item whose deadline has passed is reported back without being run.
 //
-// docs/internals/code.md, "Threads", lists the others.
+// The section "Threads" of docs/internals/code.md lists the other threads of a node.
 #pragma once
 
 #include <array>
@@ -22,7 +22,7 @@
 
 namespace ashlar::host {
 
-/// The largest numbers of threads for the queues read and background_read.
+/// The maximum numbers of threads for the work queues `read` and `background_read`.
 struct ReadThreads {
     std::uint32_t clients = 1;
     std::uint32_t background = 1;
@@ -37,9 +37,9 @@ public:
     WorkerThreads& operator=(const WorkerThreads&) = delete;
 
     void run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until);
-    /// Appends the finished work to `out`, in the order it ended.
+    /// Appends the finished work items to `out`, in the order of their completion.
     void take_finished(std::vector<port::WorkDone>& out);
-    /// Of the queue sync.
+    /// Returns the latencies of the commit log syncs, which run on the queue `sync`.
     const SyncTimes& sync_times() const { return sync_times_; }
 
 private:
@@ -53,15 +53,15 @@ private:
         std::condition_variable arrived;
         std::deque<Piece> pieces;
         bool closed = false;
-        std::size_t busy = 0;     ///< The threads that are running a piece.
-        std::size_t threads = 0;  ///< Only the loop uses this and `threads_most`.
+        std::size_t busy = 0;     ///< The number of threads that are running a work item.
+        std::size_t threads = 0;  ///< Only the event loop accesses this member and `threads_most`.
         std::size_t threads_most = 1;
     };
     void start_thread(std::size_t lane);
     void serve(Queue& queue);
 
     std::function<void()> ready_;
-    std::array<Queue, port::work_queues> queues_;  ///< indexed by port::WorkQueue
+    std::array<Queue, port::work_queues> queues_;  ///< Indexed by port::WorkQueue.
     SyncTimes sync_times_;
     std::mutex finished_mutex_;
     std::vector<port::WorkDone> finished_;

@@ -16,21 +16,21 @@
 namespace ashlar::host {
 namespace {
 
-/// Makes the directory's entry in its parent durable. Done at every start, since the process that made it may have
-/// crashed before the sync.
+/// Makes the directory's entry in its parent durable. This is done at every start, because the process that created the
+/// directory may have crashed before it synced the parent.
 Result<void> sync_name_of(const std::string& path) {
     FileDescriptor here(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!here.is_open()) return disk_error("open directory", path, errno);
     FileDescriptor above(::openat(here.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     // Without permission to read the parent directory, sync the whole file system.
     if (above.is_open() ? ::fsync(above.get()) == 0 : ::syncfs(here.get()) == 0) return {};
-    // The file system is read-only or does not support this sync: then the directory was not created just now.
+    // If the file system is read-only or cannot sync directories, there is nothing more to do.
     if (errno == EINVAL || errno == EROFS) return {};
     return disk_error("sync the parent directory of", path, errno);
 }
 
-/// How the node is let to a directory: by its owner, and if it is a service by the sandbox of its unit. A unit that
-/// opens a directory which does not exist cannot start, so that comes first.
+/// Returns instructions that give the node access to a directory: create it for the node's user and, under systemd, add
+/// it to the unit's sandbox. The order matters, because a unit that names a missing directory cannot start.
 std::string steps_to(const std::string& directory) {
     const passwd* self = ::getpwuid(::geteuid());
     const std::string user = self != nullptr ? self->pw_name : std::to_string(::geteuid());
@@ -41,7 +41,7 @@ std::string steps_to(const std::string& directory) {
                      is_home ? "ProtectHome=tmpfs and BindPaths=" : "ReadWritePaths=", directory);
 }
 
-/// Without links, as far as it is there.
+/// Returns the path with symbolic links resolved, as far as the path exists.
 std::string real_path(const std::string& path) {
     std::error_code unknown;
     const auto target = std::filesystem::read_symlink(path, unknown);
@@ -50,7 +50,7 @@ std::string real_path(const std::string& path) {
     return unknown ? path : real.string();
 }
 
-/// With the steps that help, if it is the rights of the node that are wanting.
+/// Builds the error for a failed call, with instructions if the directory is missing or the node may not use it.
 Error refused(const char* act, const std::string& path, int error_number) {
     Error out = disk_error(act, path, error_number);
     if (error_number == ENOENT || error_number == EACCES || error_number == EROFS)

@@ -1,10 +1,10 @@
-// A node's data directory, locked by this process: the file `lock`, the node metadata (`ledger`), and `engine/` for the
-// storage engine.
+// A node's data directory, locked by this process. It holds the file `lock`, the node metadata (`ledger`), and the
+// storage engine's directory `engine/`.
 //
-// Main thread, at the start. Only the last component of the path is created if missing; the directory and `engine/` may
-// be symbolic links. Once it is open, the directory entries that lead to it are durable, so a power cut cannot lose
-// acknowledged data with them. Fails with the system's message, or with the name of the process that uses the
-// directory.
+// Open it on the main thread at startup. Only the last component of the path is created if it is missing, and both the
+// directory and `engine/` may be symbolic links. Opening syncs the entries of these two directories in their parents,
+// so that a power cut cannot lose them together with acknowledged data. An error gives the system's message, or names
+// the process that is already using the directory.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,7 @@ struct DataDirectory {
     std::unique_ptr<PosixDisk> own;
     std::unique_ptr<PosixDisk> engine;
 
-    /// Keeps at most `open_files` files of the engine open for reading.
+    /// Opens and locks the directory. At most `open_files` of the engine's files are kept open for reading.
     static Result<DataDirectory> open(const std::string& path, std::size_t open_files);
 };
 

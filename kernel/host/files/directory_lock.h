@@ -1,9 +1,9 @@
-// Lets only one process use a data directory.
+// Ensures that only one process uses a data directory.
 //
-// Holds an flock on the file `lock` in the directory. The system releases it when the process ends, even after a crash.
-// Main thread, at the start. If the directory is in use, the call fails with closed and names the process. The engine's
-// directory itself is locked, too: someone may have deleted the lock file, and two data directories may link to one
-// engine directory.
+// The class holds an flock on the file `lock` in the directory, which the system releases even after a crash. Take the
+// lock on the main thread at startup. If the directory is in use, the call fails with Code::closed and names the other
+// process. The engine's directory is locked separately, because someone may have deleted the lock file, and because two
+// data directories may link to the same engine directory.
 #pragma once
 
 #include <string>
@@ -16,8 +16,8 @@ namespace ashlar::host {
 class DirectoryLock {
 public:
     static Result<DirectoryLock> take(const std::string& directory);
-    /// Locks the directory itself, without a lock file. Succeeds without a lock if the file system does not support
-    /// this.
+    /// Locks the directory's own inode instead of a lock file. If the file system cannot lock directories, the call
+    /// succeeds without taking a lock.
     static Result<DirectoryLock> take_itself(const std::string& directory);
 
 private:

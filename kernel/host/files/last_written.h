@@ -1,7 +1,7 @@
-// When a directory was last written, by the modification times of its files. A single node takes this as the earliest
-// time for new writes, in case its clock was set back.
+// Determines when a directory was last written, from the modification times of its files. A standalone node uses this
+// time as a lower bound for the timestamps of new writes, in case its clock was set back.
 //
-// Main thread, at the start, before the node writes anything.
+// Call the function on the main thread at startup, before the node writes anything.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace ashlar::host {
 
-/// The latest modification time of all files in the directory tree; 0 if there is none or none can be read.
+/// Returns the latest modification time of the files in the directory tree, or 0 if it has no readable file.
 WallTime last_written(const std::string& directory);
 
 }  // namespace ashlar::host

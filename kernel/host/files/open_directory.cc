@@ -20,7 +20,7 @@ Result<void> OpenDirectory::still_there() const {
     if (inode == 0) return {};
     struct stat named {};
     const bool found = ::stat(path.c_str(), &named) == 0;
-    // Any other error does not prove that the directory was moved.
+    // An error other than a missing path does not prove that the directory was moved.
     if (!found && errno != ENOENT && errno != ENOTDIR) return {};
     if (found && named.st_dev == device && named.st_ino == inode) return {};
     return fail(Code::unavailable, kit::text("the directory ", path, " was ", found ? "replaced" : "removed or moved",

@@ -1,7 +1,7 @@
-// An open directory and the path it was opened at.
+// An open directory, together with the path by which it was opened.
 //
-// Writes still succeed after the directory was deleted, replaced or hidden by an unmount, but the next start would not
-// find those files. still_there() detects this. Any thread; blocks.
+// Writes may still succeed after the directory was moved, replaced or unmounted, but the next start would not find the
+// files. still_there() detects this. It may block, and any thread may call it.
 #pragma once
 
 #include <sys/types.h>
@@ -19,9 +19,9 @@ struct OpenDirectory {
     FileDescriptor directory;
     std::string path;
     dev_t device = 0;
-    ino_t inode = 0;  ///< 0: not known
+    ino_t inode = 0;  ///< 0 if the inode is not known.
 
-    /// Fails with unavailable if the path leads elsewhere; succeeds again once the directory is back.
+    /// Fails with unavailable for as long as the path does not lead to this directory.
     Result<void> still_there() const;
 };
 

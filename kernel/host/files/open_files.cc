@@ -32,7 +32,7 @@ Result<void> OpenFiles::open(File& file) {
     }
     if (file.device != facts.st_dev || file.inode != facts.st_ino)
         return fail(Code::io, kit::text(name, " was replaced by another file while it was in use"));
-    // The engines read single blocks, or read ahead by themselves.
+    // Disable the kernel's read-ahead, because the engines read single blocks or do their own read-ahead.
     (void)::posix_fadvise(number, 0, 0, POSIX_FADV_RANDOM);
     file.open = std::move(opened);
     return {};
@@ -101,7 +101,7 @@ void OpenFiles::keep(const std::string& path) {
         for (auto at = list->begin(); at != list->end();) {
             File& file = **at++;
             if (file.path != path || file.is_pinned) continue;
-            if (!file.open && !open(file)) continue;  // the next read of this file reports the error
+            if (!file.open && !open(file)) continue;  // The next read of the file reports the error.
             file.is_pinned = true;
             release_direct(file);
             rest_.splice(rest_.end(), *list, file.at);

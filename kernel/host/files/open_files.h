@@ -1,7 +1,7 @@
-// The files of one directory that have readers, with a bound on how many are open at once.
+// A cache of file descriptors for the files of one directory that are being read. It limits how many are open at once.
 //
-// The least recently used files are closed and reopened at their next read, so a store may have more files than the
-// process may open. A file that is deleted or replaced while it has a reader stays open. Any thread.
+// The least recently used files are closed, and reopened at their next read, so a store may have more files than the
+// process may open. A file that is deleted or replaced while it has a reader stays open. The class is thread-safe.
 #pragma once
 
 #include <sys/types.h>
@@ -21,34 +21,34 @@ namespace ashlar::host {
 
 class OpenFiles {
 public:
-    /// The file stays open while a handle exists.
+    /// A reference to a descriptor, which stays open for as long as any handle to it exists.
     using Handle = std::shared_ptr<const FileDescriptor>;
 
-    /// One file with a reader. The reader owns it; it must not move in memory.
+    /// The cache's entry for one file. The file's reader owns the entry, and must not move it in memory.
     struct File {
-        std::string path;  ///< relative to the directory
+        std::string path;  ///< Relative to the directory.
         dev_t device = 0;
         ino_t inode = 0;
-        Handle open;             ///< nullptr: closed for now
-        Handle direct;           ///< A second descriptor with O_DIRECT, which only an open file may have.
-        bool is_pinned = false;  ///< kept open, since its path no longer leads to it
+        Handle open;             ///< Null while the file is closed to save descriptors.
+        Handle direct;           ///< A second descriptor, opened with O_DIRECT. It is null whenever `open` is.
+        bool is_pinned = false;  ///< The file was deleted or replaced, so it cannot be reopened and must stay open.
         std::list<File*>::iterator at;
     };
 
     OpenFiles(std::shared_ptr<const OpenDirectory> place, std::size_t most) : place_(std::move(place)), most_(most) {}
 
-    /// Opens the file for the first time.
+    /// Opens the file and adds it to the cache.
     Result<void> enter(File& file);
     void leave(File& file);
     Result<Handle> use(File& file);
     /// Returns a descriptor for direct I/O, or nullptr if none can be opened.
     Handle use_directly(File& file);
-    /// Never waits: nullptr if the file is closed for now, or another thread is in here.
+    /// Returns the descriptor without blocking, or nullptr if the file is closed or another thread holds the lock.
     Handle use_if_open(File& file);
-    /// Call before the path is deleted or replaced: keeps the file open for its reader.
+    /// Keeps the file at `path` open for its readers. Call this before the file is deleted or replaced.
     void keep(const std::string& path);
     std::string name_of(const File& file) const { return place_->path + "/" + file.path; }
-    /// Frees descriptors by closing the least recently used half. False: no file was left to close.
+    /// Frees descriptors by closing the least recently used half of the files. Returns false if none can be closed.
     bool close_some();
     PageCacheMisses& misses() { return misses_; }
     PageCacheBypass& bypass() { return bypass_; }
@@ -56,7 +56,7 @@ public:
 private:
     Result<void> open(File& file);
     Handle release_direct(File& file);
-    /// Closes files until at most this many descriptors are open.
+    /// Closes the least recently used files until at most `most` descriptors are open.
     void bound(std::size_t most);
 
     std::shared_ptr<const OpenDirectory> place_;
@@ -65,8 +65,8 @@ private:
     PageCacheBypass bypass_;
     std::mutex mutex_;
     std::size_t direct_count_ = 0;
-    std::list<File*> open_;  ///< most recently used first
-    std::list<File*> rest_;  ///< closed or pinned
+    std::list<File*> open_;  ///< The open files that may be closed, most recently used first.
+    std::list<File*> rest_;  ///< The files that are closed or pinned.
 };
 
 }  // namespace ashlar::host

@@ -1,8 +1,8 @@
-// Decides whether the event loop should try to read from the page cache.
+// Decides whether the event loop should try a non-blocking read from the page cache before it uses a worker thread.
 //
 // An attempt that misses is wasted, and recent kernels also start the disk read during the call, which nearly doubles
-// the loop's time for a cold get. While most attempts miss, only a few are made, in order to notice when that changes.
-// Any thread may use this; a lost update only delays a decision.
+// the loop's time for an uncached get. While most attempts miss, only occasional ones are made, to notice when they
+// start to hit again. Any thread may use the class, since a race between two updates only delays a decision.
 #pragma once
 
 #include <algorithm>

@@ -1,11 +1,11 @@
-// The Disk contract on a directory of the real file system.
+// Implements the Disk interface (ashlar/disk.h) on a directory of the real file system.
 //
-// Keeps the promises of ashlar/disk.h. Paths are relative to one open directory and cannot leave it. Any thread; calls
-// block. Errors carry the system's message and the path: ENOSPC, a full quota and a file size limit are no_space,
-// ENOENT is not_found, a lack of descriptors or memory is overloaded, everything else is io. After a failed sync a file
-// refuses all later appends and syncs: the operating system may have dropped the dirty pages and would report success
-// next time. free_bytes() fails with unavailable if the directory is no longer found at its path. While there is
-// plenty, it looks at the file system once a second.
+// Paths are relative to the directory and cannot escape from it. The methods block, and any thread may call them.
+// Errors include the system's message and the path. ENOSPC, an exceeded quota and a file size limit become no_space,
+// ENOENT becomes not_found, a lack of descriptors or memory becomes overloaded, and anything else becomes io. After a
+// failed sync, a file rejects all later appends and syncs, because the operating system may have dropped the dirty
+// pages and would report success next time. free_bytes() fails with unavailable if the directory is no longer at its
+// path. While there is plenty of free space, it caches its result for a second.
 #pragma once
 
 #include <atomic>
@@ -31,10 +31,10 @@ public:
     Result<void> link(const std::string& from, const std::string& to) noexcept override;
     Result<void> sync_directory(const std::string& path) noexcept override;
     Result<std::uint64_t> free_bytes() noexcept override;
-    /// From now on free_bytes() sets this to the size of the file system, as far as an ordinary user may fill it.
-    /// Storage engines read it there.
+    /// Makes free_bytes() also store the size of the file system in the counter `size`, where storage engines read it.
+    /// The size excludes the blocks that are reserved for root.
     void tell_size(Meter::Counter& size) { size_ = &size; }
-    /// Call this before any file is read. By default, all reads go through the page cache.
+    /// Chooses when reads use direct I/O. Call it before any file is read. By default, all use the page cache.
     void set_direct_reads(DirectReads mode, std::uint64_t memory_bytes) {
         files_->bypass().configure(mode, memory_bytes);
     }
@@ -50,7 +50,7 @@ private:
     std::shared_ptr<const OpenDirectory> place_;
     std::shared_ptr<OpenFiles> files_;
     Meter::Counter* size_ = nullptr;
-    std::atomic<std::uint64_t> ample_bytes_{0};  ///< free when last looked at; 0: not ample
+    std::atomic<std::uint64_t> ample_bytes_{0};  ///< The cached result of free_bytes(), or 0 if space is low.
     std::atomic<std::int64_t> ample_until_us_{0};
 };
 

@@ -1,4 +1,4 @@
-// A disk that is never changed: writes succeed and are discarded. This lets a check run the same code as a start.
+// A Disk wrapper that discards all writes and reports success, so that --check-config can run the code of a real start.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@ namespace ashlar::host {
 
 class ReadOnlyDisk final : public Disk {
 public:
-    /// `disk` outlives it.
+    /// `disk` must outlive this object.
     explicit ReadOnlyDisk(Disk& disk) : disk_(disk) {}
 
     Result<std::unique_ptr<AppendFile>> create(const std::string&) noexcept override {

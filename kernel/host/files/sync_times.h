@@ -1,6 +1,6 @@
-// How long the syncs of the commit log take, for which acknowledged writes wait.
+// A histogram of the latency of commit log syncs, which writes wait for before they are acknowledged.
 //
-// The thread that makes them measures its own; table files and the node's metadata, which others sync, do not count.
+// Only the commit log's thread is measured. Other threads sync the SSTables and the node metadata.
 #pragma once
 
 #include <atomic>
@@ -12,16 +12,16 @@ namespace ashlar::host {
 
 class SyncTimes {
 public:
-    /// From now on the syncs of the calling thread are added. Only one thread may measure.
+    /// Records all later syncs of the calling thread in this object. Only one thread may call this.
     void measure_this_thread() { measured() = this; }
-    /// Where the calling thread notes its syncs; nullptr: nowhere.
+    /// Returns the object in which the calling thread records its syncs, or nullptr if the thread is not measured.
     static SyncTimes*& measured() {
         thread_local SyncTimes* times = nullptr;
         return times;
     }
-    /// Notes that a sync begins. It lasts until the next call of add().
+    /// Records that a sync has begun. The sync counts as running until the next call of add().
     void begin(Instant now) { pending_since_us_.store(now.us, std::memory_order_relaxed); }
-    /// Whether a sync that began before this moment is still running. Any thread.
+    /// Whether a sync that began before `moment` is still running. Any thread may call this.
     bool is_pending_since(Instant moment) const {
         return pending_since_us_.load(std::memory_order_relaxed) < moment.us;
     }
@@ -31,7 +31,7 @@ public:
         buckets_[latency_bucket(us)].fetch_add(1, std::memory_order_relaxed);
         sum_us_.fetch_add(static_cast<std::uint64_t>(us), std::memory_order_relaxed);
     }
-    /// Any thread.
+    /// Returns the histogram of all syncs so far. Any thread may call this.
     Latency so_far() const {
         Latency out;
         for (std::size_t i = 0; i < latency_buckets; ++i) out.buckets[i] = buckets_[i].load(std::memory_order_relaxed);

@@ -24,8 +24,8 @@ public:
 
     /// Queues a record. Only one thread at a time may call this.
     void write(WallTime at, View kind, View user, View text);
-    /// Returns why the last lines could not be written, for the status, or an empty string. May be called on any
-    /// thread.
+    /// Returns why the last lines could not be written, for `ashlar status`, or an empty string if they were written.
+    /// Any thread may call this.
     std::string problem() const;
     /// Asks the writer thread to check that the file is writable, so that problem() reports a fault before a line is
     /// lost.

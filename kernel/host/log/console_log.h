@@ -26,13 +26,13 @@ public:
     void always(std::initializer_list<LogField> fields);
     /// Copies all later lines with the field `audit` to the file at `path` (see audit_file.h).
     void audit_to(const std::string& path, const std::string& node);
-    /// Returns AuditFile::problem(), or an empty string if there is no audit file.
+    /// Returns why the audit file cannot be written, or an empty string if it can or there is none.
     std::string audit_problem() const;
-    /// Calls AuditFile::check() if there is an audit file.
+    /// Starts a check that the audit file, if there is one, is writable. audit_problem() reports the result.
     void check_audit_file() const;
-    /// Writes the last line before the process exits. With the journal, the line goes through standard error, which
-    /// systemd already associates with the service. A busy journal cannot attribute other messages once their process
-    /// is gone.
+    /// Writes the last line before the process exits. Under systemd, the line goes to standard error instead of
+    /// directly to the journal, because a busy journal cannot attribute a direct message to the service once the
+    /// process that sent it has exited.
     void last_word(LogLevel level, View line);
     /// Waits until all lines have been written. Returns false on a timeout.
     bool drain(Duration patience) const;

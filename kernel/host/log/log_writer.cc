@@ -73,7 +73,7 @@ struct LogWriter::SharedState {
         lost_in_all.add(static_cast<std::int64_t>(lines));
     }
     bool is_idle() const { return taken.load() == written.load() && lost.load() == 0; }
-    /// Whether everything has been written that can be written at present.
+    /// Whether the queue is empty, and any lost lines have been reported or cannot be because the outlet fails.
     bool is_done() const { return taken.load() == written.load() && (lost.load() == 0 || refuses.load()); }
     void ring_bell() {
         bell.fetch_add(1);
@@ -97,8 +97,8 @@ struct LogWriter::SharedState {
 
 void LogWriter::SharedState::serve() {
     for (;;) {
-        // Read the bell before checking the state. Otherwise a notification between the check and the wait would be
-        // lost.
+        // Read the wake-up counter `bell` before checking for work. Otherwise a notification between the check and the
+        // wait would be lost.
         const std::uint32_t heard = bell.load();
         if (is_closing.load()) return;
         if (is_idle() && wants_check.exchange(false))

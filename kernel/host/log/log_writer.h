@@ -26,13 +26,13 @@ public:
     virtual std::size_t batch_bytes() const = 0;
     /// Writes whole lines. Returns false if they could not be written, in which case they are lost.
     virtual bool write(View lines) = 0;
-    /// See LogWriter::check_outlet().
+    /// Tests whether the destination is still writable. LogWriter::check_outlet() requests this call.
     virtual void check() {}
 };
 
 class LogWriter {
 public:
-    /// Makes the line that reports `lost` lost lines. Called on the log thread.
+    /// Formats the line which reports that `lost` lines were dropped. Called on the log thread.
     using Note = std::function<std::string(std::uint64_t lost)>;
     static constexpr std::size_t room_bytes = 1 << 20;
 

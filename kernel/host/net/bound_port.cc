@@ -39,9 +39,9 @@ Result<std::string> bind_port(tcp::acceptor& acceptor, const ListenAddress& addr
     if (!error) acceptor.open(endpoint.protocol(), error);
     if (!error && address.any && endpoint.protocol() == tcp::v6())
         acceptor.set_option(boost::asio::ip::v6_only(false), error);
-    // Two sockets with SO_REUSEADDR can bind the same port until one listens, and a node listens only after its
-    // recovery. So the port is bound without the option. Only if connections of an earlier process still hold it, the
-    // option is set for the moment of binding.
+    // Bind without SO_REUSEADDR. With that option, two sockets can bind the same port until one of them listens, and a
+    // node listens only after it has loaded its data. If the port is still held by connections of an earlier process,
+    // try again with the option set just for the bind.
     if (!error) acceptor.set_option(tcp::acceptor::reuse_address(false), error);
     if (!error) acceptor.bind(endpoint, error);
     if (error == boost::asio::error::address_in_use) {

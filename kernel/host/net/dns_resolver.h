@@ -36,7 +36,7 @@ public:
     void begin(std::function<void()> answered) { answered_ = std::move(answered); }
     /// Returns an IP address. Fails with unavailable if the name has none or its lookup is pending.
     Result<std::string> find(const std::string& name, Instant now);
-    /// Reports that the address that find() returned does not respond.
+    /// Reports that the address which find() returned does not respond, so that the name's next address is used.
     void report_failure(const std::string& name, Instant now);
 
 private:

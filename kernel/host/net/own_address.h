@@ -23,13 +23,13 @@ public:
     using LookUp = std::function<Result<std::vector<std::string>>(const std::string& name)>;
     using Towards = std::function<std::string(const std::string& address)>;
 
-    /// `own` lists those of machine_addresses() on which the node listens.
+    /// `own` lists the local addresses on which the node listens.
     SeedRoutes(std::vector<std::string> own, LookUp look_up, Towards towards);
 
-    /// Resolves the seeds, each given as HOST:PORT. Returns true if at least one is another node with a route to it.
+    /// Resolves the seeds, each given as HOST:PORT. Returns true if there is a route to a seed other than this node.
     bool find(const std::vector<std::string>& seeds);
-    /// Returns the local address that has a route to the most seeds. Failing that, it returns a local address that is
-    /// itself a seed, or else the first one.
+    /// Returns the local address that has a route to the most seeds. If none has a route, returns a local address that
+    /// is itself a seed, or else the first local address.
     std::string best() const;
     /// The seeds that could not be resolved or have no route.
     const std::vector<std::string>& missing() const { return missing_; }

@@ -1,5 +1,5 @@
-// The counters that every port has. /metrics distinguishes the ports by a label, and the status by a prefix of the
-// counter's name.
+// The counters that every port has. In /metrics, a label identifies the port. In `ashlar status --counters`, a prefix
+// of the counter's name does.
 #pragma once
 
 #include <string>
@@ -39,7 +39,7 @@ public:
     }
     Meter::Counter& sent(View name) const { return counter(name, "ashlar_sent_bytes_total", "Bytes sent."); }
 
-    /// Registers a counter. The status shows it as `name` after the prefix, and `reason` becomes a second label.
+    /// Registers a counter. `ashlar status` shows it as the prefix plus `name`, and `reason` becomes a metric label.
     Meter::Counter& counter(View name, View metric, View help, View reason = {}, View formerly = {}) const {
         const std::string more = reason.empty() ? "" : kit::text(",reason=\"", reason, "\"");
         return meter_.metric(kit::text(metric, "{port=\"", port_, "\"", more, "}"), help, kit::text(prefix_, "_", name),

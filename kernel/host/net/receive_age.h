@@ -12,8 +12,8 @@
 
 namespace ashlar::host {
 
-/// Returns a lower bound, or 0 if the age is not known. Linux counts in ticks of 1 to 10 ms, and data that has just
-/// arrived can be one tick old, so a tick is subtracted.
+/// Returns a lower bound on the age of the newest data, or 0 if it is not known. Linux counts in ticks of 1 to 10 ms,
+/// and data that has just arrived can appear one tick old, so a tick is subtracted.
 inline Duration receive_age(int socket) {
     tcp_info info;
     info.tcpi_last_data_recv = 0;

@@ -6,7 +6,7 @@
 
 namespace ashlar::host {
 
-/// Names the calling thread and blocks all signals in it, because the event loop would miss those that it received.
+/// Names the calling thread and blocks all signals in it, so that signals are always delivered to the event loop.
 inline void enter_thread(const char* name) {
     sigset_t all;
     ::sigfillset(&all);

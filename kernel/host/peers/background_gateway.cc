@@ -35,7 +35,7 @@ constexpr int keepalive_probes = 3;
 constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 /// The pause after accept() fails, for example because no file descriptor is left.
 constexpr Duration no_room_rest = seconds(1);
-/// How long ZeroMQ's side of a failed dial is held open, because ZeroMQ reconnects as soon as it closes.
+/// After a failed dial, ZeroMQ's Unix socket is held open this long, because ZeroMQ reconnects as soon as it closes.
 constexpr Duration failed_rest = seconds(1);
 /// The send buffer of a Unix socket towards ZeroMQ. It is small because ZeroMQ still reads the buffered bytes after a
 /// peer has been disconnected for sending too much, and may use 32 bytes of memory for each.

@@ -48,7 +48,7 @@ public:
     /// Adds the names of the nodes that are connected with TLS.
     void add_encrypted_peers(std::set<std::string>& names) const;
 
-    /// An incoming connection from another node that is relayed to ZeroMQ.
+    /// An incoming connection from another node, which is relayed to ZeroMQ.
     struct Guest {
         std::shared_ptr<BackgroundRelay> relay;
         std::string address;

@@ -9,10 +9,10 @@ namespace {
 constexpr const char* reports_at = "inproc://visitors";
 constexpr int reports_at_once = 256;
 constexpr Duration between_looks = milliseconds(50);
-/// The length of ZeroMQ's header of a message of more than 255 bytes. Smaller messages have 2 bytes; look() corrects
-/// the difference.
+/// The length of ZeroMQ's header for a message of more than 255 bytes. Smaller messages have a header of 2 bytes, and
+/// look() corrects the resulting overcount.
 constexpr std::uint64_t head_bytes = 9;
-/// How many checks in a row may be skipped while complete messages are waiting.
+/// How many checks of the memory limits may be skipped in a row while complete messages wait to be handled.
 constexpr int unjudged_max = 4;
 
 }  // namespace
@@ -48,8 +48,8 @@ void BackgroundInbound::read_reports() {
     shared_.reactor.post([this] { read_reports(); });
 }
 
-/// Handles one report, or returns false if none is waiting. A report has two parts: the event with its descriptor, and
-/// the listening address.
+/// Handles one of ZeroMQ's reports of an opened or closed connection, or returns false if none is waiting. A report has
+/// two parts: the event with its descriptor, and the listening address.
 bool BackgroundInbound::read_report() {
     zmq::message_t report;
     zmq::message_t endpoint;
@@ -120,14 +120,14 @@ void BackgroundInbound::refuse(Place at, PeerProblem problem, const std::string&
 BackgroundInbound::Origin BackgroundInbound::heard(int descriptor, std::size_t bytes) {
     auto found = connections_.find(descriptor);
     if (found == connections_.end()) {
-        read_reports();  // The message arrived before the report of its connection was read.
+        read_reports();  // The message arrived before ZeroMQ's report of its connection was read.
         found = connections_.find(descriptor);
     }
     if (found == connections_.end()) return {"an unknown address", {}};
     Connection& connection = found->second;
     connection.handled += bytes + head_bytes;
-    // The message became complete after the last check, so all bytes counted then belong to it or to earlier messages.
-    // This also accounts for the bytes of heartbeats.
+    // If no message was waiting at the last check, all bytes received by then belong to this message or to earlier
+    // ones, and so count as handled. This also covers the bytes of ZeroMQ's heartbeats.
     if (heard_all_since_ == looks_) connection.handled = std::max(connection.handled, connection.received);
     return connection.from;
 }
@@ -141,8 +141,8 @@ void BackgroundInbound::look() {
     }
     drain_();
     if (heard_all_since_ == looks_) gateway_.all_heard();
-    // While complete messages are waiting for this loop, unread bytes are not the peer's fault, so the check is
-    // skipped. It is skipped only a few times in a row, so that a flood of messages cannot disable it.
+    // While complete messages are waiting for the event loop, a backlog is not the peer's fault, so the memory limits
+    // are not enforced. This happens only a few times in a row, so that a flood of messages cannot disable the limits.
     if (heard_all_since_ != looks_ && ++unjudged_ < unjudged_max) return;
     unjudged_ = 0;
     judge();

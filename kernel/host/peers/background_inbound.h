@@ -30,7 +30,7 @@ public:
 
     /// Watches the connections of a listening socket. Call it before the socket listens. Fails with io.
     Result<void> watch(zmq::context_t& context, ZmqSocket& ear);
-    /// Starts the checks. `drain` handles some of the complete messages that wait.
+    /// Starts the periodic checks. Each calls `drain`, which must handle some of the waiting complete messages.
     void begin(std::function<void()> drain);
     struct Origin {
         std::string address;
@@ -38,7 +38,7 @@ public:
     };
     /// Records that a complete message of `bytes` has arrived on a connection, and returns the message's origin.
     Origin heard(int descriptor, std::size_t bytes);
-    /// Reports that all complete messages have been handled.
+    /// Reports that all complete messages have been handled, so any remaining bytes belong to incomplete ones.
     void all_heard() { heard_all_since_ = looks_; }
     /// Closes the connection if it is still open.
     void disconnect(int descriptor);
@@ -47,11 +47,11 @@ public:
 
 private:
     struct Connection {
-        std::shared_ptr<BackgroundRelay> relay;  ///< Null if the connection closed before its report was read.
+        std::shared_ptr<BackgroundRelay> relay;  ///< Null if it closed before ZeroMQ's report of it was read.
         Origin from;
         std::uint64_t received = 0;  ///< The bytes received as of the last check.
         std::uint64_t handled = 0;   ///< The bytes of the complete messages handled so far.
-        bool is_counted = false;     ///< Whether it counts towards the limits. False once it is being closed.
+        bool is_counted = false;     ///< Whether the connection counts towards the limits. False while it closes.
 
         std::uint64_t left() const { return received - std::min(received, handled); }
     };

@@ -11,10 +11,10 @@
 namespace ashlar::host {
 namespace {
 
-/// Opening a socket takes a dozen system calls, so a message to all members is spread over several turns.
+/// The limit on sockets opened per turn of the event loop. Opening one takes a dozen system calls.
 constexpr std::size_t opened_at_once = 64;
 constexpr Duration unused = seconds(60);
-/// How many frames are passed to ZeroMQ at once. Client requests wait meanwhile.
+/// How many frames are passed to ZeroMQ in a row. This bounds how long client requests have to wait.
 constexpr int frames_at_once = 64;
 
 wire::FrameWriter writer_of(const PeerSelf& self) {
@@ -69,8 +69,8 @@ void BackgroundSenders::serve(const PeerSelf& self) {
     tick();
 }
 
-/// Adds a message to the sender's next frame. The receiver never answers on this transport, so the protocol version is
-/// not negotiated but taken from `to`.
+/// Adds a message to the sender's next frame. The receiver never answers on this socket, so the protocol version cannot
+/// be negotiated and is taken from `to`.
 bool BackgroundSenders::add(Sender& sender, const port::Peer& to, const wire::Message& message) {
     const bool is_other = !sender.writer.empty() && sender.writer.protocol() != to.protocol;
     if (is_other && !sender.next.empty()) return false;
@@ -165,7 +165,7 @@ void BackgroundSenders::reach_all() {
     }
 }
 
-/// Makes the greeting the next frame.
+/// Makes the greeting, which identifies this node and its cluster, the next frame to be sent.
 void BackgroundSenders::greet(Sender& sender) {
     greeting_frame(self_).swap(sender.frame);
     sender.queued.set(sender.waiting());
@@ -250,7 +250,7 @@ void BackgroundSenders::tick() {
 }
 
 void BackgroundSenders::end_turn() {
-    // speak() queues no messages, so the list does not grow here.
+    // speak() queues no messages, so dirty_ does not grow during this iteration.
     std::size_t opened = 0;
     std::erase_if(dirty_, [&](const std::string& address) {
         const auto found = senders_.find(address);

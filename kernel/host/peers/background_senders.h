@@ -27,13 +27,13 @@ namespace ashlar::host {
 
 class BackgroundSenders {
 public:
-    /// Enough for all members, plus seeds and former addresses.
+    /// The limit on destination addresses. It is enough for all members, plus seeds and former addresses.
     static constexpr std::size_t addresses_max = wire::members_max + 512;
 
     BackgroundSenders(PeerContext shared, const PeerLimits& limits, QueueBudget& budget, PeerErrorLog& notes,
                       zmq::context_t& context, BackgroundGateway& gateway, DnsResolver::LookUp look_up);
 
-    /// Starts sending under the identity `self`.
+    /// Starts sending. `self` is the identity of this node that the frames carry.
     void serve(const PeerSelf& self);
     /// Queues a message. Returns false if the message is too large, the queue is full or the address is invalid. Only
     /// the address and the protocol of `to` are used.
@@ -44,7 +44,7 @@ public:
         Instant since;
         std::string tried;  ///< The IP address that was tried, or why the name did not resolve.
     };
-    /// Returns the problem with an address, or nothing if sending works or has not been tried recently.
+    /// Returns why nothing can be sent to `address`, or nothing if sending works or has not been tried recently.
     std::optional<Lost> lost(View address) const;
 
 private:
@@ -59,7 +59,7 @@ private:
         std::shared_ptr<ZmqSocket> socket;  ///< Null while the host name has not been resolved.
         wire::FrameWriter writer;
         Bytes frame;  ///< A complete frame that ZeroMQ has not accepted yet.
-        Bytes next;   ///< A second complete frame, cut when `frame` was dropped or the protocol changed.
+        Bytes next;   ///< A second frame, completed early because `frame` was dropped or the protocol changed.
         QueueBudget::Charge queued;
         Instant used;
         Instant waiting_since;

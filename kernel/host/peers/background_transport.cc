@@ -7,9 +7,9 @@
 namespace ashlar::host {
 namespace {
 
-/// How many messages are handled at once. Client requests wait meanwhile.
+/// How many received messages are handled in a row. This bounds how long client requests have to wait.
 constexpr int messages_at_once = 64;
-/// ZeroMQ counts a closed socket for a moment longer, during which its address may already get a new socket.
+/// Twice the number of addresses, because ZeroMQ still counts a closed socket for a moment after it has been replaced.
 constexpr int sockets_max = 2 * BackgroundSenders::addresses_max;
 
 View bytes_of(const zmq::message_t& part) {

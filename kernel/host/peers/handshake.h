@@ -13,7 +13,7 @@
 
 namespace ashlar::host {
 
-/// Enough for three texts of at most 1,024 bytes, plus the frame's header and the lengths.
+/// The size limit of a greeting: three texts of at most 1,024 bytes, plus the frame's header and the lengths.
 inline constexpr std::uint32_t greeting_bytes_max = 4096;
 
 Bytes greeting_frame(const PeerSelf& self);
@@ -22,7 +22,7 @@ struct HeardGreeting {
     wire::Sender sender;
     wire::Greeting greeting;
 };
-/// Reads a whole frame of any cluster, so that a refusal can name both clusters.
+/// Decodes a greeting. It accepts one from any cluster, so that the error for a mismatch can name both clusters.
 Result<HeardGreeting> read_greeting(View frame);
 
 /// Why two nodes cannot talk to each other.

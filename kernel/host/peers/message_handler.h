@@ -7,11 +7,11 @@ namespace ashlar::host {
 
 class MessageHandler {
 public:
-    /// Delivers a message whose frame, cluster and protocol have been checked. See port::Heard for `proven_name`.
-    /// `message` is valid only during the call. The handler may send messages.
+    /// Delivers a message whose frame, cluster and protocol have been checked. `proven_name` is the name in the
+    /// sender's TLS certificate, if any. `message` is valid only during the call. The handler may send messages.
     virtual void heard(const wire::Sender& from, View proven_name, port::Channel channel,
                        const wire::Message& message) = 0;
-    /// The connection to a node broke or could not be made. Never called from within a send.
+    /// Reports that the connection to a node broke or could not be made. It is never called from within a send.
     virtual void lost(NodeId peer) = 0;
 
 protected:

@@ -19,8 +19,8 @@ public:
     void tell(LogLevel level, const std::string& address, PeerProblem problem, View sentence, Instant now);
     /// Logs an event that is not an error, with the same rate limit for each value of `about`.
     void mention(LogLevel level, const std::string& about, View sentence, Instant now);
-    /// Describes the latest refusal of a node with another cluster, protocol, plugin set or an invalid certificate. It
-    /// is empty if there was no such refusal.
+    /// Describes the latest rejection of a node because of a different cluster, protocol or set of plugins, or because
+    /// of an invalid certificate. The text is empty if there was no such rejection.
     const std::string& newest_refusal() const { return newest_refusal_; }
 
 private:

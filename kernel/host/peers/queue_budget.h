@@ -20,7 +20,7 @@ public:
     class Charge {
     public:
         explicit Charge(QueueBudget& budget) : budget_(budget) {}
-        /// An empty charge may outlive the budget.
+        /// A charge of 0 bytes does not touch the budget, and so may outlive it.
         ~Charge() {
             if (bytes_ != 0) set(0);
         }
@@ -40,7 +40,7 @@ public:
     explicit QueueBudget(std::size_t limit) : limit_(limit) {}
 
     std::size_t used() const { return queued_ + in_zeromq_->load(std::memory_order_relaxed); }
-    /// How large a queue may be after its next message.
+    /// Returns the size to which one queue may grow: the free part of the budget, but at least guaranteed_bytes.
     std::size_t allowance() const { return std::max(guaranteed_bytes, limit_ - std::min(limit_, used())); }
     /// Counts the bytes that ZeroMQ holds. Any thread may change the counter, even after the budget is destroyed.
     const std::shared_ptr<std::atomic<std::size_t>>& in_zeromq() const { return in_zeromq_; }

@@ -12,14 +12,14 @@ namespace {
 /// How many messages, each of at most background_bytes_max, ZeroMQ queues for one peer. Further ones wait in
 /// BackgroundSenders.
 constexpr int queue_messages = 8;
-/// Received messages are not limited in number. A limit would stop ZeroMQ's reading, and libzmq 4.3 aborts the process
-/// if such a connection breaks while a heartbeat or its reply is due. For the same reason this node sends no
+/// ZeroMQ's receive queue is unlimited (0). A full queue would make ZeroMQ stop reading, and libzmq 4.3 aborts the
+/// process if such a connection breaks while a heartbeat is due. For the same reason, this node sends no ZeroMQ
 /// heartbeats. Received data is limited in bytes instead (see background_inbound.h and decision 014).
 constexpr int arrived_messages = 0;
-/// ZeroMQ connects to the gateway at once, but then waits for the TCP connection, the TLS handshake and its own
+/// ZeroMQ's handshake timeout for outgoing connections. It covers the TCP connect, the TLS handshake and ZeroMQ's own
 /// greetings, which take eight round trips. The gateway applies shorter timeouts to silent peers.
 constexpr int handshake_ms = 20'000;
-/// An incoming connection reaches ZeroMQ when only ZeroMQ's own greetings remain, which take two round trips.
+/// The handshake timeout for incoming connections. It covers only ZeroMQ's own greetings, which take two round trips.
 constexpr int accepted_handshake_ms = 6000;
 constexpr int reconnect_ms = 50;  // ZeroMQ adds a random delay of up to the same length.
 constexpr int reconnect_max_ms = 1000;

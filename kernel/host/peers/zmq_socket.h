@@ -18,8 +18,8 @@
 
 namespace ashlar::host {
 
-/// The largest message, which is one frame. A hint carries an entry with all its siblings: about 1 MiB at the default
-/// limits.
+/// The size limit of a ZeroMQ message. It must fit a hinted entry with all its siblings, which is about 1 MiB at the
+/// default limits.
 inline constexpr std::size_t background_bytes_max = 2 << 20;
 
 /// How long a connecting socket keeps sending queued messages after it is closed (ZMQ_LINGER).

@@ -1,5 +1,5 @@
-// Supports the plugin descriptors of earlier revisions. Those of revisions 1 to 4 identify their contract by a hash and
-// end before Descriptor::resources.
+// Supports plugins that were built for earlier revisions of the plugin interface. In revisions 1 to 4, a plugin's
+// descriptor identifies the revision by a hash, and ends before Descriptor::resources.
 #pragma once
 
 #include <cstddef>
@@ -10,13 +10,13 @@ namespace ashlar::host {
 
 inline constexpr std::size_t earlier_descriptor_bytes = offsetof(Descriptor, resources);
 
-/// Copies a descriptor of earlier_descriptor_bytes, and fills in the later fields. The revision is 0 if the hash is
-/// unknown. These descriptors do not record the module's C++ ABI, so it is deduced from `symbol_names`, the module's
+/// Converts a descriptor of revision 1 to 4 to the current layout. Its revision becomes 0 if its hash is unknown. These
+/// descriptors do not record the plugin's C++ ABI, so the ABI is deduced from `symbol_names`, the shared library's
 /// dynamic string table.
 Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names);
 
-/// Returns a plugin's capabilities. Modules from before revision 6 could not declare the bits of that revision, so the
-/// bundled ones get them from kit/released_plugins.h.
+/// Returns a plugin's capabilities. A plugin built before revision 6 cannot declare the capabilities which that
+/// revision added, so for bundled plugins they are looked up in kit/released_plugins.h.
 std::uint64_t completed_capabilities(const Descriptor& plugin);
 
 /// Returns the resources that a plugin declares. Storage engines from before revision 5 declare none, so their

@@ -1,5 +1,5 @@
-// Adapts a storage engine of an earlier revision. Its table of virtual methods ends early, so the later methods get the
-// default behaviour that the contract gives them.
+// Wraps a storage engine that was built for an earlier revision of the plugin interface. Its virtual table lacks the
+// methods that were added later, so the wrapper gives them their default behaviour.
 #pragma once
 
 #include "ashlar/plugin.h"

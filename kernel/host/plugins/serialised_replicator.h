@@ -1,7 +1,7 @@
-// Lets one thread at a time call a replicator.
+// Wraps a replicator plugin so that only one thread at a time calls it.
 //
-// A worker thread computes preference lists while the event loop asks about consistency levels. The contract allows
-// that, but a plugin that keeps scratch memory between calls has worked in earlier releases, and must go on working.
+// A worker thread computes preference lists while the event loop asks about consistency levels. The plugin interface
+// allows concurrent calls, but plugins that are not thread-safe worked in earlier releases and must keep working.
 #pragma once
 
 #include <condition_variable>
@@ -32,8 +32,8 @@ public:
     }
 
 private:
-    /// Callers are served in the order of their arrival. With an ordinary mutex, the worker thread could take the lock
-    /// again and again while the event loop waits.
+    /// A ticket lock, which serves callers in the order of their arrival. With an ordinary mutex, the worker thread
+    /// could take the lock again and again while the event loop waits.
     class Ticket {
     public:
         explicit Ticket(const SerialisedReplicator& of) : of_(of) {

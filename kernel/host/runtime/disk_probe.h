@@ -1,4 +1,4 @@
-// Checks that the disks of the data directory still complete syncs, by performing one.
+// Detects a hung disk under the data directory by syncing a test file.
 //
 // A disk that hangs reports no error, and an idle node would never notice it. The probe overwrites one block of an
 // unnamed file on each disk and syncs it. It has its own thread, so that it never delays the commit log or keeps the
@@ -18,8 +18,8 @@ public:
     DiskProbe(Reactor& reactor, const std::string& data_directory, const SyncTimes& commit_log);
     ~DiskProbe();
 
-    /// Returns whether the disks are known to have worked at `moment` or later: a probe that began no earlier has
-    /// succeeded, and the commit log does not wait for an earlier sync. Starts a probe if one is needed.
+    /// Returns whether the disks are known to have worked at `moment` or later. That requires a successful probe that
+    /// began no earlier, and no older commit log sync that is still running. Starts a probe if one is needed.
     bool confirms(Instant moment);
 
 private:

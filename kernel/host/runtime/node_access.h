@@ -1,6 +1,6 @@
-// Keeps the node and its ports in step on security matters. The node's guard learns which users connect and how the
-// node itself is secured, and the ports learn which certificates the cluster has revoked. Once a second, the class also
-// checks the audit file, and whether the certificate of a connected node has expired. Use it only on the event loop.
+// Passes security information between the ports and the node's access control (access::Guard). The guard learns which
+// users connect and how the node is secured, and the ports learn which certificates are revoked. Once a second, the
+// class also checks the audit file and the expiry of other nodes' certificates. Use it only on the event loop.
 #pragma once
 
 #include <functional>
@@ -15,16 +15,16 @@ namespace ashlar::host {
 
 class NodeAccess {
 public:
-    /// From construction on, the ports reject the certificates that the ledger lists as revoked. The arguments must
-    /// outlive this object.
+    /// From construction on, the ports reject the certificates that the stored cluster metadata lists as revoked. The
+    /// arguments must outlive this object.
     NodeAccess(Reactor& reactor, PortSecurity& security, const ledger::Ledger& ledger, const Config& config,
                const ConsoleLog& log);
     ~NodeAccess();
     NodeAccess(const NodeAccess&) = delete;
     NodeAccess& operator=(const NodeAccess&) = delete;
 
-    /// Attaches the node's guard, once the node exists. `revoked` is called whenever the connections to other nodes
-    /// must be checked again.
+    /// Attaches the node's access control, once the node exists. `revoked` is called whenever the certificates of
+    /// connected nodes must be checked again.
     void serve(access::Guard& guard, std::function<void()> revoked);
     /// Call this after the node's credentials or security settings have changed.
     void security_changed();

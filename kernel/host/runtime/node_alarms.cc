@@ -9,7 +9,7 @@
 namespace ashlar::host {
 namespace {
 
-/// With one check a second, a hang is reported after seven seconds at most, which leaves three for gossip.
+/// With one check a second, a hung disk is detected within seven seconds, and gossip can spread that within ten.
 constexpr int checks_between_probes = 2, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
 

@@ -27,7 +27,7 @@ private:
     Meter::Counter& hung_;
     const std::array<const Meter::Counter*, 3> refusals_;
     Timer timer_;
-    // Time is counted in checks, so that a pause of the whole process is not mistaken for a hung disk.
+    // Time is measured by counting the checks, so that a pause of the whole process is not mistaken for a hung disk.
     Instant probed_at_;  ///< The time that the disk probe has been asked to confirm.
     int checks_since_probe_ = 0;
     std::int64_t refusals_seen_ = 0;

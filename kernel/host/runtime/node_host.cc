@@ -84,7 +84,7 @@ void NodeHost::limits_changed() {
     if (node_ != nullptr) node_->set_rebalance_rate(node_limits(config_).rebalance_bytes_per_second);
 }
 
-/// Checks the configuration against the ledger, or creates the ledger at the first start.
+/// Checks the configuration against the node metadata (the ledger), or creates that metadata at the first start.
 Result<void> NodeHost::find_identity(const Start& start) {
     if (setup_.clustered) start.progress("looking for a local address with a route to the other nodes");
     find_own_address(setup_, log_);
@@ -123,7 +123,7 @@ Result<void> NodeHost::open_engine() {
     return is_data_kept ? trees_.load(ledger_.state(), plugins_.engine()) : trees_.remove();
 }
 
-/// Begins a new incarnation, later than any that the other members remember, and announces it.
+/// Creates the node, and announces a new incarnation number that is higher than any that the other members remember.
 Result<void> NodeHost::make_node(const Start& start) {
     if (setup_.clustered) start.progress("checking this node's identity with the other nodes");
     const auto last_run = watermarks_.last_run(ledger_.state());
@@ -139,7 +139,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     node::Parts parts;
     if (keeps == node::EngineKeeps::all) {
         parts.watermarks = &watermarks_;
-        // A duplicate of a running node has not begun an incarnation, so its last shutdown still counts as clean.
+        // A duplicate of a running node begins no incarnation, so its last shutdown stays marked as clean.
         if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now(), *past);
     }
     parts.past = std::move(*past);

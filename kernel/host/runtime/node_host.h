@@ -1,7 +1,7 @@
 // Runs a node on this machine: its engine, its event loop, the transports to other nodes and the port for clients.
 //
 // This is a complete store without `server/`. Call bind(), start() and serve() in this order on the main thread, and
-// then run the loop. start() attaches the features, and other modules may be attached before serve().
+// then run the event loop. start() attaches the modules of kernel/features; attach any others before serve().
 #pragma once
 
 #include "features/feed/log_files.h"
@@ -72,7 +72,7 @@ private:
     // The order of the following members matters. They are destroyed in reverse order, and those that act at the end of
     // a turn do so in the order in which they were constructed.
 
-    /// Handlers add calls and the loop answers them, so the calls outlive both.
+    /// Declared first, because the handler adds calls and the loop answers them, so the calls must outlive both.
     PendingCalls calls_;
     repair::TreeFile trees_{*directory_.own};
     feed::LogFiles feed_files_{*directory_.own};
@@ -81,8 +81,8 @@ private:
     node::EngineKeeps engine_kept_ = node::EngineKeeps::nothing;
     /// Declared before the loop, whose worker threads must end before the node destroys their work.
     std::unique_ptr<node::Node> node_;
-    /// Declared before everything that sends, so that the node has produced a turn's replies and messages when they are
-    /// flushed.
+    /// Declared before the listener and the transports, so that the node has produced the replies and messages of a
+    /// turn by the time that they flush their output.
     NodeLoop loop_{reactor_,
                    ReplyWriter(calls_),
                    {static_cast<std::uint32_t>(config_.section("threads").integer("read")),

@@ -13,7 +13,7 @@ namespace {
 
 constexpr Instant not_armed{INT64_MAX};
 
-/// The cost of an event, in requests: a request for several keys counts once per key.
+/// Returns an event's cost towards the limit of work per turn. A request for several keys counts once per key.
 std::size_t weight_of(const port::Event& event) {
     const auto* node_request = std::get_if<const port::Request*>(&event);
     return node_request == nullptr ? 1 : std::max<std::size_t>(1, (*node_request)->items.size());
@@ -31,8 +31,8 @@ NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threa
     reactor_.on_wake([this] { take_finished(); });
     reactor_.on_alarm([this] {
         wakes_at_ = not_armed;
-        // Woken polls all timers, as TurnEnded does, so do not follow it with a TurnEnded. The node would mistake that
-        // for a busy turn, postpone its timers and ask to be woken again soon, and so would never become idle.
+        // The event Woken already polls all timers, so it must not cause a TurnEnded. The node would mistake that for a
+        // busy turn, postpone its timers and ask to be woken again soon, and so would never become idle.
         const bool had_events = stepped_;
         step(port::Woken{});
         stepped_ = had_events;
@@ -108,11 +108,11 @@ void NodeLoop::ask_to_stop() {
     if (is_stopping() && now - asked_to_stop_ < same_wish) return;
     asked_to_stop_ = now;
     if (stop_ == Stop::told) {
-        // A second request during shutdown exits at once. Acknowledged writes are already as durable as promised.
+        // A second signal during shutdown exits at once. Acknowledged writes are already as durable as promised.
         if (ending_) ending_();
         ::_exit(1);
     }
-    // A second request during the delay ends the delay.
+    // Stop now if no delay is configured, or if this second signal cuts the delay short.
     if (stop_ == Stop::delayed || stop_delay_.us == 0) return stop();
     stop_ = Stop::delayed;
     if (delayed_) delayed_();

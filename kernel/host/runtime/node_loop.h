@@ -1,5 +1,5 @@
-// Runs the node on the event loop: turns messages, signals, timers and finished work into events, and carries out the
-// node's effects.
+// Runs the node's state machine on the event loop. It turns messages, signals, timers and finished work into events,
+// and carries out the node's effects, such as replies and disk work.
 //
 // All steps of a turn see the same clock reading. After a turn in which anything happened, the node gets one TurnEnded
 // event, before the listeners send their replies. Effects are carried out at once: replies go to their connections, and
@@ -45,7 +45,7 @@ public:
     void on_stop(std::function<void()> stopping) { stopping_ = std::move(stopping); }
     /// `ending` is called just before the process exits because a second signal has cut the shutdown short.
     void on_end(std::function<void()> ending) { ending_ = std::move(ending); }
-    /// `measure` returns the client latencies since its last call. Set it before run().
+    /// `measure` must return the latencies of client requests since its last call. Set it before run().
     void on_busy(std::function<const wire::ClientTimes*()> measure) { clients_ = std::move(measure); }
     /// `hung_up` is called on SIGHUP, which asks for a reload of the configuration.
     void on_hangup(std::function<void()> hung_up) { hung_up_ = std::move(hung_up); }

@@ -21,21 +21,21 @@ namespace ashlar::host {
 
 class PeerTransports {
 public:
-    /// `shared.handler` is the node's loop.
+    /// `shared.handler` must be the NodeLoop, which receives the messages of other nodes.
     PeerTransports(PeerContext shared, const Setup& setup, PortSecurity& security);
 
     /// Binds both ports. Fails with io.
     Result<void> bind();
     /// Applies the current security settings to both transports.
     void security_changed();
-    /// Builds this node's entry in the roster. The ledger must already hold the node's identity.
+    /// Builds the entry that this node gossips about itself. `state` must already hold the node's identity.
     wire::RosterEntry self(const ledger::State& state, const std::string& clients_at) const;
     member::Rules rules() const;
-    /// Asks the other members what they remember of this node, before it starts a new incarnation. Takes a moment, or
-    /// seconds if no member answers. Fails as node::IdentityCheck::past() does.
+    /// Asks the other members what they remember of this node, to detect restored data or a duplicate process. It
+    /// blocks for seconds if no member answers. The errors are those of node::IdentityCheck::past().
     Result<node::RememberedIdentity> check_identity(const ledger::State& state, const std::string& clients_at,
                                                     const node::LastRun& last_run, WallTime now);
-    /// Announces the new incarnation to the other members. From here on messages go to and from the node of `loop`.
+    /// Announces the node's new incarnation to the other members, and connects the transports to `loop`.
     Result<void> serve(const wire::RosterEntry& self, NodeLoop& loop);
     /// The address of another process that is known to run with this node's identity, or an empty string.
     const std::string& duplicate_at() const { return duplicate_at_; }

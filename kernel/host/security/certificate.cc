@@ -103,7 +103,7 @@ std::string user_in(const X509& from) {
 std::string serial_of(const X509& from) {
     const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(&from), nullptr),
                                                              BN_free);
-    // Revocation lists are read without the sign, which a faulty CA may have set.
+    // Drop the sign, which a faulty CA may have set, because serial numbers in revocation lists are read without it.
     if (number) BN_set_negative(number.get(), 0);
     char* text = number ? BN_bn2hex(number.get()) : nullptr;
     std::string out = text != nullptr ? text : "";

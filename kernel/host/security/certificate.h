@@ -22,7 +22,7 @@ struct Certificate {
     /// The name that permissions are granted to: the most specific common name, or the first URI if there is no common
     /// name. It is empty if the name is ambiguous or is not a valid user name.
     std::string user;
-    std::string first_name;  ///< The first common name, if that differs from `name`.
+    std::string first_name;  ///< The subject's first common name, if that differs from `name`.
     std::string issuer;      ///< The issuer's display_name(), for messages.
     std::string issuer_key;  ///< Identifies the issuer in revocations; see issuer_key().
     std::string serial;      ///< The serial number in hexadecimal.

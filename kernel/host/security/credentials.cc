@@ -46,7 +46,7 @@ bool signs_itself(const X509& one) {
     return X509_NAME_cmp(X509_get_subject_name(&one), X509_get_issuer_name(&one)) == 0;
 }
 
-/// Checks the signature as well as the names, because a renewed CA keeps its name but may have a new key.
+/// Whether `issuer` issued `one`. The signature is checked too, because a renewed CA may have a new key.
 bool has_issued(X509& issuer, X509& one) {
     const bool out = X509_check_issued(&issuer, &one) == X509_V_OK && X509_verify(&one, X509_get0_pubkey(&issuer)) == 1;
     ERR_clear_error();

@@ -33,8 +33,8 @@ struct Credentials {
     Result<void> use_in(SSL_CTX& context) const;
 };
 
-/// The CAs of a verified chain, from the issuer of its first certificate towards the root. Verification ends at the
-/// first trusted CA; the result continues through the trusted CAs above that one, because they can be revoked, too.
+/// Returns the CAs of a verified chain, from the certificate's issuer towards the root. Verification stops at the first
+/// trusted CA, but the result includes the trusted CAs above it, because they can be revoked too.
 std::vector<Certificate> signing_cas(const STACK_OF(X509) * verified, const SSL_CTX& context);
 
 /// Splits a bundle, which contains the private key, its certificate and the CA certificates in this order.

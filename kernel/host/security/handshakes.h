@@ -60,7 +60,7 @@ private:
     Instant silent_since_ = no_silence;  ///< When the handshake began to wait for the peer.
     bool has_place_ = false;
     static constexpr Instant no_silence{INT64_MAX};
-    // Between run() and stepped(), these four members belong to the handshake thread.
+    // The handshake thread owns the next four members from run() until stepped().
     std::unique_ptr<TlsSession> session_;
     Bytes received_;
     Bytes out_;

@@ -56,7 +56,7 @@ bool is_below_credentials(const std::string& path) {
 Result<void> check_mode(const KeyFile& file, const std::string& path, const struct stat& found) {
     const uid_t self = ::geteuid();
     const bool is_roots = found.st_uid == 0;
-    // Root checks the file for a node that runs as another user.
+    // Root may validate a key file that belongs to another user, because the node will run as that user.
     const bool is_only_checked = self == 0 && file.use == KeyUse::check;
     if (!is_roots && found.st_uid != self && !is_only_checked)
         return file.refusal(path,
@@ -110,8 +110,8 @@ Result<void> read_file(const KeyFile& file, std::string& into) {
     return {};
 }
 
-/// Describes what the certificate lacks to pass proven_node() on other nodes. Returns an empty string if it lacks
-/// nothing.
+/// Describes what the certificate lacks for other nodes to accept it as a node's (see proven_node). Returns an empty
+/// string if it lacks nothing.
 std::string shortcoming(const TlsKeys& keys, const std::string& node) {
     std::string lacks;
     const auto need = [&](bool is_there, const std::string& what) {
@@ -125,8 +125,8 @@ std::string shortcoming(const TlsKeys& keys, const std::string& node) {
                      ": have your CA issue a corrected certificate");
 }
 
-/// Whether the node is configured to start a cluster by itself. Such a node may have served clients for a long time
-/// with a certificate that other nodes would reject.
+/// Whether the node is configured to start a cluster by itself. Such a node may never have had a peer, so it must keep
+/// starting even with a certificate that other nodes would reject.
 bool began_alone(const Config& config) {
     const Settings& cluster = config.section("cluster");
     return cluster.integer("initial_size") == 1 && cluster.text("join") == "no";

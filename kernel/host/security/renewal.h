@@ -22,7 +22,7 @@ Duration renewed_before(const Certificate& one);
 class RenewalAdvice {
 public:
     RenewalAdvice() = default;
-    /// Inline, so that the `ashlar` command can link this class without the configuration reader.
+    /// The constructor is inline, so that the `ashlar` command can use the class without linking the config reader.
     explicit RenewalAdvice(const Config& config) {
         const Settings& security = config.section("security");
         const std::string& bundle = security.text("bundle");
@@ -50,11 +50,11 @@ private:
 
 struct CertificateNote {
     std::string text;         ///< Empty if no action is needed yet.
-    std::string remedy;       ///< The instructions alone. `text` also contains them.
+    std::string remedy;       ///< The renewal instructions, which `text` also contains.
     bool is_problem = false;  ///< False if the note is only an early reminder.
 };
-/// Returns a note if the node's certificate or one of its CAs has expired or will expire soon. `first_to_end` is
-/// TlsKeys::first_to_end(), which may be the same certificate as `own`.
+/// Returns a warning if the node's certificate or one of its CAs has expired or will expire soon. `first_to_end` is the
+/// certificate of the chain that expires first, which may be `own`.
 CertificateNote note_of(const Certificate& own, const Certificate& first_to_end, const RenewalAdvice& advice,
                         WallTime now);
 

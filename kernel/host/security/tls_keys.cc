@@ -63,7 +63,7 @@ SSL_CTX* new_context() {
                               "rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:"
                               "rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
                               "rsa_pkcs1_sha256:rsa_pkcs1_sha384:rsa_pkcs1_sha512");
-    // TLS 1.2 refuses certificates on curves that are not among these. A system in FIPS mode has no X25519.
+    // The list includes the curves of certificates, which TLS 1.2 rejects otherwise. FIPS mode has no X25519.
     if (SSL_CTX_set1_groups_list(out, "X25519:P-256:P-384:P-521") != 1)
         SSL_CTX_set1_groups_list(out, "P-256:P-384:P-521");
     // Resumed sessions would skip the checks of certificates.

@@ -28,7 +28,7 @@ public:
     /// The certificate of the node's chain that expires first, either its own or a CA's. Clients reject the node from
     /// then on.
     const Certificate& first_to_end() const { return first_to_end_; }
-    /// The CAs above the node's certificate (signing_cas).
+    /// The CAs of the node's certificate chain, from its issuer towards the root.
     const std::vector<Certificate>& chain() const { return chain_; }
     /// The host names and IP addresses that the node's certificate covers.
     const std::vector<std::string>& addresses() const { return addresses_; }
@@ -37,7 +37,7 @@ public:
     std::uint64_t mark() const { return mark_; }
     /// Whether the certificate is also valid for outgoing connections (extended key usage clientAuth).
     bool can_connect() const { return can_connect_; }
-    /// The context to pass to SSL_new, which does not visibly modify it.
+    /// The OpenSSL context for SSL_new(). The pointer is not const only because that function requires it.
     SSL_CTX* context() const { return context_.get(); }
 
 private:

@@ -40,8 +40,8 @@ std::string blamed(const Config& config, const std::string& section, std::size_t
     return section + ": ";
 }
 
-/// Whether the engine's directory is empty, apart from lost+found, which a newly formatted disk has, and the watermark,
-/// which is not a file of the engine.
+/// Whether the engine's directory holds no file of the engine. It may still hold lost+found, which a newly formatted
+/// disk has, and the node's own watermark file.
 bool is_empty(const std::vector<std::string>& names) {
     return std::ranges::all_of(names, [](const std::string& name) {
         return name == "lost+found" || name.starts_with(node::WatermarkFiles::name);
@@ -74,7 +74,7 @@ Result<node::Identity> identity(const Setup& setup, const ledger::Ledger& ledger
 
 std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger, const Partitioner& partitioner) {
     const std::string& used = setup.config.section("partitioner").text("use");
-    // prepare() reports a different partitioner.
+    // No warning is needed if the partitioner itself differs, because node::prepare() reports that as an error.
     if (!ledger.has_state() || ledger.state().agreed.epoch().value == 0 || ledger.state().partitioner != used)
         return {};
     const Ring& ring = ledger.state().agreed.ring;
@@ -116,7 +116,7 @@ Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKe
 }
 
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
-    // A node leases counters only while its engine is open, so a lease shows that it has stored data.
+    // A node reserves write counters only while its engine is open, so `counter_lease` shows whether it has used one.
     if (keeps != node::EngineKeeps::all || !ledger.has_state() || ledger.state().counter_lease == 0) return {};
     const auto files = engine.list("");
     if (!files || !is_empty(*files)) return {};

@@ -27,14 +27,14 @@ std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger
 /// The node then uses the cluster's replicator.
 std::string unused_replicator(const Setup& setup, const ledger::Ledger& ledger);
 
-/// Fails if the engine has data but the node metadata (`ledger`) is missing. The node would start as a new one and
-/// resurrect entries that the others deleted long ago. Call it before node::prepare(), which creates a ledger.
+/// Fails if the engine has data but the node metadata (`ledger`) is missing. The node would otherwise start as a new
+/// one and resurrect data that was deleted long ago. Call it before node::prepare(), which creates the metadata.
 Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine);
 
 /// Fails if the engine's directory is empty although the node has stored data there: its disk may not be mounted.
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine);
 
-/// Reads the ledger in the data directory, if there is a readable one. This is safe while a node is running there.
+/// Reads the node metadata from the data directory, if it is readable. This is safe while a node is running there.
 std::optional<ledger::State> stored_node(const Config& config);
 
 /// Checks the data directory, if it exists, without changing it, so a node may be running there. Problems that are

@@ -37,8 +37,8 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
     const std::size_t fixed = own + 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
     const std::size_t left = limit > fixed ? limit - fixed : 0;
 
-    // Half goes to clients, three eighths to other nodes, and the rest to files. A large cluster reduces the clients'
-    // share.
+    // Half of the descriptors go to clients, three eighths to other nodes, and the rest to files. A large cluster takes
+    // more from the clients' half.
     auto lower = [&](const char* setting, std::size_t most) {
         const std::size_t least = std::max<std::size_t>(most, 2);
         if (number(config, setting) > least)

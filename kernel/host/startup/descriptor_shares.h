@@ -20,7 +20,7 @@ struct DescriptorShares {
 /// Returns the descriptors needed for the connection limits, the storage engine and the node itself.
 std::size_t descriptors_needed(const Config& config, bool clustered);
 
-/// `limit` is the process's limit on open files, and `clustered` says whether there may be other nodes.
+/// Divides `limit`, the process's limit on open files, among its uses. `clustered` says whether there are other nodes.
 DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clustered);
 
 }  // namespace ashlar::host

@@ -10,8 +10,8 @@ constexpr Duration between_looks = milliseconds(20);
 void IdentityCheckRunner::ask(node::IdentityCheck& inquiry, BackgroundTransport& channel) {
     inquiry_ = &inquiry;
     transport_ = &channel;
-    // Start from within a turn of the loop, which reads the clock again, because opening the engine may have taken
-    // long.
+    // Start the check inside a new turn of the event loop. The reactor's cached time is stale until then, because
+    // opening the engine may have taken long.
     reactor_.post([this] { look(); });
     reactor_.run();
     inquiry_ = nullptr;

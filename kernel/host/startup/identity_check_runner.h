@@ -15,7 +15,7 @@ class IdentityCheckRunner final : public MessageHandler {
 public:
     IdentityCheckRunner(Reactor& reactor, MessageHandler& node) : reactor_(reactor), node_(node), timer_(reactor) {}
 
-    /// Runs the event loop until the check is over: a moment if other nodes answer, otherwise seconds.
+    /// Runs the event loop until the identity check is over. That takes seconds only if no other node answers.
     void ask(node::IdentityCheck& inquiry, BackgroundTransport& channel);
 
     void heard(const wire::Sender& from, View proven_name, port::Channel channel,

@@ -68,7 +68,7 @@ MemoryLimit memory_share(const Config& config) {
 
 void fit_memory(Config& config, const MemoryLimit& limit) {
     if (limit.bytes >= 1024 * mebibyte) return;
-    // Compute the memory that is left after code and stacks. The peer queues get what the other shares leave.
+    // Compute the memory that is left after code and stacks. What is not assigned below remains for the peer queues.
     constexpr std::uint64_t least = 32 * mebibyte;
     const std::uint64_t usable = limit.bytes / 10 * 9;
     const std::uint64_t room = std::max(least, usable - std::min(usable, 128 * mebibyte));
@@ -79,7 +79,7 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
             config.lower(entry.name, bytes, kit::text("to fit ", limit.bytes / mebibyte, " MiB of memory"),
                          kit::text(mebibytes, " MiB"));
     };
-    // Engines that are not in use are fitted too, because a restore or a conversion may open them.
+    // Lower the settings of unused engines too, because a restore or a conversion may open them.
     for (const Config::Entry& entry : config.entries())
         if (const Resource* use = entry.resource; use && use->kind == Resource::Kind::memory && use->percent != 0)
             lower(entry, room * use->percent / 100 / use->copies);

@@ -9,7 +9,7 @@
 
 namespace ashlar::host {
 
-/// Returns the memory that the settings add up to. The data needs about 1.3 more bytes per key.
+/// Returns the memory that the settings allow the node to use. Stored data needs about 1.3 more bytes per key.
 std::uint64_t memory_needed(const Config& config, bool clustered);
 
 struct MemoryLimit {

@@ -47,13 +47,13 @@ Result<Setup> read_setup(const Flags& flags);
 Result<Setup> read_setup_again(const Flags& flags, const PluginRegistry& registry);
 /// Returns the schema of the kernel and of every plugin that was found. `missing` is set to what was omitted, and why.
 ConfigSchema whole_schema(const Flags& flags, std::string& missing);
-/// Returns one text, for comparison between nodes, that lists the plugins that must be the same throughout a cluster
-/// with their versions. `replicator` is the replicator that the cluster uses.
+/// Lists the names and versions of the plugins that must be the same on all nodes, as one text that nodes can compare.
+/// `replicator` is the replicator that the cluster uses.
 std::string cluster_parts(const Setup& setup, const std::string& replicator);
-/// Returns the settings of such a plugin that must also be the same on all nodes. It is empty for a partitioner whose
-/// settings the ring itself records.
+/// Returns the settings of a partitioner or replicator that must be the same on all nodes. The text is empty for a
+/// partitioner whose settings the ring itself records.
 std::string cluster_settings(const Setup& setup, PluginKind kind, const std::string& name);
-/// Returns those settings for both the partitioner and the replicator.
+/// Returns the settings of both the partitioner and the replicator that must be the same on all nodes.
 std::string cluster_settings(const Setup& setup, const std::string& replicator);
 
 }  // namespace ashlar::host

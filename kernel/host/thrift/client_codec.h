@@ -53,7 +53,7 @@ ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, 
 /// The caller's user name and permissions, as hello reports them.
 struct UserFacts {
     std::string name;
-    std::vector<std::pair<std::string, std::string>> rights;  ///< By table; "" is the whole cluster.
+    std::vector<std::pair<std::string, std::string>> rights;  ///< By table name, or "" for the cluster.
     bool named_only = false;
     bool tables_named_only = false;
 };
@@ -61,7 +61,7 @@ struct UserFacts {
 struct HelloFacts {
     std::string server_version;
     std::string cluster;
-    std::uint64_t origin = 0;  ///< ledger::Agreed::origin, or 0 if there is no ring yet.
+    std::uint64_t origin = 0;  ///< Identifies this instance of the cluster, or is 0 if there is no ring yet.
     std::string node;
     Epoch epoch;
     std::uint32_t entry_bytes_max = 0;
@@ -94,8 +94,8 @@ struct RoutedTable {
     const port::Table* table = nullptr;
     bool is_serial = false;
 };
-/// `addresses` are those of the ring's members, in their order. Members and claims are omitted if the client's cached
-/// ring is current.
+/// Encodes the reply to `ring`. `addresses` are those of the ring's members, in the same order. The members and the
+/// partitions are omitted if the client's cached ring is current.
 void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses,
                  const HelloFacts& facts, std::span<const RoutedTable> tables, const KnownRing& known, Bytes& out);
 /// Encodes a TApplicationException of type UNKNOWN_METHOD that names the method.

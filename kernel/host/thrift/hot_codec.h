@@ -21,7 +21,7 @@ bool is_hot(port::Call call);
 /// Fills in the call, table, item and options. Returns false if the bytes are not a valid request.
 bool decode_hot(port::Call call, View body, port::Request& node_request, RequestOptions& options);
 
-/// Appends a whole frame.
+/// These append the encoded reply or error to `out` as a complete frame.
 void encode_hot(const ReplyTo& to, const port::Reply& reply, Bytes& out);
 void encode_hot_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& out);
 

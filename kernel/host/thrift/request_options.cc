@@ -31,7 +31,7 @@ Result<Consistency> consistency_of(std::int32_t level, std::int32_t replicas) {
     if (level < 0 || level > level_last)
         return bad("consistency.level", level, "the LEVEL_* constants range from 0 to 10");
     Consistency out{static_cast<Level>(level), 0};
-    // A number without a level means LEVEL_COUNT.
+    // A number of replicas without a consistency level implies LEVEL_COUNT.
     if (out.level == Level::table_default && replicas != 0) out.level = Level::count;
     if (out.level != Level::count) {
         if (replicas == 0) return out;

@@ -72,7 +72,7 @@ Bytes numbered_bytes(std::size_t size) {
     return out.substr(0, size);
 }
 
-TEST_F(IoThreadTest, ReadsOnlyAsManyBytesAsItHasCreditFor) {
+TEST_F(IoThreadTest, ReadsNoMoreThanTheReceiveWindowUntilBytesAreConsumed) {
     Pair& pair = open();
     const Bytes sent = numbered_bytes(io_receive_window + 5000);
     write(pair, sent);
@@ -89,11 +89,11 @@ TEST_F(IoThreadTest, ReadsOnlyAsManyBytesAsItHasCreditFor) {
     EXPECT_EQ(received_[&pair.served], sent);
 }
 
-TEST_F(IoThreadTest, StopsReadingWhileTheLoopFetchesNothing) {
+TEST_F(IoThreadTest, StopsReadingUntilTheEventLoopFetchesTheReceivedBytes) {
     constexpr std::size_t sockets = 3 * io_batch_bytes / io_receive_window;
     const Bytes sent = numbered_bytes(io_receive_window);
     for (std::size_t i = 0; i < sockets; ++i) write(open(), sent);
-    // The thread still sends, and three round trips show that it has visited all sockets.
+    // The thread still sends while it does not read. After three round trips, it has visited all sockets.
     Pair& last = open();
     for (int round = 0; round < 3; ++round) {
         char got = 0;

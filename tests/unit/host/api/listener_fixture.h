@@ -38,7 +38,7 @@ public:
         }
         return true;
     }
-    /// Answers with the reason, unless the frame begins with "noise".
+    /// Answers a rejected call with the error's text. A frame that begins with "noise" counts as invalid instead.
     bool refuse_call(Connection& from, View beginning, const Error& why) override {
         if (beginning.substr(2).starts_with("noise")) return false;
         answer(from, from.open_slot(port::Ticket{}), why.detail);
@@ -183,7 +183,7 @@ protected:
         reactor_.wake();
         return done.get();
     }
-    /// Reads a counter on the loop, so that it includes what a client has just noticed.
+    /// Reads a counter on the event loop, so that it already includes any close that a client has just observed.
     std::int64_t counted(const std::string& what) {
         return on_loop([&] { return meter_.counter("front_test_" + what).value.load(); });
     }

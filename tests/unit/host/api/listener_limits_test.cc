@@ -11,7 +11,7 @@ TEST_P(ListenerLimitsTest, AnOversizedRequestGetsAnErrorAndIsSkipped) {
     serve();
     Peer client(port_);
     ASSERT_TRUE(client.frame("before"));
-    // This frame is longer than one read of the loop. The frame after it must be served as usual.
+    // Send an oversized frame that takes several reads to skip. The frame after it must be served as usual.
     ASSERT_TRUE(client.frame(Bytes(1 << 20, 'x')));
     ASSERT_TRUE(client.frame("after"));
     EXPECT_EQ(client.reply(), "before");
@@ -39,13 +39,13 @@ TEST_P(ListenerLimitsTest, RequestsBeyondThePipelineDepthAreNotRead) {
     EXPECT_EQ(echo_.most_held(), 16u);
 }
 
-TEST_P(ListenerLimitsTest, AnAnnouncedFrameLengthAllocatesNoMemory) {
+TEST_P(ListenerLimitsTest, AHugeLengthPrefixAllocatesNoMemoryBeforeTheBytesArrive) {
     limits_.frame_bytes = 1 << 30;
     serve();
     std::vector<Peer> peers;
     for (int i = 0; i < 20; ++i) {
         peers.push_back(peer());
-        // Send the first 16 bytes of a frame that announces 2^30.
+        // Send the first 16 bytes of a frame whose length prefix announces 1 GiB.
         ASSERT_TRUE(
             peers.back().send(Bytes("\x40\x00\x00\x00\x80\x01\x00\x01\x00\x00\x00\x03get\x00\x00\x00\x00\x0c", 20)));
     }
@@ -104,7 +104,7 @@ TEST_P(ListenerLimitsTest, AnIncompleteFrameTimesOut) {
     EXPECT_EQ(counted("closed_frame_timeout"), 1);
 }
 
-TEST_P(ListenerLimitsTest, IdlePeersAreClosedButNotThoseThatWaitForAnAnswer) {
+TEST_P(ListenerLimitsTest, TheIdleTimeoutSparesAClientThatWaitsForAReply) {
     serve();
     Peer waiting = peer();
     ASSERT_TRUE(waiting.frame("hold"));
@@ -121,7 +121,7 @@ TEST_P(ListenerLimitsTest, IdlePeersAreClosedButNotThoseThatWaitForAnAnswer) {
     EXPECT_EQ(waiting.reply(), "hold");
 }
 
-TEST_P(ListenerLimitsTest, ConnectionsAreCapped) {
+TEST_P(ListenerLimitsTest, AConnectionBeyondTheLimitPerAddressIsRefusedUntilAnotherCloses) {
     limits_.connections = 3;
     limits_.connections_per_address = 2;
     serve();
@@ -132,7 +132,7 @@ TEST_P(ListenerLimitsTest, ConnectionsAreCapped) {
     EXPECT_TRUE(peer().closes());
     EXPECT_EQ(counted("refused_connections_per_address"), 1);
     one.reset();
-    // The server notices the close a moment later.
+    // Wait until the server has noticed the close, which makes room for another connection.
     while (counted("closed_by_peer") == 0) std::this_thread::yield();
     EXPECT_EQ(peer().ask("3"), "3");
 }

@@ -71,7 +71,7 @@ TEST_F(LoopListenerTest, APipeliningClientDoesNotStarveAnother) {
     EXPECT_LT(on_loop([this] { return echo_.taken_before_other; }), 100u);
 }
 
-TEST(Reactor, ATurnEndsWhenItsCostLimitIsReached) {
+TEST(Reactor, ALoopIterationEndsAtItsLimitOfRequests) {
     Reactor reactor;
     std::vector<int> turns{0};
     for (int i = 0; i < 10; ++i) {
@@ -121,7 +121,7 @@ TEST_P(ListenerTest, AHalfClosedPeerStillGetsItsAnswers) {
     EXPECT_TRUE(p.closes());
 }
 
-TEST_P(ListenerTest, ClosingAConnectionForgetsItsPendingCalls) {
+TEST_P(ListenerTest, ClosingAConnectionDiscardsItsPendingCalls) {
     serve();
     {
         Peer p = peer();

@@ -60,7 +60,7 @@ TEST(Config, TheTombstoneGraceAlwaysOutlastsWritesInFlight) {
     EXPECT_EQ(grace("limits.request_timeout_max: 1 h\n"), seconds(3660));
 }
 
-/// Whether the window covers that minute of the day.
+/// Whether the time window, such as "22:00-06:00", includes the given time of day.
 bool covers(const std::string& window, int hour, int minute) {
     auto parsed = parse_window(window);
     EXPECT_TRUE(parsed.has_value()) << window;
@@ -123,7 +123,7 @@ TEST(Config, OversizedAndDeeplyNestedFilesAreRejected) {
     EXPECT_NE(mistake(many).find("too many settings"), std::string::npos);
 }
 
-TEST(Config, LaterSourcesWin) {
+TEST(Config, DropInFilesTheEnvironmentAndFlagsOverrideEarlierSources) {
     Scratch scratch;
     std::filesystem::create_directory(scratch / "conf.d");
     std::ofstream(scratch / "main.yaml") << "node:\n  name: one\n  rack: one\n  datacentre: one\n  capacity: 1\n";
@@ -217,7 +217,7 @@ constexpr std::array<std::array<const char*, 3>, 7> renamed{{
     {"lanes.maintain_slice_bytes", "storage.maintenance_slice_bytes", "1 MiB"},
 }};
 
-TEST(Config, AFormerNameStillWorksWithAWarning) {
+TEST(Config, TheOldNameOfARenamedSettingWorksWithAWarning) {
     for (const auto& [before, now, value] : renamed) {
         SCOPED_TRACE(before);
         auto config = configured(kit::text(before, ": ", value, "\n"));
@@ -244,7 +244,7 @@ TEST(Config, AFormerNameStillWorksWithAWarning) {
     EXPECT_EQ(configured("cluster.initial_size: 3\nlanes:\n")->warnings().size(), 0u);
 }
 
-TEST(Config, TheLaterSourceWinsUnderEitherName) {
+TEST(Config, TheLaterValueOfARenamedSettingWinsUnderItsOldOrNewName) {
     const WrittenSetting before{"cluster.expect", "3", "a.yaml:1", false};
     const WrittenSetting now{"cluster.initial_size", "5", "b.yaml:1", false};
     EXPECT_EQ(Config::make(kernel_schema(), {before, now})->entry("cluster.initial_size").text, "5");
@@ -257,7 +257,7 @@ TEST(Config, TheLaterSourceWinsUnderEitherName) {
     EXPECT_EQ(Config::make(kernel_schema(), flags)->entry("cluster.initial_size").text, "4");
 }
 
-TEST(Config, OneFileMayNotSetASettingByBothNames) {
+TEST(Config, UsingBothTheOldAndTheNewNameInOneSourceIsAnError) {
     const std::string twice = ": remove one of them; the current name is cluster.initial_size";
     EXPECT_EQ(mistake("cluster:\n  expect: 3\n  initial_size: 3\n"),
               "a.yaml:3: cluster.initial_size is already set in a.yaml:2 as cluster.expect" + twice);
@@ -294,14 +294,14 @@ TEST(Config, APluginMayRenameItsSettings) {
     EXPECT_EQ(config->warnings().size(), 1u);
 }
 
-TEST(Config, AnUnquotedIpv6AddressGetsAHint) {
+TEST(Config, TheErrorForAnUnquotedIpv6AddressSuggestsQuotes) {
     const std::string said = mistake("node:\n  rack: r\nlisten:\n  clients: [::1]:7311\n");
     EXPECT_TRUE(said.starts_with("a.yaml:4: ")) << said;
     EXPECT_NE(said.find("\"[::1]:7311\""), std::string::npos) << said;
     EXPECT_EQ(mistake("listen:\n  clients: \"[::1]:7311\"\n"), "");
 }
 
-TEST(Config, TextsAreUtf8) {
+TEST(Config, ATextSettingThatIsNotValidUtf8IsRejected) {
     for (const char* bad : {"caf\xe9", "\xc0\xaf", "\xed\xa0\x80", "\xf4\x90\x80\x80", "cut \xe2\x82"}) {
         std::vector<WrittenSetting> written{{"node.rack", bad, "command line", false}};
         auto config = Config::make(kernel_schema(), written);
@@ -371,7 +371,7 @@ TEST(DescriptorShares, ALowFileLimitLowersTheConnectionLimits) {
         }
 }
 
-TEST(DescriptorShares, ALargeClusterGetsWhatItsConnectionsNeed) {
+TEST(DescriptorShares, ALargeClusterKeepsItsPeerConnectionsAtTheExpenseOfClients) {
     auto config = configured("cluster: {initial_size: 1000}");
     EXPECT_EQ(share_descriptors(*config, 65'536, true).note, "") << "the service's limit is enough";
     const DescriptorShares few = share_descriptors(*config, 20'000, true);
@@ -407,7 +407,7 @@ TEST(SettingValue, AcceptsTheUnitsOfTheCommandLine) {
         EXPECT_FALSE(number(SettingType::duration, bad)) << bad;
 }
 
-TEST(SettingValue, UnitsAndBounds) {
+TEST(SettingValue, ParsesUnitsAndRejectsMalformedOrOutOfRangeValues) {
     SettingSpec bytes{"b", SettingType::bytes, "1", 0, 1LL << 40, nullptr, ""};
     EXPECT_EQ(parse_setting(bytes, "3 MiB")->number, 3 << 20);
     EXPECT_EQ(parse_setting(bytes, "3MiB")->number, 3 << 20);

@@ -1,4 +1,4 @@
-// How busy a node is that control groups limit, with the files that their two versions have.
+// Tests the CPU limit and the utilisation of a node under cgroup v1 and v2, with simulated system files.
 #include "host/event_loop/busy_share.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ protected:
     const std::uint32_t all_ = milli();
 };
 
-TEST_F(ProcessorGroups, TheLowestLimitOfVersion2Counts) {
+TEST_F(ProcessorGroups, TheLowestQuotaOfTheEnclosingV2CgroupsApplies) {
     put("/proc/self/cgroup", "0::/pods/a");
     put("/sys/fs/cgroup/pods/a/cpu.max", "max 100000");
     EXPECT_EQ(milli(), all_);
@@ -38,7 +38,7 @@ TEST_F(ProcessorGroups, TheLowestLimitOfVersion2Counts) {
     EXPECT_EQ(milli(), 500u);
 }
 
-TEST_F(ProcessorGroups, Version1CountsWhateverSharesItsTree) {
+TEST_F(ProcessorGroups, AV1QuotaAppliesWhenTheCpuControllerSharesItsHierarchy) {
     for (const std::string controllers : {"cpu,cpuacct", "cpuacct,cpu", "cpu"}) {
         put("/proc/self/cgroup", "5:cpuset:/other\n4:" + controllers + ":/box\n0::/");
         limit_version_1(controllers + "/box", "-1");
@@ -48,23 +48,23 @@ TEST_F(ProcessorGroups, Version1CountsWhateverSharesItsTree) {
     }
 }
 
-TEST_F(ProcessorGroups, AContainerHasItsGroupAtTheTopBehindALink) {
+TEST_F(ProcessorGroups, FindsAContainersQuotaAtTheRootOfASymlinkedHierarchy) {
     put("/proc/self/cgroup", "4:cpuacct,cpu:/docker/0123");
     limit_version_1("cpu,cpuacct", "20000");
     std::filesystem::create_directory_symlink("cpu,cpuacct", root_.path() + "/sys/fs/cgroup/cpu");
     EXPECT_EQ(milli(), 200u);
 }
 
-TEST_F(ProcessorGroups, ControllersWithALikeNameAreOthers) {
+TEST_F(ProcessorGroups, TheCpusetAndCpuacctControllersAreNotMistakenForCpu) {
     put("/proc/self/cgroup", "3:cpuset:/box\n2:cpuacct:/box\n1:cpu:/");
     for (const char* group : {"cpu/box", "cpuset/box", "cpuacct/box"}) limit_version_1(group, "5000");
     EXPECT_EQ(milli(), all_);
 }
 
-TEST_F(ProcessorGroups, ANodeIsAsBusyAsItIsThrottledAlsoByALimitThatCameLater) {
+TEST_F(ProcessorGroups, ThrottlingCountsAsUtilisationEvenIfTheQuotaWasSetAfterStartup) {
     put("/proc/self/cgroup", "4:cpu,cpuacct:/pod/box");
     BusyShare share(root_.path());
-    // So far apart that what this test itself uses is nothing.
+    // The measurements are hours apart, so that the CPU time of the test itself rounds to zero.
     const auto after_hours = [&share](int hours) { return share.measure(Instant{0} + seconds(3600 * hours)); };
     EXPECT_EQ(after_hours(1), std::nullopt);
     EXPECT_EQ(after_hours(2), 0u);

@@ -36,10 +36,10 @@ struct Ear final : SocketEvents {
     std::function<void()> heard;
 };
 
-TEST(Reactor, TellsOfASocketOnceForWhatArrived) {
+TEST(Reactor, ReportsAReadableSocketOnlyOncePerArrivalOfData) {
     Reactor reactor;
     Ear ear(reactor);
-    ear.say('a');  // and nobody reads it
+    ear.say('a');  // The byte is never read, so the socket stays readable.
     int turns = 0;
     reactor.at_turn_end([&] {
         reactor.run_again();
@@ -50,7 +50,7 @@ TEST(Reactor, TellsOfASocketOnceForWhatArrived) {
     EXPECT_EQ(ear.told, 2);
 }
 
-TEST(Reactor, TellsNothingOfASocketThatIsNoLongerWatched) {
+TEST(Reactor, DropsThePendingEventsOfASocketThatIsNoLongerWatched) {
     Reactor reactor;
     std::array<Ear, 2> ears{Ear(reactor), Ear(reactor)};
     for (std::size_t i : {0, 1}) {
@@ -62,12 +62,12 @@ TEST(Reactor, TellsNothingOfASocketThatIsNoLongerWatched) {
     EXPECT_EQ(ears[0].told + ears[1].told, 1) << "both were ready in one turn";
 }
 
-TEST(Reactor, RunsWhatIsPostedToItAndToAsioFromAnywhere) {
+TEST(Reactor, RunsHandlersThatSocketAsioAndTimerHandlersPost) {
     Reactor reactor;
     Ear ear(reactor);
     std::string order;
     boost::asio::steady_timer timer(reactor.io());
-    // Each step is asked for where the one before runs, and nothing else wakes the loop.
+    // Each handler schedules the next, and no other event wakes the loop, so a missed wake-up would hang the test.
     ear.heard = [&] {
         order += "socket ";
         boost::asio::post(reactor.io(), [&] {
@@ -92,7 +92,7 @@ TEST(Reactor, RunsWhatIsPostedToItAndToAsioFromAnywhere) {
     EXPECT_EQ(order, "socket asio posted timer cancelled");
 }
 
-TEST(Reactor, HearsEveryCallOfAnotherThread) {
+TEST(Reactor, NeverMissesAWakeUpFromAnotherThread) {
     Reactor reactor;
     std::atomic<int> asked = 0;
     int answered = 0;
@@ -112,7 +112,7 @@ TEST(Reactor, HearsEveryCallOfAnotherThread) {
     EXPECT_EQ(answered, calls);
 }
 
-TEST(Reactor, TheAlarmRingsOnceAtTheTimeSetLast) {
+TEST(Reactor, AnAlarmThatIsSetTwiceFiresOnceAtTheSecondTime) {
     Reactor reactor;
     const Instant begun = steady_now();
     int rings = 0;
@@ -127,14 +127,14 @@ TEST(Reactor, TheAlarmRingsOnceAtTheTimeSetLast) {
     EXPECT_EQ(rings, 1);
 }
 
-TEST(Reactor, ABusySocketHoldsUpNeitherTimersNorWhatIsPosted) {
+TEST(Reactor, ABusySocketStarvesNeitherTimersNorPostedHandlers) {
     Reactor reactor;
     Ear ear(reactor);
     int posted = 0;
     ear.heard = [&] {
         reactor.add_cost(1'000'000);
         char what = 0;
-        EXPECT_EQ(::recv(ear.mine.get(), &what, 1, 0), 1);  // so that the socket never fills
+        EXPECT_EQ(::recv(ear.mine.get(), &what, 1, 0), 1);  // Read a byte, so that the socket's buffer never fills.
         ear.say('a');
     };
     ear.say('a');

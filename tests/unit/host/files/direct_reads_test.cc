@@ -1,4 +1,4 @@
-// When reads bypass the page cache, and that they return the same bytes if they do.
+// Tests when reads bypass the page cache with direct I/O, and that such reads return the same bytes as ordinary ones.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -16,7 +16,7 @@ protected:
     static constexpr std::uint64_t memory_bytes = 64 << 20, block_bytes = 4096;
 
     Bypass() { bypass.configure(DirectReads::automatic, memory_bytes); }
-    /// Reads random blocks of this many bytes of data, each several times in a row as a request does.
+    /// Records reads of random blocks within `data_bytes`. Each block is read twice in a row, as in a real request.
     void read(std::uint64_t data_bytes, int blocks = 100'000) {
         for (int n = 0; n < blocks; ++n) {
             const std::uint64_t offset = random() % (data_bytes / block_bytes) * block_bytes;
@@ -28,7 +28,7 @@ protected:
     PageCacheBypass bypass;
 };
 
-TEST_F(Bypass, FollowsTheWorkingSet) {
+TEST_F(Bypass, IsActiveOnlyWhileTheWorkingSetFarExceedsMemory) {
     bypass.add_file(10 * memory_bytes);
     read(10 * memory_bytes, 1'000);
     EXPECT_FALSE(bypass.is_active()) << "the first reads miss with any working set";
@@ -47,7 +47,7 @@ TEST_F(Bypass, IsNotUsedWhileMostFilesFitIntoMemory) {
     EXPECT_FALSE(bypass.is_active());
 }
 
-TEST_F(Bypass, ObeysItsSetting) {
+TEST_F(Bypass, TheModesAlwaysAndNeverOverrideTheAutomaticChoice) {
     bypass.add_file(10 * memory_bytes);
     bypass.configure(DirectReads::always, memory_bytes);
     EXPECT_TRUE(bypass.is_active());

@@ -30,14 +30,14 @@ SeedRoutes routes(Names names) {
         route_to);
 }
 
-TEST(SeedRoutes, OnlyRoutesToOtherNodesCount) {
+TEST(SeedRoutes, ChoosesTheLocalAddressWithARouteToAnotherSeed) {
     SeedRoutes all = routes({{"n1", {"10.0.0.1", "10.1.0.1"}}, {"n2", {"10.1.0.2"}}});
     EXPECT_TRUE(all.find({"n1:7314", "n2:7314"}));
     EXPECT_EQ(all.best(), "10.1.0.1");
     EXPECT_TRUE(all.missing().empty());
 }
 
-TEST(SeedRoutes, FallsBackToItsOwnSeedAddressOrTheFirstAddress) {
+TEST(SeedRoutes, WithoutARouteChoosesItsOwnSeedAddressOrElseTheFirstAddress) {
     SeedRoutes all = routes({{"n1", {"10.1.0.1"}}});
     EXPECT_FALSE(all.find({"n1:7314", "n2:7314"}));
     EXPECT_EQ(all.missing(), std::vector<std::string>{"n2:7314"});
@@ -47,7 +47,7 @@ TEST(SeedRoutes, FallsBackToItsOwnSeedAddressOrTheFirstAddress) {
     EXPECT_EQ(none.best(), "10.0.0.1");
 }
 
-TEST(SeedRoutes, TheAddressFamilyOfMostSeedsWins) {
+TEST(SeedRoutes, ChoosesIpv4OrIpv6ByWhichReachesMoreSeeds) {
     SeedRoutes all = routes({{"n2", {"fd01::2", "10.1.0.2"}}, {"n3", {"10.1.0.3"}}});
     EXPECT_TRUE(all.find({"n2:7314", "n3:7314"}));
     EXPECT_EQ(all.best(), "10.1.0.1");

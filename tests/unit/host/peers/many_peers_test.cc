@@ -53,7 +53,7 @@ void probe_all_in_one_turn(PeerNode& node, const std::vector<std::string>& addre
     });
 }
 
-TEST(ManyPeers, TheMessagesOfOneTurnReachMoreThanAThousandListeners) {
+TEST(ManyPeers, MessagesSentAtOnceToMoreThanAThousandPeersAllArrive) {
     // This exceeds both ZeroMQ's default limit on sockets and the default of limits.peer_connections.
     constexpr std::size_t count = 1100;
     if (raise_descriptor_limit() < 8 * count) GTEST_SKIP() << "this test needs " << 8 * count << " file descriptors";
@@ -65,7 +65,7 @@ TEST(ManyPeers, TheMessagesOfOneTurnReachMoreThanAThousandListeners) {
     EXPECT_TRUE(wait_for([&] { return node.queued_bytes() == 0; }));
 }
 
-TEST(ManyPeers, AnIdleBackgroundSocketMakesRoomForANewOne) {
+TEST(ManyPeers, AnIdleBackgroundSocketIsClosedToMakeRoomForANewOne) {
     PeerLimits limits = impatient();
     limits.connections = 1;
     PeerNode node({.node = 1, .limits = limits});
@@ -80,7 +80,7 @@ TEST(ManyPeers, AnIdleBackgroundSocketMakesRoomForANewOne) {
     }));
 }
 
-TEST(ManyPeers, SlowNodesShareOneBudgetAndLeaveRoomForOthers) {
+TEST(ManyPeers, QueuesToSlowNodesShareAMemoryBudgetAndDoNotBlockHealthyNodes) {
     PeerLimits limits = patient_limits();
     limits.queue_bytes = 1 << 20;
     limits.all_queues_bytes = 2 << 20;
@@ -111,7 +111,7 @@ TEST(ManyPeers, SlowNodesShareOneBudgetAndLeaveRoomForOthers) {
     EXPECT_TRUE(wait_for([&] { return node.queued_bytes() < before - 500'000; })) << "a lost link returns its share";
 }
 
-TEST(ManyPeers, IdleLinksCloseWithoutBeingReportedAsLost) {
+TEST(ManyPeers, IdleConnectionsCloseWithoutThePeerBeingReportedAsLost) {
     PeerLimits limits = patient_limits();
     limits.heartbeat = milliseconds(20);
     limits.unused = milliseconds(1);

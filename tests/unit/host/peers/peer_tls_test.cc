@@ -44,7 +44,7 @@ TEST_F(PeerTls, MessagesArriveInOrderWithTheNameOfTheCertificate) {
     for (const PeerNode::Word& word : b.words()) EXPECT_EQ(word.proven_name, "n1");
 }
 
-TEST_F(PeerTls, ALargeHintPassesTheGateway) {
+TEST_F(PeerTls, ALargeMessageArrivesOverTheBackgroundTransport) {
     PeerNode a(wish(1, "n1", SecurityMode::required, authority_));
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     ASSERT_TRUE(arrives(a, b, background));
@@ -86,7 +86,7 @@ TEST_F(PeerTls, APeerWithoutANodeCertificateOfTheClusterIsRefused) {
     EXPECT_TRUE(wait_for([&] { return b.log().says("connected without TLS"); }));
 }
 
-TEST_F(PeerTls, AGreetingMustMatchTheNameOfTheCertificate) {
+TEST_F(PeerTls, ANodeWhoseNameDiffersFromItsCertificateIsRefused) {
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     PeerNode liar(wish(3, "somebody", SecurityMode::required, authority_));
     liar.say(b, 1);
@@ -95,7 +95,7 @@ TEST_F(PeerTls, AGreetingMustMatchTheNameOfTheCertificate) {
     EXPECT_TRUE(b.words().empty());
 }
 
-TEST_F(PeerTls, ModeBothExchangesMessagesWithPlaintextNodes) {
+TEST_F(PeerTls, ANodeWithOptionalTlsExchangesMessagesWithAPlaintextNode) {
     PeerNode both(wish(1, "n1", SecurityMode::both, authority_));
     PeerNode plain({.node = 2});
     for (const port::Channel channel : {link, background}) {

@@ -37,7 +37,7 @@ protected:
     Scratch scratch_;
 };
 
-TEST(EarlierDescriptor, OnlyBundledModulesGainTheCapabilitiesOfRevision6) {
+TEST(EarlierDescriptor, AnOlderPluginGetsTheCapabilitiesOfRevision6OnlyIfItIsBundled) {
     Descriptor plugin{};
     plugin.kind = PluginKind::conflict_resolver;
     plugin.name = "serial";
@@ -64,7 +64,7 @@ TEST_F(Shelf, LoadsAValidModule) {
     EXPECT_TRUE(says(default_config(schema), "\n  odd:\n"));
 }
 
-TEST_F(Shelf, NamesEveryMismatch) {
+TEST_F(Shelf, TheErrorForAnIncompatiblePluginListsEveryMismatch) {
     put("contract", "replicator_even.so");
     const std::string why = failure();
     EXPECT_TRUE(says(why, scratch_ / "replicator_even.so")) << why;
@@ -72,57 +72,57 @@ TEST_F(Shelf, NamesEveryMismatch) {
     EXPECT_TRUE(says(why, "name: the module has odd")) << why;
 }
 
-TEST_F(Shelf, RefusesALaterRevision) {
+TEST_F(Shelf, RefusesAPluginBuiltForANewerInterfaceRevision) {
     put("revision");
     EXPECT_TRUE(says(failure(), "revision: the module has " + std::to_string(revision::replicator + 1))) << failure();
 }
 
-TEST_F(Shelf, RefusesAnotherAbi) {
+TEST_F(Shelf, RefusesAPluginBuiltWithADifferentCppAbi) {
     put("abi");
     EXPECT_TRUE(says(failure(), "C++ ABI: the module has libstdc++ with _GLIBCXX_USE_CXX11_ABI=0")) << failure();
 }
 
-TEST_F(Shelf, RefusesAResourceThatIsNotAnAmountOfBytes) {
+TEST_F(Shelf, RefusesAPluginThatDeclaresANonByteSettingAsAResource) {
     put("resource");
     EXPECT_TRUE(says(failure(), "resource 'spread': must name a setting of type bytes")) << failure();
 }
 
-TEST_F(Shelf, RefusesOtherLayoutsBeforeReadingThem) {
+TEST_F(Shelf, RefusesAPluginWithAnUnknownDescriptorLayout) {
     put("layout");
     EXPECT_TRUE(says(failure(), "layout: the module has 2, but this ashlard requires 1"));
 }
 
-TEST_F(Shelf, RefusesAnotherMagic) {
+TEST_F(Shelf, RefusesAPluginWithTheWrongMagicNumber) {
     put("magic");
     EXPECT_TRUE(says(failure(), "magic: the module has 1122334455667788, but this ashlard requires "));
 }
 
-TEST_F(Shelf, RefusesASymbolThatIsTooSmall) {
+TEST_F(Shelf, RefusesAPluginWhoseDescriptorSymbolIsTooSmall) {
     put("small");
     EXPECT_TRUE(says(failure(), "size of the symbol: the module has 4 bytes")) << failure();
 }
 
-TEST_F(Shelf, RefusesAModuleWithoutTheSymbol) {
+TEST_F(Shelf, RefusesALibraryThatExportsNoPluginDescriptor) {
     put("symbol");
     EXPECT_TRUE(says(failure(), "does not export ashlar_plugin"));
 }
 
-TEST_F(Shelf, RefusesAnotherKindThanTheFileName) {
+TEST_F(Shelf, RefusesAPluginWhoseKindDiffersFromItsFileName) {
     put("kind");
     EXPECT_TRUE(says(failure(), "kind: the module has storage_engine, but this ashlard requires replicator"));
 }
 
-TEST_F(Shelf, RefusesAnotherNameThanTheFileName) {
+TEST_F(Shelf, RefusesAPluginWhoseNameDiffersFromItsFileName) {
     put("nothing", "replicator_even.so");
     EXPECT_TRUE(says(failure(), "name: the module has odd, but this ashlard requires even"));
 }
 
-TEST_F(Shelf, RefusesADefaultOutOfRange) {
+TEST_F(Shelf, RefusesAPluginWithASettingWhoseDefaultIsOutOfRange) {
     put("setting");
     EXPECT_TRUE(says(failure(), "default of setting bad: '30' is out of range: 1 to 7"));
 }
 
-TEST_F(Shelf, RefusesAMissingFunction) {
+TEST_F(Shelf, RefusesAPluginWithoutACreateFunction) {
     put("create");
     EXPECT_TRUE(says(failure(), "create: missing"));
 }
@@ -145,7 +145,7 @@ TEST_F(Shelf, RefusesFilesThatOtherUsersCanWrite) {
     EXPECT_TRUE(says(registry.error().detail, "is writable by everybody"));
 }
 
-TEST_F(Shelf, FollowsLinksThatNobodyElseCanChange) {
+TEST_F(Shelf, FollowsASymbolicLinkOnlyIfNoOtherUserCanChangeItsTarget) {
     const Scratch elsewhere;
     put("nothing", "real.so");
     std::filesystem::rename(scratch_ / "real.so", elsewhere / "real.so");

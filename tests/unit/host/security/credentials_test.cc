@@ -48,7 +48,7 @@ TEST_F(CredentialsTest, IntermediateCasMayBeInTheCaFile) {
               (std::vector<std::string>{"issuing", "middle"}));
 }
 
-TEST_F(CredentialsTest, TheSignatureDecidesBetweenCasWithTheSameName) {
+TEST_F(CredentialsTest, OfTwoCasWithTheSameNameTheOneThatSignedTheCertificateIsUsed) {
     const Identity renewed = test::make_identity(Role::authority, "issuing", &root_);
     const std::string all = node_.certificate_text() + renewed.certificate_text() + issuing_.certificate_text();
     const Credentials found = read(all, root_.certificate_text());

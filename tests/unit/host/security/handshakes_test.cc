@@ -133,7 +133,7 @@ TEST_F(HandshakesTest, AStallOfTheEventLoopDoesNotCountAgainstTheClient) {
     EXPECT_NE(first.ended.find("stalled during its TLS handshake"), std::string::npos) << first.ended;
 }
 
-TEST_F(HandshakesTest, AConnectionMayCloseAtAnyMoment) {
+TEST_F(HandshakesTest, AbandoningHandshakesAtAnyStageDoesNotDisturbTheOthers) {
     Handshakes all(reactor_, {.places = 4, .places_per_address = 4, .silence = seconds(60)});
     std::deque<Pair> pairs;
     std::vector<std::thread> clients;

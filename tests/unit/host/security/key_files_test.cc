@@ -58,7 +58,7 @@ TEST_F(KeyFilesTest, AnExpiredCertificateIsAccepted) {
               "node1");
 }
 
-TEST_F(KeyFilesTest, TheErrorNamesTheFaultOfABundle) {
+TEST_F(KeyFilesTest, TheErrorForAnInvalidBundleSaysWhatIsWrong) {
     const Identity other = test::make_identity(Role::authority, "theirs", nullptr);
     const Identity client = test::make_identity(Role::client, "node1", &authority_);
     expect_says(read_bundle(""), "no private key");
@@ -77,7 +77,7 @@ TEST_F(KeyFilesTest, TheErrorNamesTheFaultOfABundle) {
 TEST_F(KeyFilesTest, AKeyFileThatOthersCanReadIsRejected) {
     for (const mode_t mode : {0644, 0640, 0604, 0620}) {
         const std::string said = read({{"security.bundle", write("node.pem", bundle_, mode)}});
-        // A group may read root's file only if the node itself does not run as root.
+        // Check only as root, because under another user the message may recommend different permissions.
         if (::geteuid() == 0) expect_says(said, "chmod 0600");
     }
     EXPECT_EQ(read({{"security.bundle", write("node.pem", bundle_, 0400)}}), "node1");
@@ -96,7 +96,7 @@ TEST_F(KeyFilesTest, RootMayCheckTheFileOfAnotherUser) {
     EXPECT_EQ(read(settings, KeyUse::check), "node1");
 }
 
-TEST_F(KeyFilesTest, ACredentialThatOnlyTheServiceSeesIsNotChecked) {
+TEST_F(KeyFilesTest, AConfigCheckReportsAnUnreadableSystemdCredentialAsNotFound) {
     for (const char* bundle : {"node.pem", "/run/credentials/no-such.service/node.pem"}) {
         const Config config = config_of({{"security.bundle", bundle}});
         EXPECT_EQ(read_keys(config).error().code, Code::invalid_request);
@@ -129,7 +129,7 @@ TEST_F(KeyFilesTest, ACertificateThatOtherNodesWouldRefuseIsRefusedInACluster) {
                 "(O) is 'Example plc'");
 }
 
-TEST_F(KeyFilesTest, TheThreeFilesOfAnExternalCaMustBeSetTogether) {
+TEST_F(KeyFilesTest, TheKeyCertificateAndCaFilesMustBeSetTogetherAndWithoutABundle) {
     const Identity other = *Identity::issue({Role::node, "Example plc", "db1.example", {}, 30}, &authority_);
     const std::string key = write("key.pem", other.key_text());
     const std::string certificate = write("certificate.pem", other.certificate_text(), 0644);
@@ -146,7 +146,7 @@ TEST_F(KeyFilesTest, TheThreeFilesOfAnExternalCaMustBeSetTogether) {
     expect_says(read(both), "not both");
 }
 
-TEST_F(KeyFilesTest, NothingIsReadInModeOff) {
+TEST_F(KeyFilesTest, NoFileIsReadWhileTlsIsOff) {
     const auto keys =
         read_keys(*Config::make(kernel_schema(), {{"security.bundle", "/nowhere/node.pem", "command line"}}));
     ASSERT_TRUE(keys.has_value());

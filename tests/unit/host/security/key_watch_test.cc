@@ -47,7 +47,7 @@ protected:
     Keys in_use_ = make_keys();
 };
 
-TEST_F(KeyWatchTest, NewFilesAreAppliedOnce) {
+TEST_F(KeyWatchTest, RenewedCertificateFilesAreAppliedOnlyOnce) {
     const Keys first = in_use_, next = make_keys();
     EXPECT_EQ(watch({first, first, next, next, next, next}), std::vector<Keys>{next});
     EXPECT_EQ(log_.lines_with(""), 0u);

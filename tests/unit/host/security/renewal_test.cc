@@ -86,7 +86,7 @@ protected:
     Identity authority_ = test::make_identity(Role::authority, "ours", nullptr);
 };
 
-TEST_F(Changed, DroppedAddressesAreListedWithTheCommandToRestoreThem) {
+TEST_F(Changed, ARenewalThatDropsAddressesListsThemWithTheCommandToRestoreThem) {
     const auto before = keys({"n1", "10.0.0.1", "fd00::1"}, authority_);
     const KeyChange change = change_of(*before, *keys({"n1", "10.0.0.2"}, authority_), of_ashlar);
     expect_part(change.told, "this node has a new certificate issued by 'ours', valid until ");
@@ -96,7 +96,7 @@ TEST_F(Changed, DroppedAddressesAreListedWithTheCommandToRestoreThem) {
     EXPECT_EQ(change_of(*before, *before, of_ashlar).told, "");
 }
 
-TEST_F(Changed, AddedAndRemovedCasAreNamed) {
+TEST_F(Changed, TheLogOfARenewalNamesTheAddedAndRemovedCas) {
     const Identity next = test::make_identity(Role::authority, "next", nullptr);
     const KeyChange change = change_of(*keys({}, authority_), *keys({}, next), of_ashlar);
     expect_part(change.told, "certificates from the CA 'next' (valid until ");

@@ -59,7 +59,7 @@ protected:
     bool is_ended_ = false;
 };
 
-TEST_F(TlsSessionTest, BytesPassInPiecesOfAnySize) {
+TEST_F(TlsSessionTest, DataRoundTripsHoweverTheInputIsFragmented) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{7}, std::size_t{1000}, SIZE_MAX}) {
         TlsClient client(&shop_);
         TlsSession session(keys_);
@@ -178,7 +178,7 @@ TEST_F(TlsSessionTest, GarbageFailsWithAReason) {
     EXPECT_NE(session.why(), "");
 }
 
-TEST_F(TlsSessionTest, AnUnendingHandshakeIsCutOff) {
+TEST_F(TlsSessionTest, AHandshakeThatExceeds64KiBFails) {
     TlsSession session(keys_);
     // Send full records of a ClientHello that announces the maximum length.
     const Bytes record = Bytes("\x16\x03\x01\x40\x00", 5) + Bytes("\x01\x01\xff\xff", 4) + Bytes(16'380, 'x');
@@ -187,7 +187,7 @@ TEST_F(TlsSessionTest, AnUnendingHandshakeIsCutOff) {
     while (session.shake(record, answer) == TlsSession::Shake::more) ASSERT_LE(taken += record.size(), 64u * 1024);
 }
 
-TEST_F(TlsSessionTest, RecordsWithoutDataAreCutOff) {
+TEST_F(TlsSessionTest, AFloodOfRecordsWithoutApplicationDataFailsTheSession) {
     TlsClient client(&shop_);
     TlsSession session(keys_);
     ASSERT_EQ(shake(client, session), TlsSession::Shake::done);

@@ -37,7 +37,7 @@ TEST(MemoryNeed, ACgroupV1LimitApplies) {
     EXPECT_EQ(limit.bytes, 100 * mib);
 }
 
-TEST(MemoryNeed, TheSettingsAddUp) {
+TEST(MemoryNeed, SumsBuffersPeerQueuesAndTlsAndWarnsAboveTheLimit) {
     auto plain = Config::make(kernel_schema(), {});
     auto large = Config::make(kernel_schema(), {{"limits.buffer_bytes", "1 GiB", "command line", false},
                                                 {"cluster.initial_size", "3", "command line", false}});
@@ -53,14 +53,14 @@ TEST(MemoryNeed, TheSettingsAddUp) {
               std::string::npos);
 }
 
-TEST(MemoryNeed, SixteenNodesOnEachOfTwentyMachinesGetNoWarning) {
+TEST(MemoryNeed, DefaultsFittedToASmallLimitCauseNoWarningInAClusterOf320Nodes) {
     for (const auto& [mode, share] : {std::pair{"off", 1355u}, {"required", 1355u}, {"off", 1024u}, {"off", 400u}}) {
         auto config = Config::make(kernel_schema(), {{"cluster.initial_size", "320", "command line", false},
                                                      {"security.mode", mode, "command line", false}});
         ASSERT_TRUE(config);
         const MemoryLimit limit{share * mib, false, true};
         fit_memory(*config, limit);
-        // This schema lacks the engine's settings, whose defaults allow 448 MiB, or 55% of a smaller share.
+        // Add the engine's memory, which this schema lacks: 448 MiB by default, or 55% of what a small limit leaves.
         const std::uint64_t engine = std::min(448 * mib, (limit.bytes / 10 * 9 - 128 * mib) / 100 * 55);
         EXPECT_EQ(memory_note(memory_needed(*config, true) + engine, limit, *config), "") << mode << " " << share;
     }

@@ -190,7 +190,7 @@ TEST(ConsoleRoutes, OtherConsolesAreLinkedOnlyIfTheBrowserCanReachThem) {
     EXPECT_EQ(linked("localhost:5000", on_other_ports), "") << "through a tunnel";
 }
 
-TEST(ConsoleRoutes, TableSizesAreExtrapolatedFromThisNodesShare) {
+TEST(ConsoleRoutes, TableSizesAreExtrapolatedFromThisNodesShareOfTheRing) {
     Cluster cluster(4);
     port::Table table;
     table.id = TableId{7};
@@ -247,7 +247,7 @@ TEST(ConsoleKey, EachVersionShowsItsValueAndItsReplicas) {
     EXPECT_EQ(told.at("replicas").as_array().size(), 2u) << "a stand-in that has nothing tells nothing";
 }
 
-TEST(ConsoleTraffic, EachStepCountsOnlyItsOwnRequests) {
+TEST(ConsoleTraffic, EachTimeIntervalCountsOnlyItsOwnRequests) {
     host::RequestMetrics requests;
     TrafficHistory history;
     Instant now{seconds(1'000).us};

@@ -102,7 +102,7 @@ TEST_F(HttpServerTest, RejectsMalformedAndOversizedRequestsAndCloses) {
     }
 }
 
-TEST_F(HttpServerTest, CookiesOfOtherProgramsOnTheSameHostDoNoHarm) {
+TEST_F(HttpServerTest, AcceptsLargeCookiesUpToTheHeaderLimit) {
     serve();
     const host::FileDescriptor client = connect();
     const View begins = "GET /a HTTP/1.1\r\nHost: localhost\r\n", ends = "\r\n\r\n";
@@ -129,7 +129,7 @@ TEST_F(HttpServerTest, HeadIsAnsweredAsGetIsButWithoutABody) {
     EXPECT_TRUE(refusal.ends_with("\r\n\r\n")) << refusal;
 }
 
-TEST_F(HttpServerTest, EachResponseHasItsDate) {
+TEST_F(HttpServerTest, EveryResponseHasADateHeader) {
     serve();
     for (const View asked : {View("GET / HTTP/1.1\r\nHost: h\r\n\r\n"), View("GET / HTTP/1.1\r\n\r\n")}) {
         const host::FileDescriptor client = connect();
@@ -186,7 +186,7 @@ TEST_F(HttpServerTest, HandlesExpectContinueAndALineBreakAfterTheBody) {
     }
 }
 
-TEST_F(HttpServerTest, ASiteAnswersItsOwnRoutesAtOnceOrLater) {
+TEST_F(HttpServerTest, AnAddedHandlerAnswersItsRoutesAtOnceOrLaterAndPassesOnTheRest) {
     std::vector<HttpServer::Answer> waiting;
     serve({}, [&](const HttpRequest& request, const HttpServer::Answer& answer) {
         if (request.path == "/api/now") {
@@ -218,7 +218,7 @@ TEST_F(HttpServerTest, ASiteAnswersItsOwnRoutesAtOnceOrLater) {
     EXPECT_EQ(read(client, "until it is closed").substr(9, 3), "413");
 }
 
-TEST_F(HttpServerTest, ARequestMustBeCompleteInTimeAndIdleConnectionsEnd) {
+TEST_F(HttpServerTest, IncompleteRequestsAndIdleConnectionsTimeOut) {
     HttpLimits limits;
     limits.request = limits.idle = milliseconds(1);
     serve(limits);
@@ -260,7 +260,7 @@ TEST_F(HttpServerTest, ANewConnectionIsNotEvictedBeforeItsFirstRequest) {
     }
 }
 
-TEST_F(HttpServerTest, SilentConnectionsDoNotKeepOthersOutForGood) {
+TEST_F(HttpServerTest, AConnectionThatSendsNothingIsEventuallyEvictedForANewOne) {
     HttpLimits limits;
     limits.connections = 1;
     limits.first_request = milliseconds(1);
@@ -272,7 +272,7 @@ TEST_F(HttpServerTest, SilentConnectionsDoNotKeepOthersOutForGood) {
     EXPECT_EQ(read(silent, "until it is closed"), "");
 }
 
-TEST_F(HttpServerTest, ThePortMovesFromStartupToTheLoopWithoutDroppingConnections) {
+TEST_F(HttpServerTest, TheStartupServerHandsOverItsPortWithoutDroppingConnections) {
     ServiceManager service;
     StartProgress progress(meter_, service);
     NoLog log;

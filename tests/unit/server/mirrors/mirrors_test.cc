@@ -1,4 +1,4 @@
-// Tests who may write to a mirror's target table, and how its lag is computed from the records of its shares.
+// Tests who may write to a mirror's target table, and how the table's lag is computed from the progress records.
 #include <gtest/gtest.h>
 
 #include "clients/cli/mirror/context.h"
@@ -30,7 +30,7 @@ protected:
     TestNode node_;
 };
 
-TEST_F(MirrorTarget, AcceptsOnlyAMirrorWhoseLeaseLasts) {
+TEST_F(MirrorTarget, AcceptsWritesOnlyFromAMirrorWithAnUnexpiredLease) {
     alter({{"mirror-target", "true"}});
     EXPECT_EQ(refusal({}), Code::invalid_request);
     EXPECT_EQ(refusal({}, port::Call::remove), Code::invalid_request);
@@ -39,7 +39,7 @@ TEST_F(MirrorTarget, AcceptsOnlyAMirrorWhoseLeaseLasts) {
     EXPECT_EQ(refusal(mirror(0, WallTime{node_.now.wall.us - 1})), Code::conflict);
 }
 
-TEST_F(MirrorTarget, RefusesEarlierMirrorsAfterAPromotionAndADemotion) {
+TEST_F(MirrorTarget, RejectsAMirrorFromBeforeAFailoverEvenAfterBecomingATargetAgain) {
     alter({{"mirror-target", "true"}});
     const port::Table promoted = alter({{"promoted", "true"}});
     EXPECT_FALSE(promoted.mirror_target);
@@ -55,7 +55,7 @@ TEST_F(MirrorTarget, RefusesEarlierMirrorsAfterAPromotionAndADemotion) {
     EXPECT_EQ(alter({{"mirror-target", "false"}}).mirror_term, 0u) << "a downgrade must be possible again";
 }
 
-TEST(MirrorRole, TheTermCannotBeChosen) {
+TEST(MirrorRole, AMirrorTermThatTheCallerSuppliesIsIgnored) {
     port::Table table;
     table.mirror_target = true;
     table.mirror_term = 7;
@@ -70,13 +70,13 @@ ShareProgress share_at(View share, int synced_s, int generation = 1, View more =
     return parse_progress(record).value();
 }
 
-/// Returns -1 if the lag is unknown.
+/// Returns the lag in seconds when the wall clock reads 100 s, or -1 if the lag is unknown.
 std::int64_t lag_s_at_100(const std::vector<ShareProgress>& shares, int steady_s = 0) {
     const auto lag = lag_of_shares(shares, WallTime{100'000'000}, Instant{steady_s * 1'000'000}).lag;
     return lag ? lag->us / 1'000'000 : -1;
 }
 
-TEST(MirrorLag, IsThatOfTheSlowestShareAndUnknownWhileOneIsMissing) {
+TEST(MirrorLag, IsThatOfTheSlowestKeyRangeAndUnknownWhileARangeHasNoProgress) {
     EXPECT_EQ(lag_s_at_100({}), -1);
     EXPECT_EQ(lag_s_at_100({share_at("1/2", 98)}), -1);
     EXPECT_EQ(lag_s_at_100({share_at("1/2", 98), share_at("2/2", 0)}), -1);
@@ -84,12 +84,12 @@ TEST(MirrorLag, IsThatOfTheSlowestShareAndUnknownWhileOneIsMissing) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"incomplete\":true")}), -1);
 }
 
-TEST(MirrorLag, IgnoresARecordThatItsPartsHaveReplaced) {
+TEST(MirrorLag, IgnoresAProgressRecordOnceNewerRecordsCoverAllItsKeys) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 10), share_at("1/2", 98, 2)}), 90);
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 10), share_at("1/2", 98, 2), share_at("2/2", 97, 3)}), 3);
 }
 
-TEST(MirrorLag, GrowsEvenIfTheRecordIsFromTheFuture) {
+TEST(MirrorLag, GrowsEvenIfTheProgressRecordHasAFutureTimestamp) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 2000, 1, ",\"lag_us\":2000000")}, 30), 32);
 }
 
@@ -99,7 +99,7 @@ TEST(MirrorLag, IncludesTheLagOfUpstreamMirrors) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"upstream_unknown\":true")}), -1);
 }
 
-TEST(MirrorContext, ReadsWhatTheKernelEncodes) {
+TEST(MirrorContext, TheMirrorDecodesTheCausalContextsThatANodeEncodes) {
     const Dot dot{{NodeId{7}, 1, 0}, 5};
     kit::CausalContext written;
     written.add(dot);
@@ -121,7 +121,7 @@ TEST(MirrorContext, ReadsWhatTheKernelEncodes) {
         EXPECT_FALSE(cli::mirror::opened_context(damaged));
 }
 
-TEST(MirrorLag, ShowsAStopAndRejectsOtherText) {
+TEST(MirrorLag, ReportsAStoppedMirrorAndRejectsMalformedProgressRecords) {
     EXPECT_TRUE(lag_of_shares(std::vector{share_at("1/1", 98, 1, ",\"stop\":\"why\"")}, {}, {}).is_stopped);
     EXPECT_FALSE(lag_of_shares(std::vector{share_at("1/1", 98, 1, ",\"stop\":\"\"")}, {}, {}).is_stopped);
     for (const View text : {"", "{}", "{\"share\":\"3/2\"}", "{\"share\":\"1/0\"}", "{\"share\":\"1/99999999999\"}"})

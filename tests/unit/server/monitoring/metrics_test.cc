@@ -24,7 +24,7 @@ bool has(const std::string& page, const std::string& line) {
     return ("\n" + page).find("\n" + line + "\n") != std::string::npos;
 }
 
-TEST(RequestMetrics, LatenciesEndWithTheTurnAndFallIntoTheirBuckets) {
+TEST(RequestMetrics, LatenciesAreRecordedInTheirBucketsAtTheEndOfTheLoopIteration) {
     host::RequestMetrics metrics;
     metrics.answered(port::Call::get, Level::quorum, host::result_ok, Instant{1000});
     metrics.answered(port::Call::get, Level::quorum, host::result_of(Code::timed_out), Instant{0});
@@ -65,7 +65,7 @@ TEST(SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
     EXPECT_EQ(times.so_far().sum_us, found.sum_us + 2'000);
 }
 
-TEST(DescriptorCount, BothMethodsCountTheOpenDescriptors) {
+TEST(DescriptorCount, TheDirectCountAndTheFallbackBothCountTheOpenDescriptors) {
     DescriptorCount count;
     const std::uint64_t before = count.now();
     EXPECT_EQ(count.counted(), before);
@@ -105,7 +105,7 @@ TEST(CounterMetrics, ValuesOfAMetricAreAdjacentAndUndescribedCountersKeepTheirNa
     EXPECT_EQ(out.text().find(" 9\n"), std::string::npos);
 }
 
-TEST(CounterMetrics, TheNameInStatusFollowsFromTheMetricUnlessItIsGiven) {
+TEST(CounterMetrics, ACountersStatusNameIsDerivedFromItsMetricNameByDefault) {
     host::Metrics meter;
     meter.metric("ashlar_cups_total", "Cups.").add(1);
     meter.metric(R"(ashlar_pots_total{of="tea_total"})", "Pots.").add(2);
@@ -120,7 +120,7 @@ TEST(CounterMetrics, TheNameInStatusFollowsFromTheMetricUnlessItIsGiven) {
     EXPECT_EQ(meter.figure("fact", 7), (host::Figure{"fact", 7, "ashlar_fact", "Kept elsewhere."}));
 }
 
-TEST(CounterMetrics, ABadDescriptionDoesNotSpoilThePage) {
+TEST(CounterMetrics, AMalformedOrDuplicateMetricIsExportedAsAGenericPluginValue) {
     const auto page_with = [](View metric, View help) {
         MetricText out;
         out.metric("ashlar_ready", "Of the node.").value(1);

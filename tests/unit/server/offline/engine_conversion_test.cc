@@ -38,7 +38,7 @@ public:
     Result<Bytes> settle(TableId, View entry, const Keep&) const noexcept override { return Bytes(entry); }
 };
 
-/// Acknowledges a batch, but stores it without its last entry or with other bytes in it.
+/// A faulty engine that acknowledges a batch, but omits or corrupts the batch's last entry.
 class CarelessEngine final : public base::ForwardingEngine {
 public:
     CarelessEngine(std::shared_ptr<StorageEngine> engine, bool omits)
@@ -55,8 +55,8 @@ private:
     bool omits_;
 };
 
-/// The disk as seen by a process that is killed before call number `killed_at`. Later directory syncs never reach the
-/// disk, which matters because a sync that never happened, unlike a failed one, can be made up for later.
+/// Simulates a process that is killed before disk call number `killed_at`. Later directory syncs are not passed to the
+/// disk at all, because a sync that never happened, unlike one that failed, can be repeated successfully.
 class KilledDisk final : public Disk {
 public:
     KilledDisk(sim::FaultyDisk& disk, std::uint64_t killed_at) : disk_(disk), killed_at_(killed_at) {
@@ -139,7 +139,7 @@ public:
         return std::ranges::count(disk->list(directory).value(), name) != 0;
     }
 
-    /// Does what a start does, and compares the table and the pending hint with what was stored.
+    /// Opens the data as a starting node would, and checks that the table and the pending hint are intact.
     void expect_complete() {
         sim::SubDisk files(*disk, "engine");
         ASSERT_TRUE(discard_unfinished_copy(*ledger::Ledger::open(*disk).value(), files));
@@ -257,7 +257,7 @@ protected:
 INSTANTIATE_TEST_SUITE_P(From, EngineConversion, testing::Values("lsm", "plain_log"),
                          [](const auto& one) { return one.param; });
 
-TEST_P(EngineConversion, KeepsTheEntriesTheIdentityAndPendingHints) {
+TEST_P(EngineConversion, KeepsTheEntriesTheNodesIdentityAndPendingHints) {
     StoppedNode node(source_, 3000);
     ledger::State state = node.state();
     const auto done = node.convert(target_);
@@ -277,7 +277,7 @@ TEST_P(EngineConversion, KeepsTheEntriesTheIdentityAndPendingHints) {
     EXPECT_TRUE(StoppedNode::entries_of(*node.open(source_, "").value()) == node.expected);
 }
 
-TEST_P(EngineConversion, ANewHintForADeliveredKeyIsPending) {
+TEST_P(EngineConversion, AHintStoredAfterTheConversionIsNotMistakenForADeliveredOne) {
     StoppedNode node(source_, 10);
     ASSERT_TRUE(node.convert(target_));
     const auto engine = node.open(target_, "").value();
@@ -306,7 +306,7 @@ TEST_P(EngineConversion, SurvivesAPowerCutAtEveryDiskCall) {
     }
 }
 
-/// What the killed process had not synced is visible to the second run, and may still be lost.
+/// The second run sees the writes that the killed process had not synced, although a power cut can still lose them.
 TEST_P(EngineConversion, SurvivesAKillDuringTheCommitAndThenAPowerCut) {
     const StoppedNode original(source_, 5);
     StoppedNode rehearsal = original.after_crash();
@@ -371,7 +371,7 @@ TEST_P(EngineConversion, DeletesItsCopyWhenTheDiskFillsUp) {
     node.expect_complete();
 }
 
-TEST_P(EngineConversion, RejectsACopyThatDiffers) {
+TEST_P(EngineConversion, RejectsACopyWithMissingOrAlteredEntries) {
     for (const bool omits : {true, false}) {
         StoppedNode node(source_, 10);
         node.careless_omits = omits;
@@ -391,7 +391,7 @@ TEST_P(EngineConversion, AnInterruptedConversionMustBeFinishedFirst) {
     EXPECT_TRUE(says(node.convert(target_), "The conversion is unfinished"));
     node.disk->heal();
     EXPECT_TRUE(says(node.convert(source_), "first finish it with `ashlard --convert-engine " + target_));
-    // Without the copy, the old files must stay.
+    // If the copy is missing, the conversion must not delete the old engine's files.
     ASSERT_TRUE(node.disk->rename("engine/conversion", "elsewhere"));
     const auto files = node.disk->files();
     EXPECT_TRUE(says(node.convert(target_), "is missing"));
@@ -401,7 +401,7 @@ TEST_P(EngineConversion, AnInterruptedConversionMustBeFinishedFirst) {
     node.expect_complete();
 }
 
-TEST(EngineConversions, DamagedDataIsNotSkipped) {
+TEST(EngineConversions, ACorruptSSTableFailsTheConversionAndSuggestsAScrub) {
     StoppedNode node("lsm", 3000);
     node.expect_complete();  // The start writes the commit log to SSTables.
     const auto files = node.disk->files();
@@ -418,7 +418,7 @@ TEST(EngineConversions, TheNewEngineMustBePersistent) {
     node.expect_complete();
 }
 
-TEST(EngineConversions, AMemberWithAVolatileEngineIsRebuilt) {
+TEST(EngineConversions, AClusterMemberConvertedFromTheMemoryEngineIsMarkedForARebuild) {
     for (const std::uint64_t members : {1u, 3u}) {
         StoppedNode node("memory", 10, members);
         EXPECT_EQ(node.convert("lsm")->outcome, Outcome::nothing_stored);

@@ -73,7 +73,7 @@ TEST_F(HandOver, OnlyPrivateFilesInTheFolderChangeOwner) {
     EXPECT_EQ(owner(elsewhere), 0U);
 }
 
-TEST_F(HandOver, AUserIsANameOrANumber) {
+TEST_F(HandOver, AUserMayBeGivenByNameOrByNumericId) {
     EXPECT_EQ(*user_of("root"), 0U);
     EXPECT_EQ(*user_of("4711"), node);
     EXPECT_FALSE(user_of("no-such-user"));

@@ -1,5 +1,5 @@
-// Tests the parts of the slow log that are plain values: its bounded history, the names of clients, and the detection
-// of stalls.
+// Tests the parts of the slow log that need no running node: its bounded history, the names of clients, and the
+// detection of event loop stalls.
 #include <gtest/gtest.h>
 
 #include "host/event_loop/stall_watch.h"
@@ -35,7 +35,7 @@ std::uint64_t counted(const server::SlowLogResponse& response) {
     return sum;
 }
 
-TEST(SlowHistory, AStormIsBoundedAndKeepsItsCauseAndItsBeginning) {
+TEST(SlowHistory, AFloodOfSlowRequestsIsBoundedAndKeepsItsMainCauseAndEarlierEntries) {
     History history;
     history.add(at_ms(0), entry_of(0, 7, 11));
     for (std::uint64_t i = 0; i < 10'000; ++i) history.add(at_ms(60'000), entry_of(i, 3, 500));
@@ -48,7 +48,7 @@ TEST(SlowHistory, AStormIsBoundedAndKeepsItsCauseAndItsBeginning) {
     EXPECT_EQ(all.slowest.back().ago, seconds(61));
 }
 
-TEST(SlowHistory, AGroupHasItsSlowestRequestAsTheExampleAndEndsWithThePeriod) {
+TEST(SlowHistory, AGroupShowsItsSlowestRequestAndIsOmittedOnceItIsTooOld) {
     History history;
     history.add(at_ms(0), entry_of(1, 3, 20));
     history.add(at_ms(1000), entry_of(1, 3, 90));
@@ -63,7 +63,7 @@ TEST(SlowHistory, AGroupHasItsSlowestRequestAsTheExampleAndEndsWithThePeriod) {
     EXPECT_EQ(of_last(history, at_ms(3'700'000), seconds(60)).requests, 50u);
 }
 
-TEST(SlowHistory, ATraceIsFoundOnceAmongTheSlowestOrAsTheExampleOfAGroup) {
+TEST(SlowHistory, ASearchByTraceIdReturnsItsRequestExactlyOnce) {
     History history;
     for (std::int64_t i = 1; i <= 30; ++i) {
         wire::SlowEntry entry = entry_of(static_cast<std::uint64_t>(i), 3, 10 + i);
@@ -75,7 +75,7 @@ TEST(SlowHistory, ATraceIsFoundOnceAmongTheSlowestOrAsTheExampleOfAGroup) {
     EXPECT_TRUE(of_last(history, at_ms(100), seconds(60), {0, 31}).groups.empty());
 }
 
-TEST(ClientNames, AreSharedAndBoundedAndNeverNameAnotherClient) {
+TEST(ClientNames, EqualClientsShareANumberAndAnEvictedNumberNamesNoOtherClient) {
     request::ClientNames names;
     const port::User first{{}, "10.0.0.1"}, same{{}, "10.0.0.1"};
     const std::uint32_t number = names.number_of(first);
@@ -86,7 +86,7 @@ TEST(ClientNames, AreSharedAndBoundedAndNeverNameAnotherClient) {
     EXPECT_EQ(names.name_of(names.number_of(first)).address, "10.0.0.1");
 }
 
-/// Begins a turn, and returns the lengths of the long turn and of the long sleep before it in milliseconds.
+/// Begins a turn at `ms`, and returns the milliseconds for which the previous turn and the previous sleep stalled.
 std::pair<std::int64_t, std::int64_t> turn(host::StallWatch& watch, std::int64_t ms) {
     if (!watch.begin_turn(at_ms(ms))) return {0, 0};
     const auto found = watch.look_back(at_ms(ms));

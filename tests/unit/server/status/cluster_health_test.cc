@@ -44,7 +44,7 @@ TEST(ClusterHealth, IsGoodOnlyWhileEveryNodeReachesEveryOther) {
     EXPECT_EQ(verdict(nodes).health, Health::good) << "a node that only waits serves nobody";
 }
 
-TEST(ClusterHealth, ANodeWithAnotherPluginIsNamedWithTheDifferenceAndNotCalledDown) {
+TEST(ClusterHealth, ANodeWithMismatchedPluginsIsReportedWithTheMismatchAndNotAsDown) {
     std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
     nodes[1].state = PeerState::suspect;  // A refused node is shown as suspect.
     nodes[1].refusal = "partitioner is ordered 1.0.0 here and ordered 2.0.0 there";
