@@ -25,7 +25,7 @@ def installed_by_setup(root: pathlib.Path) -> set[str]:
 def named_by_control(root: pathlib.Path) -> set[str]:
     listed = re.search(r"^Build-Depends:(.*?)^\S", (root / "packaging/debian/control").read_text(), re.M | re.S)
     assert listed is not None
-    return {entry.split()[0] for entry in listed.group(1).split(",")}  # Of several alternatives, only the first counts.
+    return {entry.split()[0] for entry in listed.group(1).split(",")}  # Of several alternatives, only the first is compared.
 
 
 def names_in_spec(package: str) -> set[str]:

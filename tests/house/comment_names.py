@@ -54,11 +54,11 @@ class Sources:
         code = syntax.sub(lambda one: " " if one["comment"] else one[0], text)
         for word in set(WORD.findall(code)):
             self.places[word].add(str(path.with_suffix("")))
-        # Generated files count as existing too.
+        # Comments may also name files that the build generates.
         self.files.update(re.findall(r"output: *'([^']+)'", code) if path.suffix == ".build" else ())
 
     def has_function(self, name: str) -> bool:
-        """For a qualified name, the class and the member must both occur in the same source file or its header."""
+        """Whether the name occurs in code. For a qualified name, the class and the member must occur in one source file or its header."""
         return bool(set.intersection(*(self.places[word] for word in name.split("::")[-2:])))
 
 

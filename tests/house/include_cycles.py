@@ -44,7 +44,7 @@ def graph_of(root: pathlib.Path) -> Graph:
 
 
 def cycles(graph: Graph) -> Iterator[list[str]]:
-    """Yields the includes of one cycle after another, and removes an edge of each from the graph."""
+    """Yields each cycle as a list of example includes. It removes one edge of each cycle from `graph` to find the next cycle."""
     while True:
         try:
             graphlib.TopologicalSorter(graph).prepare()

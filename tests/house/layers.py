@@ -32,17 +32,17 @@ LAYERS = {
     "host": 10,
     "server": 11,
 }
-# The directories of server/ that run inside the node's steps. They follow the rules of the core.
+# The directories of server/ whose code runs inside the node's state machine, and so must be as deterministic as the core.
 DETERMINISTIC_IN_SERVER = ("server/planning/", "server/inspect/", "server/backup/", "server/quota/", "server/slow_log/", "server/mirrors/",
                            "server/modules/")
-# Standard headers that give access to the world: clocks, threads, files, sockets, random numbers, and libm.
+# Headers that deterministic code must not include: clocks, threads, files, sockets, random numbers, and libm.
 WORLD = re.compile(
     r"<(chrono|thread|mutex|shared_mutex|condition_variable|future|random|fstream|filesystem|iostream|cstdio|stdio\.h|ctime|time\.h"
     r"|cmath|math\.h|unordered_map|unordered_set|csignal|unistd\.h|fcntl\.h|sys/.*|netinet/.*|pthread\.h|dlfcn\.h|boost/.*|thrift/.*"
     r"|zmq.*|spdlog/.*|yaml-cpp/.*|uuid.*)>"
 )
 PLUGIN_LIBRARIES = {"storage_engine/lsm": r"<lz4\w*\.h>"}
-# Exceptions to WORLD. Most are short-lived locks, for which the file itself gives the reason.
+# Files that may include a header from WORLD. Most need a mutex for a short-lived lock, and explain why.
 ALLOWED_WORLD = {
     "plugins/storage_engine/lsm/block_cache.h": {"<mutex>"},
     "plugins/storage_engine/lsm/block_cache.cc": {"<mutex>"},

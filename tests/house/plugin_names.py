@@ -9,7 +9,8 @@ import re
 import sys
 
 SUFFIXES = {".cc", ".h", ".py", ".js", ".go"}
-# The in-memory stores imitate the bundled resolvers. The other two files refuse a CRDT table with a TTL, which older nodes would create.
+# Files that may compare plugin names. The client libraries' in-memory stores imitate the bundled resolvers. The other two files reject
+# a CRDT table with a TTL, because nodes of older releases would wrongly create it.
 EXCUSED = ("clients/python/ashlar/_memory", "clients/node/lib/memory", "clients/go/memory",
            "clients/python/ashlar/_admin.py", "clients/node/lib/store.js")
 

@@ -76,7 +76,7 @@ class ProcessRunner(unittest.TestCase):
                 self.assertRegex(done.stdout, verdict)
                 self.assertEqual((self.folder / "tries").read_text(), "x", "the case must run exactly once")
 
-    def test_a_class_that_exits_early_with_0_fails_the_run(self) -> None:
+    def test_a_test_class_that_exits_early_with_status_0_fails_the_run(self) -> None:
         (self.folder / "cases_early.py").write_text("import os, unittest\nclass Early(unittest.TestCase):\n    def test_exits(self): os._exit(0)\n")
         done = self.run_cases("--jobs", "2", "--tap", "Early")
         self.assertEqual(done.returncode, 1, done.stderr)
@@ -100,7 +100,7 @@ class ProcessRunner(unittest.TestCase):
         for name in ("Steady", "Steady.test_passes"):
             self.assertRegex(times, rf"\d s +[\d.]+ s CPU  cases_tea.{name}\n")
 
-    def test_a_signal_ends_the_programs_of_a_running_class(self) -> None:
+    def test_terminating_the_runner_also_ends_the_programs_that_its_tests_started(self) -> None:
         (self.folder / "cases_hanging.py").write_text(HANGING)
         os.mkfifo(self.root / "pipe")
         with subprocess.Popen([sys.executable, self.folder / "run.py", "--build", self.root / "build", "--jobs", "2", "Hanging", "Steady"],

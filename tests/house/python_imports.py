@@ -20,7 +20,7 @@ def modules_of(package: pathlib.Path) -> dict[str, pathlib.Path]:
 
 
 def imports_of(name: str, path: pathlib.Path, modules: Collection[str]) -> Iterator[str]:
-    """`from package import name` depends on the submodule `name` if there is one, and otherwise on the package itself."""
+    """Yields the modules that a module imports. `from package import x` yields the submodule `x` if there is one, and else the package."""
     parent = name if path.name == "__init__.py" else name.rpartition(".")[0]
     for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
         if isinstance(node, ast.Import):

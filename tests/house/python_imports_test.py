@@ -1,4 +1,4 @@
-"""python_imports.py finds a cycle however its imports are written, and accepts a package without one."""
+"""Tests that python_imports.py finds a cycle however its imports are written, and accepts a package without a cycle."""
 import pathlib
 import tempfile
 import unittest
@@ -27,13 +27,13 @@ class PythonImports(unittest.TestCase):
     def test_a_package_without_a_cycle_passes(self) -> None:
         self.assertEqual(cycle_with({}), [])
 
-    def test_every_form_of_import_closes_a_cycle(self) -> None:
+    def test_a_cycle_is_found_with_every_form_of_import_statement(self) -> None:
         for text in ("from .pot import Pot", "from . import pot", "import tea.pot", "from tea.pot import Pot", "from tea import pot as other",
                      "def fill():\n    from .pot import Pot", "if TYPE_CHECKING:\n    from .pot import Pot"):
             with self.subTest(text):
                 self.assertEqual(set(cycle_with({"cup.py": text})), {"tea.cup", "tea.pot"})
 
-    def test_a_cycle_through_the_package_is_listed_in_import_order(self) -> None:
+    def test_a_cycle_through_the_init_module_is_listed_in_import_order(self) -> None:
         self.assertEqual(cycle_with({"shelf/tin.py": "from .. import Pot"}), ["tea", "tea.pot", "tea.shelf.tin", "tea"])
 
     def test_a_directory_without_modules_is_an_error(self) -> None:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks that the kernel gets preference lists only through ring::ReplicaPlacer, which puts replicas on different machines. Code
-that called the replicator directly would disagree with the rest of the node about the owners of a key.
+that called the replicator directly would disagree with the rest of the node about the replicas of a key.
 
     replica_lists.py ROOT
 """
@@ -8,8 +8,8 @@ import pathlib
 import re
 import sys
 
-# ring_simulation.cc models clusters without machines and wraps the replicator itself. serialised_replicator.h only forwards
-# calls.
+# Files that may call the replicator. machines.cc implements ReplicaPlacer, ring_simulation.cc models clusters without machines, and
+# serialised_replicator.h only forwards calls.
 EXCUSED = {"kernel/core/ring/machines.cc", "server/planning/ring_simulation.cc", "kernel/host/plugins/serialised_replicator.h"}
 
 root = pathlib.Path(sys.argv[1])

@@ -81,32 +81,32 @@ class Choice(Folder):
     def test_versions_are_compared_as_numbers(self) -> None:
         self.assertEqual(self.installs({*default_boost("1.75"), *boost("1.100"), *boost("1.90")}, set()), boost("1.90"))
 
-    def test_installed_versions_are_kept(self) -> None:
+    def test_installed_versions_of_boost_and_bolt_are_not_replaced(self) -> None:
         self.assertEqual(self.installs(DEBIAN_13, {"libboost1.88-dev", "bolt-19"}, "release"), {"libboost-json1.88-dev"})
 
-    def test_only_the_long_tests_install_services(self) -> None:
+    def test_prometheus_and_haproxy_are_installed_only_for_the_monitoring_tests(self) -> None:
         offered = DEBIAN_12 | {"prometheus", "haproxy", "python3-flask"}
         self.assertEqual(self.installs(offered, boost("1.81"), "usual", "python"), {"python3-flask"})
         self.assertEqual(self.installs(offered, boost("1.81"), "monitoring"), {"prometheus", "haproxy"})
 
-    def test_optional_packages_are_named_once_and_cause_no_further_update(self) -> None:
+    def test_unavailable_optional_packages_are_reported_and_a_second_run_does_nothing(self) -> None:
         first = self.setup(default_boost("1.83") | {"chromium"}, COMMON, "release", "browser")
         self.assertEqual((first.returncode, set(re.findall(r"^Inst (\S+)", first.stdout, re.M))), (0, {*boost(""), "chromium"}), first.stderr)
         self.assertIn("is skipped: bolt-16 chromium-driver\n", first.stderr)
         again = self.setup(default_boost("1.83") | {"chromium"}, COMMON | default_boost("1.83") | {"chromium"}, "release", "browser")
         self.assertEqual((again.returncode, again.stdout), (0, ""))
 
-    def test_optional_packages_are_found_where_apt_has_no_lists_yet(self) -> None:
+    def test_optional_packages_are_found_even_if_apt_has_no_package_lists_yet(self) -> None:
         self.assertEqual(self.installs(DEBIAN_12, boost("1.81"), "release"), {"bolt-16"})
 
-    def test_a_boost_that_is_too_old_stops_it_before_anything_is_installed(self) -> None:
+    def test_setup_fails_before_installing_anything_if_boost_is_too_old(self) -> None:
         done = self.setup(COMMON | {"libboost-dev=1.74.0.3", "libboost1.74-dev"}, set())
         self.assertEqual(done.returncode, 1)
         self.assertIn("needs Boost 1.81 or later", done.stderr)
         self.assertNotIn("Inst ", done.stdout)
 
     @unittest.skipUnless(shutil.which("dpkg-checkbuilddeps"), "needs dpkg-dev")
-    def test_the_source_package_accepts_each_choice(self) -> None:
+    def test_the_debian_build_dependencies_accept_every_boost_that_setup_may_choose(self) -> None:
         others = COMMON | {"build-essential", "librocksdb-dev=7.8.3"}
         self.write("debian/control", (ROOT / "packaging/debian/control").read_text())
         for installed, code in (boost("1.81"), 0), (boost("1.83"), 0), (default_boost("1.90"), 0), (default_boost("1.75"), 1):
@@ -131,8 +131,8 @@ class Bolt(Folder):
                 self.assertEqual(self.install(folder, version), find_bolt(self.root))
 
     @unittest.skipUnless(os.uname().machine == "x86_64", "the code is laid out only on x86-64")
-    def test_only_a_failure_with_the_tested_version_fails_the_build(self) -> None:
-        """The build directory is empty, so each attempt fails."""
+    def test_a_bolt_failure_fails_the_build_only_with_the_tested_version_of_bolt(self) -> None:
+        """The build directory is left empty, so that code_layout.py fails with every version of BOLT."""
         for bolt, code, said in ((self.root, 0, "stays as it was linked"), (self.install("new", 19), 0, "as they were linked"),
                                  (self.install("tested", 16), 1, "as they were linked")):
             done = subprocess.run([ROOT / "packaging/code_layout.py", self.root], env={**os.environ, "ASHLAR_BOLT": str(bolt)},

@@ -43,7 +43,7 @@ class Structure(unittest.TestCase):
         self.write("clients/cli/commands/list.h", '"backup/store.h"')
         self.assertEqual(self.found(), [])
 
-    def test_includes_that_point_up_or_break_determinism_are_reported(self) -> None:
+    def test_includes_of_a_higher_layer_or_of_nondeterministic_headers_are_reported(self) -> None:
         for top in ("kernel", "server"):
             shutil.copytree(HERE.parents[1] / top, self.root / top)
         wrong = {"kernel/core/ring/up.h": '"node/node.h"', "kernel/core/node/clock.h": "<chrono>",

@@ -20,12 +20,12 @@ Version = tuple[int, ...]
 RELEASED_PROTOCOLS: dict[Version, int] = {(0, 4, 0): 6, (0, 6, 0): 8, (0, 8, 0): 11, (0, 9, 0): 12, (0, 9, 1): 12, (0, 9, 2): 12,
                                           (0, 10, 0): 13, (0, 11, 0): 14, (0, 12, 0): 15, (0, 13, 0): 16}
 
-# Two or three numbers that are not part of an address or of a longer word.
+# Matches a possible version, such as 0.9 or 0.9.2, unless it is part of a longer dotted number such as an IP address.
 NUMBER = re.compile(r"(?<![\d.])(\d+)\.(\d+)(?:\.(\d+))?(?!\.?\d)")
 OURS = re.compile(r"(?i)\b(ashlard?([-_](server|dev|client))?|release)[-_:\s`(\"]+v?$")
 OURS_IF_NEAR = re.compile(r"(?i)\b(version|before|since|(nodes?|members?|librar(y|ies)) (of|at))\s+$")
 OR_LATER = re.compile(r"\s+(or|and)\s+(later|newer)\b")
-# Software whose version numbers resemble ours. Name it directly before the number, as in "Thrift 0.17.0".
+# Software whose version numbers resemble ours. Such a number is ignored if the name directly precedes it, as in "Thrift 0.17.0".
 FOREIGN = re.compile(r"(?i)(\b(thrift|xxhash|yaml-cpp|uvloop|uvicorn|cachelib|esbuild|meson|boost|go|lz4|spdlog|zlib|zstd)[\s|`]+(>= ?)?|\w(@|==))$")
 EXCUSED = {("interfaces/kit/hash.h", "0.8.1")}  # This is a version of xxHash.
 
@@ -55,7 +55,7 @@ def sources(root: pathlib.Path) -> Iterator[tuple[str, str]]:
 
 
 def is_ours(found: re.Match[str], build: Version) -> bool:
-    """Tells a version of Ashlar from those of plugins and dependencies, and from decimal fractions."""
+    """Whether the number is a version of Ashlar, rather than the version of a plugin or dependency, or a decimal fraction."""
     before = found.string[max(0, found.start() - 40):found.start()]
     major, has_patch = int(found[1]), found[3] is not None
     if FOREIGN.search(before):

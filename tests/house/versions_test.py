@@ -14,19 +14,19 @@ BUILD = (0, 8, 0)
 
 
 class Texts(unittest.TestCase):
-    def test_later_versions_are_found(self) -> None:
+    def test_mentions_of_a_version_later_than_the_build_are_reported(self) -> None:
         for text in ('"Start them with 0.9.0 first"', "It needs 0.8.1.", "since 0.10.0", "ashlar-server_0.9.0_amd64.deb", "Ashlar 2.0", "v0.9.0",
                      "nodes of 0.9", "release\n0.9", "all members at 1.0.0", "use 1.0.0 or later", "| 12 | 0.9.0 |"):
             with self.subTest(text):
                 self.assertEqual(len(list(later_versions("page", text, BUILD))), 1)
 
-    def test_other_numbers_are_left_alone(self) -> None:
+    def test_earlier_versions_and_unrelated_numbers_are_not_reported(self) -> None:
         for text in ("0.8.0 or later", "release 0.8", "0.6.0", "10.0.0.1:7311", "10.9.9.9", "0.9 times", "Thrift 0.17.0", "esbuild@0.28.2",
                      "Python 3.9 or later", '"hash_ring", "1.0.0"', "libzmq 4.3.4 or later"):
             with self.subTest(text):
                 self.assertEqual(list(later_versions("page", text, BUILD)), [])
 
-    def test_formats_are_numbered_after_versions(self) -> None:
+    def test_a_disk_format_number_of_a_later_version_is_reported(self) -> None:
         for text in ("what is numbered %d", "| u32 | format: %d once", "constexpr std::uint32_t format_with_more = %d;", "if (format >= %d)",
                      "format_of(next) >= %d", "constexpr Format formats[] = {{1, 1},\n{%d, 11}};"):
             with self.subTest(text):
@@ -35,7 +35,7 @@ class Texts(unittest.TestCase):
 
 
 class Tree(unittest.TestCase):
-    """Works on a copy of the files that state the version."""
+    """Runs the whole check on a temporary copy of the repository's files that state the version."""
 
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
@@ -58,7 +58,7 @@ class Tree(unittest.TestCase):
     def blamed(self) -> set[str]:
         return {problem.split()[0].split(":")[0] for problem in problems(self.root)}
 
-    def test_a_new_version_needs_its_copies_and_its_changelog(self) -> None:
+    def test_a_raised_version_fails_until_all_copies_of_it_and_the_changelog_are_updated(self) -> None:
         self.assertEqual(self.blamed(), set())
         self.change("meson.build", self.version, "77.0.0")
         self.assertEqual(self.blamed(), {*self.copies, "CHANGELOG.md"})
@@ -72,11 +72,11 @@ class Tree(unittest.TestCase):
         self.tool("--write")
         self.assertLessEqual({"CHANGELOG.md", "docs/internals/wire.md", "kernel/core/wire/roster_entry.h"}, self.blamed())
 
-    def test_a_new_protocol_needs_a_row_with_its_release(self) -> None:
+    def test_a_new_node_protocol_fails_unless_the_documentation_lists_it(self) -> None:
         self.change("kernel/core/wire/roster_entry.h", "protocol_max = ", "protocol_max = 1")
         self.assertIn("docs/internals/wire.md", self.blamed())
 
-    def test_a_message_in_a_new_file_is_checked(self) -> None:
+    def test_a_later_version_or_format_in_a_new_source_file_is_reported(self) -> None:
         (self.root / "kernel/new.cc").write_text('auto advice = "use Ashlar 77.1.0";\nconstexpr int format = 770100;\n')
         self.assertEqual([problem.split(": ")[0] for problem in problems(self.root)], ["kernel/new.cc:1", "kernel/new.cc:2"])
 

@@ -1,4 +1,4 @@
-// The first write of a key, which a strict quorum has acknowledged.
+// Records that a strict quorum acknowledged the first write of a key, so that a change feed must deliver it.
 #pragma once
 
 #include <string>

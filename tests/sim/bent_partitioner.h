@@ -1,4 +1,4 @@
-// Wraps the node's partitioner, and changes its behaviour only if a test plants a bug in it.
+// Wraps the node's partitioner so that a test can inject a bug. Without a bug, every call is passed on unchanged.
 #pragma once
 
 #include "ashlar/partitioner.h"

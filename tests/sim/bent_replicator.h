@@ -1,4 +1,4 @@
-// Wraps the node's replicator, and changes its behaviour only if a test plants a bug in it.
+// Wraps the node's replicator so that a test can inject a bug. Without a bug, every call is passed on unchanged.
 #pragma once
 
 #include <algorithm>
@@ -29,21 +29,21 @@ public:
 
 private:
     static Token end_of(const Ring& ring, Token token) { return ring.range_of(ring.partition_of(token)).last; }
-    /// Whether the token is in an odd partition of a ring that looks doubled, because every odd partition has the same
-    /// owner as the one before it.
+    /// Whether the token is in the second half of a partition that was split by doubling the partition count. A ring
+    /// counts as doubled if every odd partition belongs to the same node as the partition before it.
     static bool is_second_half(const Ring& ring, Token token) {
         for (std::size_t i = 1; i < ring.claims.size(); i += 2)
             if (ring.claims[i].owner != ring.claims[i - 1].owner) return false;
         return ring.partition_of(token) % 2 == 1;
     }
-    /// Returns the previous ring if this one has as many members but different node IDs, as after a replacement.
+    /// Returns the outdated previous ring if `ring` differs from it by a replaced node, and otherwise `ring` itself.
     const Ring& remembered(const Ring& ring) const {
         const bool is_replacement = ring.members.size() == last_.members.size() &&
                                     !std::ranges::equal(ring.members, last_.members, {}, &Member::node, &Member::node);
         if (!is_replacement) last_ = ring;
         return last_;
     }
-    /// Lets the replicator see only as many nodes as it needs replicas, and appends the others as fallback nodes.
+    /// Chooses the replicas only among the first nodes clockwise, whatever their racks. The rest become fallback nodes.
     void stop_early(const Ring& ring, Token token, const Replication& replication, Walk& walk) const {
         if (!replication.per_datacentre.empty()) return;
         Ring seen = ring;

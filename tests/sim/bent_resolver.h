@@ -1,7 +1,7 @@
-// Wraps the resolver with which a node creates versions. A test can plant a bug in how it treats retired actors.
+// Wraps a node's conflict resolver, to inject bugs in how writers that are no longer active are dropped from clocks.
 //
-// A third-party resolver may hide concurrent values in any way that it likes. Readers are therefore shown every version
-// that it keeps, so that the checks can see whether one is lost or reappears.
+// A third-party resolver may hide siblings from readers. For such a resolver, the wrapper returns every stored version,
+// so that the simulator can detect a version that is lost or reappears.
 #pragma once
 
 #include "ashlar/conflict_resolver.h"
@@ -38,7 +38,7 @@ public:
     Result<void> check(View entry) const noexcept override { return resolver_.check(entry); }
 
 private:
-    /// Drops the versions that hold the sums of retired actors, by joining with an empty entry that has seen them.
+    /// Injected bug: drops the versions in which a CRDT counter sums up the increments of no longer active writers.
     Result<Bytes> without_sums(const Bytes& entry) const {
         kit::CausalContext seen;
         kit::EntryWalk walk(entry);

@@ -1,8 +1,8 @@
 // Planted bugs that keep some writes out of the Merkle trees.
 //
-// A node takes a snapshot just before the first write of a batch, and later looks each written key up in that snapshot
-// and then in a newer one. Here both lookups of an untracked key return what the engine holds at that moment, so the
-// trees see no change. If another reader's snapshot is mistaken for that of a batch, the reader merely sees newer data.
+// To update its trees, a node looks up each key of a batch of writes in two engine snapshots, from before and after the
+// batch. For a key that the bug skips, this wrapper answers both lookups with the current entry, so the trees see no
+// change. If the wrapper mistakes another reader's snapshot for a batch's, that reader merely sees newer data.
 #pragma once
 
 #include <memory>
@@ -55,7 +55,7 @@ private:
 
         BentTracking& owner;
         std::shared_ptr<const Snapshot> straight;
-        mutable std::shared_ptr<const Snapshot> current;  ///< Keeps the last result valid.
+        mutable std::shared_ptr<const Snapshot> current;  ///< Keeps the result of the last get() alive.
         std::size_t writes = 0;                           ///< The writes since the snapshot was taken.
         std::set<Name> tracked, untracked;
     };

@@ -9,7 +9,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// Returns the versions in a context, or nothing if it is empty or its resolver decides by timestamps.
+/// Decodes the vector clock in a causal context. Returns nothing if it is empty or the resolver uses timestamps.
 std::optional<kit::CausalContext> versions_in(View context, View key) {
     kit::Reader in(context);
     in.u8();
@@ -18,7 +18,7 @@ std::optional<kit::CausalContext> versions_in(View context, View key) {
     return kit::CausalContext::parse(given->causal);
 }
 
-/// Whether the context of a read includes every version in the context of a write, and thus the write itself.
+/// Whether a read has seen a write, which it has if its causal context includes the whole context of the write.
 bool covers(View of_read, View of_write, View key) {
     const auto read = versions_in(of_read, key);
     auto both = versions_in(of_write, key);
@@ -43,8 +43,8 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
         if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
     if (town_.swarm.touch == 0) return;
     seen.read_at = town_.dated_high(town_.agenda.now(), town_.agenda.now());
-    // A context also covers values that had expired for the reader. A touch at a node with a slower clock may make such
-    // a value visible to others again.
+    // The context also covers values that the read omitted as expired, so count those as seen. A touch (TTL extension)
+    // through a node with a slower clock may make such a value visible to other clients again.
     const View key = View(place).substr(spot.prefix.size());
     for (const WriteNumber number : town_.model.expected(place)) {
         const WriteRecord& write = town_.model.write(number);
@@ -53,7 +53,7 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
     }
 }
 
-/// Lists keys with a random prefix of a key, and with any keys as bounds, even those of another group.
+/// Starts a scan with a random key prefix and random bounds. The bounds may lie in another key group.
 void Client::list() {
     auto sweep = std::make_shared<Sweep>();
     OwnedOrder& order = sweep->order;
@@ -79,7 +79,7 @@ void Client::touch() {
     const std::string place = spot.prefix + order.item.key;
     const Reach read = owners_read(spot, order.consistency, order.strict);
     const Reach written = owners_written(spot, Consistency{}, order.strict);
-    // Touches have no effect while a member speaks a protocol before 11, and the model checks that too.
+    // A touch extends no TTL while any member speaks a protocol older than 11, and the checker expects that.
     const bool may_lengthen =
         std::ranges::all_of(town_.machines, [](const Machine* machine) { return machine->protocol() >= 11; });
     if (may_lengthen) town_.model.begin_touch(place);
@@ -91,7 +91,7 @@ void Client::touch() {
         if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
         town_.show(place, answer.item.values, invoked, read);
         note_read(spot, place, answer.item);
-        // A touch that stored nothing reports no synced replicas, and promises nothing.
+        // If no replica has synced the touch, the client has no guarantee that the TTL was extended.
         if (answer.item.achieved.synced == 0) return;
         for (std::size_t i = 0; i < answer.item.values.size(); ++i)
             town_.model.promise(town_.model.number_of(answer.item.values[i]), {answer.item.expiries[i], now, written});

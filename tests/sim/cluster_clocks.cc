@@ -1,5 +1,5 @@
-// The part of Cluster that sets clocks hours or days off and then corrects them, on one machine, on all machines or on
-// a client. After the correction, no trace of the error may keep a client from being served.
+// The part of Cluster that sets the clock of one machine, all machines or one client wrong by hours or days, and later
+// corrects it. Once the clocks are right again, all requests must succeed and new TTLs must be correct.
 #include <algorithm>
 #include <cstdlib>
 
@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// This exceeds the sum of all small clock jumps in a run, and is less than any error that this file injects.
+/// Exceeds the sum of the ordinary, small clock jumps in a run, but is less than any error that this file injects.
 constexpr Duration small_jumps_most = seconds(1'200);
 
 Duration random_span(SeededRandom& random, Duration most) {
@@ -21,12 +21,12 @@ Duration random_span(SeededRandom& random, Duration most) {
 
 void Cluster::draw_wrong_clocks() {
     clock_faults_ = SeededRandom(plan_.seed ^ 0x636c6f636b73);
-    // With last-write-wins, a write under a wrong clock may win or lose against any other, so nothing could be checked.
+    // Skip last-write-wins tables. With a wrong clock, any write may win, so their results could not be checked.
     const auto capabilities = capabilities_of(PluginKind::conflict_resolver, plan_.recipe.resolver);
     storm_.wrong_clocks = clock_faults_.one_in(2) && (capabilities & merges_blind_writes) == 0;
 }
 
-/// Each error ends before the next one begins, and the last one when the faults end.
+/// Schedules the next clock error and its correction. Errors never overlap, and none outlasts the fault phase.
 void Cluster::set_clocks_wrong() {
     SeededRandom& random = clock_faults_;
     const Duration pause = random_span(random, seconds(15));

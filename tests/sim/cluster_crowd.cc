@@ -31,7 +31,7 @@ void Cluster::make_crowd() {
     tables_[next.name] = TableFate::asked;
     machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
         const SteadyTable& asked = crowd_[town_->tables.size()];
-        // An earlier attempt may have created the table.
+        // If the table already exists, an earlier attempt has created it without getting a response.
         const bool is_made =
             answer.kind == OwnedAnswer::Kind::reply || answer.failure.error.detail.ends_with("already exists");
         tables_[asked.name] = is_made ? TableFate::made : TableFate::doubtful;

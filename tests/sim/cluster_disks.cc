@@ -1,6 +1,6 @@
-// The part of Cluster with two disk faults that are harmless only while everything else works, and so come after the
-// other faults. A disk with a serial table is rolled back by a few seconds, or a disk is full while clients write
-// through its node.
+// The part of Cluster with two disk faults that a cluster survives only while it is otherwise healthy, so they are
+// injected after all other faults have ended. In the first, a replica of a serial table has its disk rolled back by a
+// few seconds. In the second, clients write through a node whose disk is full.
 #include <algorithm>
 
 #include "ashlar/plugin.h"
@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// With longer delays an owner may not answer within the 0.4 s for which a leader waits.
+/// The rollback is skipped in runs with longer delays, where a replica may miss the leader's timeout of 0.4 s.
 constexpr Duration prompt_delay_most = milliseconds(20);
 
 OwnedOrder put_of(const std::string& table, const Bytes& key, const Bytes& value) {
@@ -24,7 +24,7 @@ OwnedOrder put_of(const std::string& table, const Bytes& key, const Bytes& value
 
 }  // namespace
 
-/// Returns the machines that own the key in a random order, or none if a member is down.
+/// Returns the key's replicas in a random order, or an empty list if any member is down.
 std::vector<Machine*> Cluster::shuffled_owners(const std::string& table, const Bytes& key, SeededRandom& random) const {
     std::vector<Machine*> owners;
     for (const Post* post : serving()) {
@@ -36,8 +36,8 @@ std::vector<Machine*> Cluster::shuffled_owners(const std::string& table, const B
     return owners;
 }
 
-/// One owner misses the last writes, and another loses them with its disk's last seconds. The first reads must find
-/// them at the owner that still has them.
+/// Stops one replica, writes some keys, and rolls the disk of a second replica back to before those writes. The next
+/// reads must still return the writes, which only the third replica now has.
 void Cluster::restore_young_copy() {
     SeededRandom random(plan_.seed ^ 0x796f756e67);
     if (!persistent_ || std::max(swarm_.lane_delay_max, storm_.link_delay_max) > prompt_delay_most) return;
@@ -70,7 +70,7 @@ void Cluster::restore_young_copy() {
     agenda_.run(agenda_.now() + seconds(5));
 }
 
-/// The other owners are a quorum, so every kind of write must succeed through the node whose disk is full.
+/// Fills the disk of one replica. Every kind of write through it must succeed, because the other replicas are a quorum.
 void Cluster::write_through_full_disk() {
     SeededRandom random(plan_.seed ^ 0x66756c6c);
     if (!persistent_ || storm_.older != 0 || !storm_.by_site.empty() || town_->tables.empty()) return;
@@ -102,7 +102,7 @@ void Cluster::write_through_full_disk() {
     touch.table = table;
     touch.item.key = key;
     touch.item.touch = seconds(86'400);
-    // A touch is not retried for the client, and a replica may be overloaded for a moment.
+    // Try several times, because a touch fails silently if a replica is overloaded for a moment.
     bool is_touched = swarm_.touch == 0;
     for (int tries = 0; tries < 5 && !is_touched && !wrong(); ++tries) {
         agenda_.run(agenda_.now() + seconds(1));

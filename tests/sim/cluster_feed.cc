@@ -1,5 +1,5 @@
 // The part of Cluster whose operator keeps change feeds enabled, but occasionally disables one or recreates its table.
-// Some seeds have only routine events, after which a follower must never need a second snapshot.
+// Some seeds are "routine": they have only mild faults, so no follower may need a second snapshot.
 #include <algorithm>
 
 #include "access/guard.h"
@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// Keeps only the ring changes, and the faults that cannot break a change log or keep a follower from reading it.
+/// Disables every fault that could leave a gap in a change log or keep a follower from reading a log.
 void keep_routine_faults(Swarm& swarm, Storm& storm) {
     for (const char* kind :
          {"crash",      "stop",  "full",     "sync_failure", "write_failure", "read_failure", "partition",
@@ -21,7 +21,7 @@ void keep_routine_faults(Swarm& swarm, Storm& storm) {
     storm.down_most = std::min(storm.down_most, seconds(5));
 }
 
-/// The other modes cover heavy loads and many tables, which would only make these seeds slow.
+/// Reduces the numbers of clients, keys and tables to keep feed runs fast. Other modes cover heavy loads.
 void lighten_load(Swarm& swarm, Storm& storm) {
     swarm.clients = std::min(swarm.clients, 2u);
     swarm.keys = std::min(swarm.keys, 10u);
@@ -42,7 +42,7 @@ void Cluster::draw_feed(SeededRandom random) {
     faults.crashes_once = faults.is_routine && has_copies && random.one_in(2);
     if (faults.is_routine) {
         keep_routine_faults(swarm_, storm_);
-        // A cancelled join removes a node with an unread log, which together with a crash justifies a snapshot.
+        // No ring changes then: a crash plus a cancelled join loses two logs, which would justify a second snapshot.
         if (faults.crashes_once) switch_off("ring", swarm_, storm_);
         serial_faults_.duel_every = Duration{0};
         serial_faults_.strike_after = serial_faults_.cut_at = 0;
@@ -63,7 +63,7 @@ void Cluster::make_feed_clients() {
     setup.is_serial = plan_.serial && random.one_in(2);
     setup.has_groups = storm_.older == 0 && !storm_.ordered && !random.one_in(4);
     setup.written = {FeedClients::table};
-    // Beside an older node there are no feeds, but watches work.
+    // Change feeds are unavailable while a member runs an older release, so such clusters get only watchers.
     if (storm_.older == 0) {
         setup.followed = {FeedClients::table};
         if (plan_.serial) setup.followed.push_back(SerialClients::table);
@@ -90,7 +90,7 @@ void Cluster::make_feed_clients() {
     feed_ = std::make_unique<FeedClients>(*town_, std::move(context), std::move(setup), random.next());
 }
 
-/// Whether a node that was not in the first ring has been a member and no longer is.
+/// Whether any node has joined the cluster after it formed, and has left again.
 bool Cluster::has_joined_and_left() const {
     const auto is_in = [](const Agreed& state, NodeId node) {
         return std::ranges::count(state.ring.members, node, &Member::node) != 0;
@@ -111,7 +111,7 @@ void Cluster::start_feed() {
     agenda_.in(random_pause(feed_faults_.random, seconds(10)), [this] { start_following(); });
 }
 
-/// A follower that starts while a node is down cannot know what that node has recorded, so routine runs avoid that.
+/// Starts the followers. A routine run waits until all nodes are up, because an unreachable change log counts as a gap.
 void Cluster::start_following() {
     if (healed_) return;
     if (feed_faults_.is_routine && (feed_change() || !are_members_up()))
@@ -126,7 +126,7 @@ bool Cluster::are_members_up() const {
     });
 }
 
-/// Restarts one node at a time cleanly, or lets a single one crash.
+/// Restarts a random member cleanly if all members are up. With `crashes_once`, crashes one member, once per run.
 void Cluster::restart_one() {
     if (!are_members_up() || verdict_.crashes != 0) return;
     const std::vector<Post*> members = serving();
@@ -135,7 +135,7 @@ void Cluster::restart_one() {
     machine.stop([this, &machine] { restart_later(static_cast<std::uint32_t>(machine.place()), storm_.down_most); });
 }
 
-/// Returns the next change towards the tables and feeds that the followers need, judged by the newest cluster metadata.
+/// Returns the next admin call needed to create the followers' table or enable a feed, or nothing if all exist.
 std::optional<port::AdminCall> Cluster::feed_change() const {
     const ledger::Agreed* agreed = newest();
     if (agreed == nullptr || access::table_named(*agreed, FeedClients::table) == nullptr) {

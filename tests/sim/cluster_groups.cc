@@ -1,5 +1,5 @@
-// The part of Cluster for tables with key groups, whose clients list groups and touch values. The final checks are that
-// a list agrees with gets, and that anti-entropy alone delivers the writes and the touch that an owner has missed.
+// The part of Cluster for tables with key groups, whose clients list groups and extend TTLs (touch). At the end, a list
+// must agree with gets, and anti-entropy alone must deliver the writes and the touch that a stopped replica has missed.
 #include <algorithm>
 
 #include "ashlar/plugin.h"
@@ -10,12 +10,12 @@ namespace ashlar::sim {
 namespace {
 
 constexpr Duration owner_stopped_within = seconds(10), owner_back_within = seconds(30);
-/// The TTL after the touch exceeds any difference between two clocks.
+/// A value's TTL before and after the touch. The second is so long that no clock skew can expire the value.
 constexpr Duration first_ttl = seconds(8), touched_ttl = seconds(86'400);
-/// Clients do not use this group. Some of its keys are written before an owner stops, and the rest while it is down.
+/// How many keys let_owner_miss_writes() writes before it stops a replica, and how many it writes in total.
 constexpr int keys_before_absence = 3, keys_with_absence = 10;
 
-/// The prefix is so long that all of these keys have one token under the partitioner `ordered` too.
+/// The group's prefix is long so that its keys share a token even with the `ordered` partitioner.
 Bytes missed_key(int number) {
     return kit::text("while one is away/", number);
 }
@@ -31,10 +31,10 @@ void Cluster::draw_groups(SeededRandom random) {
     if ((capabilities_of(PluginKind::conflict_resolver, plan_.recipe.resolver) & prefers_later_expiry) != 0)
         swarm_.touch = touch;
     swarm_.with_ttl = 200'000 + random.below(700'000);
-    // These limits are so low that groups are repaired key by key, and reported as large in gossip.
+    // Set the limits so low that even small groups are repaired key by key and are reported as large in gossip.
     swarm_.limits.keys_fetched_whole = 1;
     swarm_.limits.group_keys_warn = 4;
-    // Older members refuse tables with groups, and so does an order-preserving partitioner, which can list any table.
+    // Key groups are unsupported with members of older releases, and with the `ordered` partitioner, which needs none.
     const bool may_group = storm_.older == 0 && !storm_.ordered;
     Terms own = draw_terms(storm_, random);
     own.ttl = Duration{0};
@@ -48,8 +48,8 @@ void Cluster::compare_lists() {
             compare_list(table.name, kit::text("g", group, "/"), random_.one_in(2));
 }
 
-/// All requests go to one machine, so that a single clock decides what has expired. Values that expire meanwhile are
-/// not compared.
+/// Checks that listing a prefix returns the same values as gets of its keys. All requests go to one machine, so that a
+/// single clock decides what has expired. Keys whose values expire during the check are skipped.
 void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool reverse) {
     const std::size_t at = random_.below(serving().size());
     const auto gets = [&] {
@@ -92,7 +92,7 @@ void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool r
                                " values, and ", listed[key].size(), " in the list"));
 }
 
-/// The outcome of the write does not matter, as long as the owners agree on it.
+/// Writes a key and ignores the outcome, because the caller checks only that the replicas end up equal.
 void Cluster::write_in_group(Machine& asked, const Bytes& key, Duration ttl) {
     OwnedOrder put;
     put.call = port::Call::put;
@@ -112,15 +112,15 @@ bool Cluster::is_proven_since(const std::string& name, Instant since) const {
         const node::Facts facts = post->machine->node()->facts();
         const auto& all = facts.convergence.tables;
         const auto state = std::ranges::find(all, table->id, &repair::Convergence::Table::table);
-        // With few partitions, a member may own none.
+        // A member has no state for the table if it replicates none of its partitions, as can happen if there are few.
         return state == all.end() || (state->never_proven == 0 && state->oldest < agenda_.now() - since);
     });
 }
 
-/// Runs in half of the seeds. During the faults, hints and read repair fix nearly all such differences first, and most
-/// values have expired by the end. Here no hint arrives and no client reads. If the owner that was down leads the
-/// comparison, it must fetch the keys that it lacks. If another owner leads, it encounters the expired copy of the
-/// touched value.
+/// In half of the seeds, stops a replica, lets it miss some writes and a touch, and checks that anti-entropy alone
+/// repairs it. Hints are dropped and no client reads, because hints and read repair would fix the differences first. If
+/// the restarted replica starts the Merkle tree comparison, it must fetch the keys that it lacks. If another replica
+/// starts it, the touched value must win over the restarted replica's expired copy.
 void Cluster::let_owner_miss_writes() {
     SeededRandom random(plan_.seed ^ 0x6d6973736564);
     if (!persistent_ || storm_.older != 0 || town_->tables.empty() || !random.one_in(2)) return;
@@ -154,7 +154,7 @@ void Cluster::let_owner_miss_writes() {
 
     network_->lose_hints(true);
     start_all();
-    agenda_.run(agenda_.now() + seconds(1));  // By now the node has scheduled its comparisons.
+    agenda_.run(agenda_.now() + seconds(1));  // Lets the restarted node schedule its anti-entropy rounds.
     const Instant back = agenda_.now(), until = back + Duration{3 * swarm_.limits.convergence_target.us};
     while (!wrong() && !is_proven_since(table, back)) {
         if (until < agenda_.now()) return complain("an owner is back, and its table is not proven equal without hints");

@@ -1,8 +1,8 @@
-// The part of Cluster in which a machine is lost permanently during ring changes, and operators react, rightly or
-// wrongly.
+// The part of Cluster in which a machine dies permanently during ring changes. Simulated operators keep planning
+// changes, and eventually force-remove the dead node.
 //
-// The lost machine is `unlucky_`, the only one whose disk ever loses data, so a write that two owners held always
-// survives. Enough machines remain for all replicas of every key.
+// The machine that dies is `unlucky_`, the only one whose disk ever loses data, so a write that two replicas held
+// always survives. Enough machines remain for all replicas of every key.
 #include <algorithm>
 
 #include "cluster.h"
@@ -11,7 +11,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// This many refusals, at one a second, cannot be a transient problem.
+/// A plan that is refused this many times, at one attempt a second, counts as refused permanently.
 constexpr std::uint32_t refusals_most = 20;
 
 bool has(const ledger::Agreed& agreed, NodeId node) {
@@ -38,7 +38,7 @@ bool Cluster::may_die() const {
         return false;
     if (!has(*agreed, machine.node_id())) return false;
     if (unlucky_ >= storm_.nodes) return true;
-    // A founding node may die only once another node has joined to take its place.
+    // An original member may die only after another node has joined, so that enough nodes remain for all replicas.
     const auto suffices = [&](const Ring& ring) { return ring.members.size() > storm_.nodes; };
     return storm_.by_site.empty() && !ring_busy_ && suffices(agreed->ring) &&
            std::ranges::all_of(agreed->move.former,
@@ -64,7 +64,7 @@ bool Cluster::is_founder_lost() const {
     return buried_ && *buried_ < storm_.nodes;
 }
 
-/// Whether `asked` still has the lost machine as a member that has not been force-removed.
+/// Whether, in the metadata of `asked`, the dead machine is still a member that has not been force-removed.
 bool Cluster::is_to_be_given_up(const Machine& asked) const {
     return buried_ && asked.up() && has(asked.agreed(), posts_[*buried_]->machine->node_id());
 }
@@ -76,8 +76,8 @@ server::RingRequest Cluster::giving_up() const {
     return out;
 }
 
-/// Runs after the faults have ended, and force-removes the lost machine. First an unrelated plan must be accepted, even
-/// if no running node has heard from the lost machine since it started.
+/// Takes the next step towards force-removing the dead machine after the faults have ended. It first commits an
+/// unrelated plan, which must be accepted even if no node has heard from the dead machine since restarting.
 bool Cluster::bury() {
     const auto place = static_cast<std::uint32_t>(buried_ == 0 ? 1 : 0);
     const Machine& asked = *posts_[place]->machine;
@@ -97,7 +97,7 @@ bool Cluster::bury() {
     return true;
 }
 
-/// Records the answer to the commit of a plan that is unrelated to the lost machine, after the faults have ended.
+/// Records whether the unrelated plan of bury() was accepted, and fails the run if the dead machine keeps blocking it.
 void Cluster::note_begun(const OwnedAnswer& answer) {
     const std::string& why = answer.failure.error.detail;
     began_another_ = began_another_ || answer.kind == OwnedAnswer::Kind::reply;
@@ -114,7 +114,7 @@ void Cluster::check_given_up(const Machine& asked) {
             complain(kit::text("a plan gives up the only copies of table ", table.name, " without a word"));
 }
 
-/// A second operator changes the replica count of a table that no client uses.
+/// Simulates a second operator, who changes the replica count of a table that no client uses.
 void Cluster::alter() {
     const auto place = static_cast<std::uint32_t>(operator_.below(storm_.nodes));
     Machine& machine = *posts_[place]->machine;
@@ -140,7 +140,7 @@ void Cluster::alter() {
     });
 }
 
-/// If only a change of the replica count is in progress, a cancellation may undo it, so the expected count is unknown.
+/// Forgets the expected replica count unless a membership change is running, since the cancellation may undo the count.
 void Cluster::note_cancel() {
     const ledger::Agreed* agreed = newest();
     const bool is_plan =

@@ -1,7 +1,7 @@
 // The part of Cluster in which consecutive nodes share a physical machine, and go down together with it.
 //
-// The check does not rely on the kernel's own placement. It switches a machine off, and the other machines must still
-// have a quorum of owners for every key.
+// To check the placement of replicas without trusting the kernel's calculation, the run switches one machine off. The
+// other machines must still have a quorum of the replicas of every key.
 #include <algorithm>
 #include <set>
 
@@ -15,8 +15,8 @@ std::string Cluster::machine_of(std::size_t place) {
     return kit::text("box", place / nodes_a_machine);
 }
 
-/// Half of the seeds have one rack and the others two. Both are fewer than the replicas, so racks alone cannot separate
-/// them.
+/// Returns the rack of a node's machine. Half of the seeds have one rack and the others two. That is fewer racks than
+/// replicas, so spreading replicas over racks is not enough to put them on different machines.
 std::string Cluster::rack_of_machine(std::size_t place) const {
     return kit::text("rack", plan_.seed % 2 == 0 ? 0 : place / nodes_a_machine % 2);
 }
@@ -45,8 +45,8 @@ void Cluster::crash_machine() {
         if (node->up()) node->crash(loss);
 }
 
-/// Replaces the chosen nodes with their machines, except for a machine that has a founding node, because founders never
-/// leave.
+/// Rewrites a request to add or remove whole machines instead of single nodes. Nodes that share a machine with an
+/// original member are still named singly, because the original members never leave.
 void Cluster::name_whole_machines(server::RingRequest& request) const {
     for (std::vector<std::string>* names : {&request.join, &request.leave}) {
         std::set<std::string> words;
@@ -63,7 +63,7 @@ void Cluster::check_leaving_machines(const server::RingRequest& request, const s
     for (const server::PlannedNode& node : plan.nodes) {
         for (std::size_t place = 0; place < posts_.size(); ++place) {
             const std::string word = kit::machine_word(machine_of(place));
-            // The same plan may ask for the machine's waiting nodes to join while its members leave.
+            // Skip a node that the same plan adds: a plan may add a machine's waiting nodes while removing its members.
             const bool joins = node.held_now == 0 && std::ranges::count(request.join, word) != 0;
             if (node.name == kit::text("n", place) && node.held_then != 0 && !joins &&
                 std::ranges::count(request.leave, word) != 0)
@@ -79,7 +79,7 @@ void Cluster::let_machine_die() {
     const std::vector<Post*> members = serving();
     for (const Post* post : members) machines.insert(machine_of(post->machine->place()));
     if (!persistent_ || storm_.replicas != 3 || machines.size() < 3) return;
-    // The last member is often one that joined later.
+    // Half of the seeds kill the last member's machine, to cover nodes that joined after the cluster formed.
     const std::uint32_t place = (plan_.seed / 2 % 2 == 0 ? members.back() : members.front())->machine->place();
     const auto is_elsewhere = [&](const Post* post) { return machine_of(post->machine->place()) != machine_of(place); };
     Machine& asked = *(*std::ranges::find_if(members, is_elsewhere))->machine;
@@ -92,7 +92,7 @@ void Cluster::let_machine_die() {
         if (const OwnedAnswer put = ask(asked, order); put.kind != OwnedAnswer::Kind::reply)
             return complain("a write fails after the faults have ended: " + put.failure.error.detail);
     }
-    // Marking the nodes as returned keeps them from being restarted meanwhile.
+    // Setting `is_returned` on the crashed nodes keeps the simulator from restarting them during the check.
     std::vector<Post*> dead;
     for (Post* post : members)
         if (!is_elsewhere(post)) dead.push_back(post);

@@ -10,7 +10,7 @@ namespace ashlar::sim {
 namespace {
 
 constexpr const char* protected_table = "protected";
-/// A node repeats a usage measurement that needed scans after at most half a minute.
+/// How long the nodes get to report the right usage. They measure it again at least every 30 s.
 constexpr Duration measured_within = seconds(90);
 
 bool has_failed_with(const OwnedAnswer& answer, Code code, View words = {}) {
@@ -24,7 +24,7 @@ port::AdminRequest quota_change(const std::string& table, std::uint64_t bytes) {
 
 }  // namespace
 
-/// The quotas range from one byte, at which a table is full as soon as it holds a key, to more than the clients write.
+/// Sets a random quota, from one byte (full with the first key) to more than the clients ever write, or no quota.
 void Cluster::change_quota() {
     Machine* machine = anybody_listening();
     if (machine == nullptr || isolation_.changes_quota) return;
@@ -61,7 +61,7 @@ void Cluster::try_protection() {
     });
 }
 
-/// Returns when every node has the new quota.
+/// Sets the table's quota, and runs the simulation until every node knows it.
 void Cluster::set_quota(const std::string& table, std::uint64_t bytes) {
     const auto is_known = [&] {
         return std::ranges::all_of(serving(), [&](const Post* post) {
@@ -87,7 +87,7 @@ std::string Cluster::wrong_usage() const {
         for (const Post* post : serving()) {
             const auto held = post->machine->held("default", key, latest);
             if (!held || !held->owner) continue;
-            // Whether a value has expired depends on the clock of the node that measures it.
+            // Compute a lower and an upper bound, because the measuring node's clock decides which values have expired.
             for (auto [sum, wall] : {std::pair{&least, latest}, {&most, earliest}})
                 if (const std::uint64_t bytes = tables::counted_bytes_in(held->entry, wall)) *sum += key.size() + bytes;
             break;
@@ -122,7 +122,7 @@ void Cluster::check_quotas() {
     order.item.key = "beyond the quota";
     for (const Post* post : serving()) {
         const Machine& machine = *post->machine;
-        // If all values expire meanwhile, the table is no longer full.
+        // Skip runs with TTLs, in which all values may expire and leave the table below its quota.
         if (ttls() || !machine.node()->table_usage().is_full(*access::table_named(machine.agreed(), "default")))
             continue;
         if (!has_failed_with(ask(*post->machine, order), Code::no_space, "has reached its quota"))

@@ -1,5 +1,5 @@
-// The part of Cluster in which a write is acknowledged while two of three owners are down. Both return together, and
-// form a quorum that lacks the write until their hints are delivered. There are no other faults meanwhile.
+// The part of Cluster that writes while two of a key's three replicas are down, and then restarts both together. They
+// form a quorum that lacks the write, yet a quorum read must return it before their hints are delivered.
 #include <algorithm>
 
 #include "cluster.h"
@@ -10,10 +10,10 @@ namespace {
 
 constexpr Duration stopped_within = seconds(10);
 constexpr Duration back_within = seconds(30);
-/// By this time every node has reported whether it holds hints for the returned nodes.
+/// The time in which the restarted nodes learn from all other nodes whether hints are waiting for them.
 constexpr Duration asked_within = seconds(1);
-/// After this time, a node with few latency samples completes a read without a slow owner. The result may then reflect
-/// only the returned nodes, so it is not checked.
+/// A read that takes this long may stop waiting for the one up-to-date replica and use only the two restarted ones, so
+/// its result is not checked.
 constexpr Duration patience = port::Limits{}.speculative_read_after;
 constexpr int keys = 24;
 constexpr const char* kept = "kept for them";
@@ -37,7 +37,7 @@ void Cluster::let_two_return() {
     if (away.size() != 3) return;
     Machine& keeper = *away[random.below(3)];
     std::erase(away, &keeper);
-    std::vector<std::string> owned;  // The keys that both stopped nodes own, together with a third node.
+    std::vector<std::string> owned;  // The keys of which both stopped nodes are replicas.
     for (int number = 0; number < keys; ++number) {
         const std::vector<Machine*> owners = owners_of(key(number));
         if (std::ranges::all_of(away, [&](Machine* machine) { return std::ranges::count(owners, machine) != 0; }))
@@ -66,7 +66,7 @@ void Cluster::let_two_return() {
     agenda_.run(agenda_.now() + back_within, [&all] { return all(true); });
     if (!all(true)) return complain("two nodes do not start again");
     agenda_.run(agenda_.now() + asked_within);
-    // Each key is read only once, because a read repairs it.
+    // Read each key only once, because read repair would hide the problem from a second read.
     for (std::size_t i = 0; i < owned.size() && !wrong(); ++i) read_behind(*away[i % 2], owned[i]);
     network_->lose_hints(false);
     agenda_.run(agenda_.now() + back_within, [this] { return !hints_owed(); });

@@ -1,8 +1,8 @@
 // The part of Cluster whose operator changes grants, revocations and rate limits, while users test whether each machine
 // enforces them.
 //
-// A request must not succeed at a machine that has confirmed its denial, nor be refused at one that has confirmed its
-// grant.
+// Once a machine has confirmed that a permission was revoked, it must reject requests that need the permission. Once it
+// has confirmed a grant, it must accept them.
 #include <algorithm>
 
 #include "cluster.h"
@@ -18,7 +18,7 @@ std::string user_name(std::size_t number) {
 struct RightsOrder {
     port::AdminCall call;
     std::vector<Users::Fact*> facts;
-    bool holds = false;  ///< The value of all `facts` after the call.
+    bool holds = false;  ///< The value that every permission or revocation in `facts` has after the call.
 };
 
 RightsOrder draw_rights_order(Users& users, SeededRandom& random) {
@@ -49,7 +49,7 @@ RightsOrder draw_rights_order(Users& users, SeededRandom& random) {
             grants};
 }
 
-/// Returns whether the machine must admit the request, or nothing if the operator cannot know.
+/// Returns whether the machine at `place` must allow the request, or nothing if it has not confirmed the last change.
 std::optional<bool> is_let_in(const Users::Fact& right, const Users::Fact& revoked, std::size_t place) {
     if (right.at(place) == false || revoked.at(place) == true) return false;
     if (right.at(place) == true && revoked.at(place) == false) return true;
@@ -110,7 +110,7 @@ void Cluster::use_rights() {
     });
 }
 
-/// A user begins a watch or a feed, and then waits as long as a node allows.
+/// Lets a user wait on a watch or a change feed, and checks that the wait ends if the read permission is revoked.
 void Cluster::wait_as_user() {
     SeededRandom& random = feed_faults_.random;
     const std::size_t place = random.below(posts_.size()), user = random.below(Users::count);
@@ -143,7 +143,7 @@ void Cluster::expect_revoked_wait_to_end(std::size_t place, std::size_t user, In
         if (!*is_open) return;
         if (is_let_in(users_.users[user].reads, users_.users[user].revoked, place) != false)
             return expect_revoked_wait_to_end(place, user, sent, is_open);
-        // A page that is being read may be finished within the call's timeout.
+        // Allow three more seconds, because the node may first finish a feed page that it is already reading.
         agenda_.in(seconds(3), [=, this] {
             if (*is_open && posts_[place]->machine->paused_until() < sent)
                 complain(kit::text("a wait of ", user_name(user), " at n", place, " outlives its revoked permission"));

@@ -1,7 +1,7 @@
 // The part of Cluster whose operator makes nodes join, leave and change their capacity while all other faults continue.
 //
-// The founding nodes never leave, so there are always enough nodes for all replicas, and the guarantees of a read do
-// not change with the ring.
+// The original members never leave, so there are always enough nodes for all replicas, and a read has the same
+// guarantees in every ring.
 #include <algorithm>
 
 #include "cluster.h"
@@ -30,7 +30,7 @@ void Cluster::add_newcomers() {
         });
 }
 
-/// Whether the machine is in the newest ring that any node has served.
+/// Whether the machine is a member of the newest ring that any node has adopted.
 bool Cluster::is_member(const Post& post) const {
     return !agreed_.empty() && agreed_.rbegin()->second.ring.member(post.machine->node_id()) != nullptr;
 }
@@ -46,8 +46,8 @@ void Cluster::send_ring_request(std::uint32_t place, server::RingRequest request
                                 std::function<void(const OwnedAnswer&)> answered) {
     server::ChangeRing order{std::move(request)};
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
-    // Plans warn of lost writes while an owner is being rebuilt. Only one machine loses data here, so no write may
-    // really be lost.
+    // Override the warning about lost writes that a plan gives while a replica is being rebuilt. Only one machine ever
+    // loses data here, so the checks still require that no write is lost.
     order.ring.allow.emplace_back("lost-writes");
     if (plan_.machines) order.ring.allow.push_back("few-machines");
     if (allows_loss_) order.ring.allow.push_back("data-loss");
@@ -63,12 +63,12 @@ void Cluster::send_ring_request(std::uint32_t place, server::RingRequest request
         });
 }
 
-/// Most rebalancings run to their end. The others are paused, cancelled or superseded by another plan.
+/// Chooses the operator's next ring request, if any. It only occasionally interrupts a rebalancing in progress.
 std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& asked) {
     using Action = server::RingRequest::Action;
     server::RingRequest request;
     if (is_to_be_given_up(asked) && operator_.one_in(4)) return giving_up();
-    // Once a founding node is lost, no other may leave, or there would be fewer nodes than replicas.
+    // After an original member has died, no node may leave, or there could be fewer nodes than replicas.
     const bool keeps_all = is_founder_lost();
     if (asked.moves()) {
         request.action = keeps_all || operator_.one_in(2) ? Action::pause : Action::cancel;
@@ -78,7 +78,7 @@ std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& aske
         if (asked.move().paused || operator_.one_in(2)) return request;
     }
     request.action = Action::plan;
-    // Only equal_partitions supports doubling, and the other partitioners must refuse it.
+    // Try to double or quadruple the partition count. Partitioners other than equal_partitions must refuse.
     if (const auto partitions = static_cast<std::uint32_t>(asked.agreed().ring.claims.size());
         storm_.doubling && partitions <= 64 && operator_.one_in(3)) {
         request.partitions = partitions * (operator_.one_in(4) ? 4 : 2);
@@ -97,7 +97,7 @@ std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& aske
         const bool is_new = posts_[i]->highest.value == 0;
         if (!is_member(*posts_[i]) && is_new) request.join.push_back(name(i));
         if (is_member(*posts_[i]) && operator_.one_in(3) && !keeps_all) request.leave.push_back(name(i));
-        // A node that has left may come back with an empty disk.
+        // Wipe a node that has left, so that it can join again as a new node.
         if (!is_member(*posts_[i]) && !is_new) posts_[i]->machine->wipe();
     }
     if ((request.join.empty() && request.leave.empty()) || operator_.one_in(6)) {
@@ -108,13 +108,13 @@ std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& aske
 }
 
 void Cluster::change_ring() {
-    // A node with different settings must compute the same plans.
+    // If the later nodes have other settings, send plans to them too. Their settings must not affect a plan.
     const auto place =
         static_cast<std::uint32_t>(operator_.below(storm_.other_settings ? posts_.size() : std::size_t{storm_.nodes}));
     const Machine& machine = *posts_[place]->machine;
     if (ring_busy_ || !machine.up() || machine.stopping() || machine.paused_until() > agenda_.now()) return;
     auto request = draw_ring_change(machine);
-    // The machine may have just been wiped, in order to come back as a new node.
+    // Check up() again, because draw_ring_change() may have wiped this very machine.
     if (!request || !machine.up()) return;
     if (plan_.machines && operator_.one_in(2)) name_whole_machines(*request);
     send_ring_request(place, *request, [this, place, request = *request](const OwnedAnswer& answer) {
@@ -142,7 +142,7 @@ void Cluster::ring_planned(std::uint32_t place, const server::RingRequest& reque
     server::RingRequest commit;
     commit.action = server::RingRequest::Action::commit;
     commit.plan = answer.ring->plan;
-    // Some operators send the commit twice.
+    // Sometimes send the commit twice, to check that a plan is committed only once.
     auto done = std::make_shared<int>(0);
     for (int times = operator_.one_in(4) ? 2 : 1; times > 0; --times)
         send_ring_request(place, commit, [this, done, is_other = request.dead.empty()](const OwnedAnswer& told) {
@@ -151,9 +151,9 @@ void Cluster::ring_planned(std::uint32_t place, const server::RingRequest& reque
         });
 }
 
-/// Injects a fault into a machine that has not yet heard of an epoch that another serves. The machine is cut off,
-/// receives no gossip, is paused or crashes. Clients keep using it, so its answers must be consistent with those of the
-/// newer epoch.
+/// Injects a fault into a machine that has not yet learned of `epoch`, to keep its cluster metadata outdated. The
+/// machine is cut off, receives no gossip, is paused or crashes. Clients keep using it, and its responses must be
+/// consistent with those of the nodes that have the new epoch.
 void Cluster::strike(Epoch epoch) {
     if (healed_ || town_->behind || operator_.below(1'000'000) >= storm_.late_nodes) return;
     std::vector<std::size_t> others;
@@ -183,7 +183,7 @@ void Cluster::strike(Epoch epoch) {
     }
 }
 
-/// After the faults have ended, makes sure that the last plan finishes.
+/// After the faults have ended, resumes a paused rebalancing or force-removes a dead node, so that the ring settles.
 void Cluster::resume_ring() {
     const std::string moves = moving();
     const std::uint32_t place = buried_ == 0 ? 1 : 0;

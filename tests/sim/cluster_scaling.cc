@@ -15,15 +15,15 @@ namespace {
 
 using cli::autoscale::Step;
 
-/// A client's pause between requests at the full load of one node. It is much longer than a response takes, so the
-/// request rate follows the load.
+/// A client's pause between requests when the load equals one node's capacity, without and with --days. The pause is
+/// much longer than a response takes, so it alone determines the request rate.
 constexpr Duration think = seconds(1), think_in_days = seconds(8);
 /// After this time, every node that is not cut off knows that a machine is down.
 constexpr Duration known_down_within = seconds(30);
 /// A simulated day, which is long enough for the cluster to grow and shrink.
 constexpr Duration day = seconds(400);
 constexpr Duration fits_within = seconds(3600);
-/// Limits for a run of many days: the interval between faults of each kind, and the lost background frames per million.
+/// With --days, faults are milder: the least interval between faults of a kind, and the most frames lost per million.
 constexpr Duration fault_in_days_every = seconds(300);
 constexpr std::uint64_t loss_in_days_most = 20'000;
 
@@ -67,7 +67,7 @@ std::vector<thrift::NodeStanding> standings(const Machine& machine) {
     return out;
 }
 
-/// A planted bug: the newest member may leave although another one is down.
+/// Injected bug: changes the advice so that the newest member is removed although another member is down.
 void overlook_down(cli::autoscale::Seen& seen) {
     const thrift::NodeStanding* newest = nullptr;
     for (thrift::NodeStanding& node : seen.nodes) {
@@ -117,26 +117,26 @@ void Cluster::draw_scaling() {
     if (plan_.days != 0) {
         scaling_->tide = {400 * storm_.nodes, 550 * scaling_->most, day, {}};
         plan_.length = Duration{day.us * plan_.days};
-        // Faults are rare, because rebalancing must finish within a simulated day.
+        // Make faults rare, so that each rebalancing can finish within a simulated day.
         for (Duration* every : {&swarm_.crash_every, &swarm_.clean_stop_every, &swarm_.clock_jump_every,
                                 &storm_.partition_every, &storm_.pause_every, &storm_.slow_every})
             if (every->us != 0) *every = std::max(*every, fault_in_days_every);
         storm_.loss = std::min(storm_.loss, loss_in_days_most);
-        // Many keys keep the checks fast, because each read is compared with all writes of its key.
+        // Use many keys to keep the checker fast, because it compares each read with all writes of its key.
         swarm_.keys = 200;
     }
-    // Two operators may together request twice as many machines as are allowed.
+    // Keep twice as many spare machines as the cluster may add, because two autoscalers may both request them.
     storm_.newcomers = 2 * (scaling_->most - storm_.nodes);
-    // These faults need a human operator who knows what has happened.
+    // Disable the faults that only a human operator could resolve.
     for (const char* kind : {"cut_site", "older", "death", "blackout", "other_settings", "replicator", "alter", "wipe",
                              "rot", "rollback", "absence", "full"})
         switch_off(kind, swarm_, storm_);
     storm_.ring_change_every = Duration{0};
-    // A node stays down long enough for the others to notice, and to make decisions without it.
+    // In half of the seeds, crashed nodes stay down long enough for the autoscaler to see them as down.
     if (random.one_in(2)) storm_.down_most = std::max(storm_.down_most, seconds(90));
     storm_.link_delay_max = std::min(storm_.link_delay_max, milliseconds(5));
     swarm_.clients = std::max(swarm_.clients, 4u);
-    swarm_.limits.background_backoff_p99 = seconds(60);  // A simulated network is slow without being busy.
+    swarm_.limits.background_backoff_p99 = seconds(60);  // Simulated delays must not throttle rebalancing.
 }
 
 /// Returns how busy a machine is, in thousandths. The members share the load equally.
@@ -146,7 +146,7 @@ std::uint32_t Cluster::busy_milli(std::uint32_t place) const {
     return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(scaling_->tide.at(agenda_.now()) / nodes, 1, 1000));
 }
 
-/// Called when a node serves a new epoch. Records when a rebalancing ends.
+/// Called when a node adopts a new epoch. Records the time if that epoch ends a rebalancing.
 void Cluster::note_move() {
     const ledger::Agreed* agreed = newest();
     if (agreed == nullptr || agreed->epoch() <= scaling_->newest) return;
@@ -193,7 +193,7 @@ void Cluster::advised(std::size_t who, std::uint32_t place, const server::RingRe
     }
 }
 
-/// Simulates the add command, which starts the machine of this name after a delay and sometimes fails.
+/// Simulates the autoscaler's command for adding a machine, which takes a while and sometimes fails.
 void Cluster::hire(std::size_t who, const std::string& name) {
     const Duration takes = milliseconds(static_cast<std::int64_t>(100 + operator_.below(8'000)));
     const bool fails = operator_.one_in(8);
@@ -206,7 +206,7 @@ void Cluster::hire(std::size_t who, const std::string& name) {
             (*post)->is_returned = false;
             (*post)->machine->start();
         }
-        // A machine that has left is about to be released, and does not count.
+        // Count the running machines, except those whose node has left the ring and which are about to be released.
         const auto paid = std::ranges::count_if(posts_, [this](const auto& one) {
             return !one->is_returned && (is_member(*one) || one->highest.value == 0);
         });
@@ -249,7 +249,7 @@ void Cluster::change_size(std::size_t who, std::uint32_t place, const Step& step
     });
 }
 
-/// Checks the safety rules for a committed step, which hold under any load and any faults.
+/// Checks a committed scaling step: no quick reversal, a size within the limits, and no removal while a node is down.
 void Cluster::judge(const Step& step) {
     const bool grows = step.kind == Step::Kind::join;
     const Duration wait = grows ? scaling_->rules.short_for : scaling_->rules.ample_for;
@@ -272,7 +272,7 @@ void Cluster::judge(const Step& step) {
 bool Cluster::fits() const {
     if (agreed_.empty()) return false;
     const std::uint64_t nodes = agreed_.rbegin()->second.ring.members.size();
-    // Rounded down, as in the loads that the nodes report.
+    // Round the load per node down, as the nodes do when they report it.
     const std::uint64_t load = *scaling_->tide.last / nodes * nodes;
     const std::uint64_t need = std::min<std::uint64_t>(rounded_up(load, scaling_->rules.load_milli), scaling_->most);
     const std::uint64_t enough = rounded_up(load, scaling_->rules.load_milli * 8 / 10);

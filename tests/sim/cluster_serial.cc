@@ -1,5 +1,5 @@
-// The part of Cluster with a serial table and the hardest faults for its protocol: two owners that both lead, a write
-// that reaches only some owners, and a leader that fails just after an answer.
+// The part of Cluster with a serial table and the hardest faults for its protocol: two replicas that both act as the
+// leader, a write that reaches only some replicas, and a leader that fails just after responding to a client.
 #include "cluster.h"
 #include "kit/serial_entry.h"
 #include "kit/text.h"
@@ -36,7 +36,7 @@ void Cluster::make_serial_table() {
     order.table.resolver = kit::serial_name;
     if (storm_.by_site.empty()) order.table.replication.replicas = serial_faults_.replicas;
     machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
-        // An earlier attempt may have created the table.
+        // If the table already exists, an earlier attempt has created it without getting a response.
         if (answer.kind != OwnedAnswer::Kind::reply && !answer.failure.error.detail.ends_with("already exists"))
             return later();
         serial_->live();
@@ -45,7 +45,7 @@ void Cluster::make_serial_table() {
     });
 }
 
-/// Cuts the link between two machines, both of which still reach all others.
+/// Cuts only the link between two random machines, so that both may try to lead the same partition.
 void Cluster::duel() {
     const std::size_t one = random_.below(posts_.size()), other = random_.below(posts_.size());
     if (one != other) part({{one, other}, {other, one}}, up_to(seconds(3)), false);
@@ -66,7 +66,7 @@ void Cluster::cut_leader(std::size_t place, bool writes) {
     agenda_.in(Duration{0}, [this, place, from_all] { cut_off(place, from_all, milliseconds(100)); });
 }
 
-/// Either cuts off the leader, or cuts the power of the leader, of another machine or of all machines.
+/// Sometimes injects a fault just after a response: isolates the leader, or crashes it, another machine or all of them.
 void Cluster::strike_after_answer() {
     if (healed_ || serial_faults_.strike_after == 0 || !random_.one_in(serial_faults_.strike_after)) return;
     const std::uint64_t whom = random_.below(8);

@@ -46,7 +46,7 @@ void CounterClients::begin(Counter& counter) {
     call->order.request = timed_request_id(any_machine().wall(), random_);
     call->order.timeout = seconds(2);
     if (!random_.one_in(50)) return attempt(call);
-    // The first attempt is delayed on its way, and a retry overtakes it.
+    // Simulate a first attempt that is delayed in the network, so that a retry overtakes it.
     town_.agenda.in(up_to(seconds(3)),
                     [this, order = call->order] { any_machine().send(order, [](const OwnedAnswer&) {}); });
     call->is_in_doubt = true;
@@ -60,7 +60,7 @@ void CounterClients::attempt(const Shared& call) {
     const auto is_current = [call, number] { return !call->is_over && call->attempts == number; };
     any_machine().send(order, [this, call, is_current](const OwnedAnswer& answer) {
         if (!is_current()) return;
-        // The answer is lost on its way to the client.
+        // Occasionally drop the response, as if it were lost on its way to the client.
         if (random_.one_in(50)) return;
         handle_answer(call, answer);
         if (answer.kind == OwnedAnswer::Kind::reply && random_.one_in(10)) after_answer_();

@@ -1,6 +1,6 @@
-// Crowds of clients that add 1 to a counter in a serial table. They retry or settle unanswered calls, and sometimes ask
-// again about an increment that finished long ago. The crowds are large enough to push request records out of the
-// counter's entry, which the clients of serial_clients.h never do.
+// Crowds of clients that add 1 to a counter in a serial table. After a timeout they retry or call `settle` to learn the
+// outcome, and sometimes they retry an increment that finished long ago. Unlike the clients of serial_clients.h, they
+// make enough requests to overflow the list of recent request IDs that the counter's entry keeps.
 #pragma once
 
 #include <deque>
@@ -14,11 +14,11 @@ namespace ashlar::sim {
 
 class CounterClients {
 public:
-    /// `after_answer` is called just after some answers, which is the worst moment for a fault.
+    /// `after_answer` is called just after some responses, so that the caller can inject a fault at the worst moment.
     CounterClients(Town& town, std::uint64_t seed, std::function<void()> after_answer);
     /// Starts the clients. The table must exist.
     void live();
-    /// Reads each counter through `ask`, and compares it with what the clients were told.
+    /// Reads each counter through `ask`, and checks its value against the increments that were acknowledged.
     void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
     std::uint64_t acked() const;
 
@@ -30,7 +30,7 @@ private:
         std::int64_t undecided = 0;      ///< Increments that are in flight or whose outcome is unknown.
         std::int64_t to_begin = 0;
     };
-    /// One increment, through all its attempts.
+    /// The state of one increment, which is shared by its first attempt and its retries.
     struct Call {
         Counter* counter = nullptr;
         OwnedOrder order;

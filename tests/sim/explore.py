@@ -17,7 +17,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLUSTER = "--engine lsm --nodes any"
-# The simulator's options for each mode, and the mode's share of --seeds in percent.
+# The simulator's options for each mode, and how many seeds it runs by default, as a percentage of --seeds.
 MODES = {
     "cluster": (CLUSTER, 100),
     "serial": ("--engine lsm --serial", 25),

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""explore.py records a seed that fails, and a replay fails until the bug is gone.   usage: explore_test.py EXPLORE ASHLAR_SIM"""
+"""Tests that explore.py records a seed that fails, and that its replay fails until the bug is gone.
+
+usage: explore_test.py EXPLORE ASHLAR_SIM
+"""
 import pathlib
 import re
 import shlex
@@ -24,7 +27,7 @@ class Explore(unittest.TestCase):
     def run_with(self, simulator: object, *words: str) -> "subprocess.CompletedProcess[str]":
         return subprocess.run([EXPLORE, "--sim", str(simulator), "--list", str(self.list), *words], capture_output=True, text=True, check=False)
 
-    def test_failing_seeds_join_the_list_once_and_fail_its_replay(self) -> None:
+    def test_failing_seeds_are_recorded_once_and_their_replay_fails_until_the_bug_is_fixed(self) -> None:
         for _ in range(2):
             found = self.run_with(self.buggy, "--first", "1", "--seeds", "8", "single")
             self.assertEqual(found.returncode, 1, found.stdout)
@@ -34,7 +37,7 @@ class Explore(unittest.TestCase):
         self.assertEqual(self.run_with(self.buggy, "--replay").returncode, 1)
         self.assertEqual(self.run_with(SIMULATOR, "--replay").returncode, 0)
 
-    def test_each_exploration_starts_at_another_seed(self) -> None:
+    def test_two_runs_start_at_different_random_seeds(self) -> None:
         said = [self.run_with(SIMULATOR, "--seeds", "1", "single").stdout.splitlines()[0] for _ in range(2)]
         self.assertRegex(said[0], r"^== single: 1 seeds from \d{10,}$")
         self.assertNotEqual(said[0], said[1])

@@ -8,7 +8,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// This covers a slow link in each direction and the silence before a link counts as lost, but not a whole wait.
+/// The time in which a write must wake a watcher. It allows for slow or lost links, but is shorter than a full wait.
 constexpr Duration woken_within = seconds(15);
 
 template <class T>
@@ -102,7 +102,7 @@ void FeedClients::start_writing() {
     });
 }
 
-/// The outcome of a write does not matter, because followers are compared with gets.
+/// Sends one random put, remove or touch. It may fail, because the followers' copies are finally compared with gets.
 void FeedClients::write() {
     OwnedOrder order;
     order.table = setup_.written[random_.below(setup_.written.size())];
@@ -127,7 +127,7 @@ void FeedClients::write() {
     Machine& machine = *town_.machines[random_.below(town_.machines.size())];
     town_.trace.note(town_.agenda.now(), "feed writer: call ", static_cast<int>(order.call), " of ", order.table, " ",
                      View(order.item.key).substr(0, 40), " at ", machine.name());
-    // A node on an outdated disk has lost records without a gap, until the others notice it.
+    // Expect no prompt delivery with disk rollbacks, which lose log records without leaving a detectable gap.
     const bool is_strict_quorum = order.strict && order.consistency.level == Level::quorum;
     const bool must_arrive = is_new && town_.storm->rollback_every.us == 0 &&
                              (is_strict_quorum || (order.table == table && setup_.is_serial));
@@ -139,9 +139,9 @@ void FeedClients::write() {
     });
 }
 
-/// A watcher that reads from a quorum must learn of a write to a quorum, or of a failure, before its wait runs out.
+/// Checks later that each watcher of the key at `quorum` was woken by this write, or got an error.
 void FeedClients::expect_wakeup(const Bytes& key, Instant sent) {
-    // With these faults, the simulated link loses a response without telling the node that waits for it.
+    // Skip the check under these faults, which lose a response without telling the node that waits for it.
     if (town_.storm->damage != 0 || town_.storm->refused_send != 0) return;
     town_.agenda.in(woken_within, [this, key, sent] {
         const auto was_paused = [sent](const Machine* machine) { return machine->paused_until() >= sent; };

@@ -1,4 +1,4 @@
-// The followers and watchers of a cluster seed, and a writer of their own.
+// The clients that follow change feeds and watch keys in a simulated cluster, and a writer that feeds them changes.
 //
 // The other clients write few keys again and again, so the next write would hide a change that was missed. This writer
 // writes most of its keys only once or twice.
@@ -19,20 +19,20 @@ public:
     static constexpr const char* table = "followed";
 
     struct Setup {
-        std::vector<std::string> followed;  ///< Each table gets at least one follower.
-        std::vector<std::string> written;   ///< The writer's tables.
+        std::vector<std::string> followed;  ///< The tables whose feeds get at least one follower.
+        std::vector<std::string> written;   ///< The tables that the writer writes to.
         bool has_groups = false;            ///< The table `followed` has key groups.
         bool is_serial = false;             ///< The table `followed` is serial.
-        bool is_routine = false;            ///< The followers keep up, and must get no second snapshot.
-        bool has_other_waiters = false;     ///< Clients outside of this class also cause feed messages.
+        bool is_routine = false;            ///< Faults are mild, so no follower may need a second snapshot.
+        bool has_other_waiters = false;     ///< Other clients also watch keys or follow feeds.
     };
 
     FeedClients(Town& town, FeedContext context, Setup setup, std::uint64_t seed);
 
     void start_writing();
     void start_following();
-    /// Runs the checks that apply once the cluster has healed, and then stops all followers and watchers. `tables` are
-    /// those that exist, and `ask` sends to any member.
+    /// Runs the final checks on the healed cluster, and then stops all followers and watchers. `tables` lists the
+    /// tables that exist, and `ask` sends a request to any member.
     void judge(const std::vector<port::Table>& tables, const Ask& ask);
     const Setup& setup() const { return setup_; }
     const FeedCounts& counts() const { return context_.counts; }
@@ -56,7 +56,7 @@ private:
     OwnedOrder probe(std::uint64_t number);
     std::uint64_t feed_messages() const;
     Epoch newest_epoch() const;
-    /// The margin covers short TTLs that a serial table ends by the monotonic clock, after a wrong clock was corrected.
+    /// Values that expire before this time are not compared. The margin covers TTLs that were set under a wrong clock.
     WallTime horizon() const { return town_.wall_high(Instant{0}, town_.agenda.now()) + seconds(60); }
 
     Town& town_;
@@ -67,7 +67,7 @@ private:
     std::deque<Watcher> watchers_;
     std::vector<Bytes> cold_keys_;
     std::uint64_t values_ = 0;
-    std::size_t key_padding_ = 0;  ///< Long keys fill the change logs sooner.
+    std::size_t key_padding_ = 0;  ///< Lengthens the keys, so that the change logs overflow sooner.
     Duration think_{0};
     bool is_following_ = false;
     bool has_complained_ = false;

@@ -7,12 +7,12 @@
 namespace ashlar::sim {
 namespace {
 
-/// A follower may sleep for a minute, and then read a snapshot with one key in each page.
+/// The time for all followers to catch up. The slowest sleeps for a minute and then reads a snapshot key by key.
 constexpr Duration quiet_within = seconds(900);
 constexpr Duration quiet_for = seconds(10);
-/// This is far less than a wait lasts, and more than a follower pauses between two polls.
+/// The time in which a write must reach all clients: far less than a full wait, but more than a pause between polls.
 constexpr Duration prompt_within = seconds(5);
-/// A replica keeps a subscription for 40 s, and looks for expired ones every 10 s.
+/// A replica keeps a subscription to writes for 40 s, and removes expired subscriptions every 10 s.
 constexpr Duration subscriptions_gone_within = seconds(55);
 constexpr std::uint64_t probe_rounds = 4;
 
@@ -23,7 +23,7 @@ void FeedClients::judge(const std::vector<port::Table>& tables, const Ask& ask) 
     context_.phase = FeedContext::Phase::calm;
     const auto probed = std::ranges::find(tables, table, &port::Table::name);
     if (probed == tables.end()) return context_.complain(kit::text("table ", table, " does not exist"));
-    // The faults may have kept another client's table from ever being created.
+    // Stop the followers of tables that were never created because of the faults.
     for (Follower& follower : followers_)
         if (std::ranges::count(tables, follower.copy().subscription().table, &port::Table::name) == 0) follower.stop();
     wait_until_quiet();
@@ -46,7 +46,7 @@ void FeedClients::wait_until_quiet() {
                                     restless->last_response()));
 }
 
-/// The copies are taken before the gets, so that a read repair cannot help a follower.
+/// Compares each follower's copy with gets. The copies are saved first, so that read repair cannot help a follower.
 void FeedClients::compare_copies(const std::vector<port::Table>& tables, const Ask& ask) {
     const std::deque<Follower> followers = followers_;
     for (const port::Table& one : tables) {
@@ -75,8 +75,8 @@ OwnedOrder FeedClients::probe(std::uint64_t number) {
     return order;
 }
 
-/// The first round has no writes. In the others, two writes of a key are so close that the second often falls between
-/// a watcher's read and its next wait.
+/// Checks that watchers and followers see new writes promptly. Each round after the first writes a key twice in quick
+/// succession, so that the second write often falls between a watcher's read and its next wait.
 void FeedClients::check_promptness(const port::Table& probed, const Ask& ask) {
     Agenda& agenda = town_.agenda;
     TableCopy written;
@@ -118,7 +118,7 @@ void FeedClients::check_promptness(const port::Table& probed, const Ask& ask) {
     }
 }
 
-/// Without writes, waits must last, and the nodes must not keep each other busy on their behalf.
+/// Checks that waiting clients cause only a few calls and messages between nodes while nothing is written.
 void FeedClients::check_idle_waits() {
     Agenda& agenda = town_.agenda;
     context_.phase = FeedContext::Phase::waiting;
@@ -127,7 +127,7 @@ void FeedClients::check_idle_waits() {
     const Epoch epoch_before = newest_epoch();
     agenda.run(agenda.now() + quiet_for);
     const std::uint64_t calls = context_.calls - calls_before, messages = feed_messages() - messages_before;
-    // A purge changes the cluster metadata, which ends all waits. Beside an older node, a wait lasts only a second.
+    // Allow more calls for each new epoch, which ends all waits, and with an older member, where a wait lasts only 1 s.
     const std::uint64_t epochs = newest_epoch().value - epoch_before.value;
     const std::uint64_t allowed =
         (followers_.size() + watchers_.size()) * ((town_.storm->older == 0 ? 4 : 20) + 3 * epochs);
@@ -138,7 +138,7 @@ void FeedClients::check_idle_waits() {
 
 void FeedClients::check_silence(const Ask& ask) {
     Agenda& agenda = town_.agenda;
-    // The last call waits to its end, and may renew its subscriptions just before that.
+    // Let the last waits end, and the subscriptions expire that they may have renewed at the last moment.
     agenda.run(agenda.now() + FeedContext::longest_wait + subscriptions_gone_within);
     const std::uint64_t before = feed_messages();
     for (std::uint64_t number = 0; number < probe_rounds; ++number) ask(probe(number));

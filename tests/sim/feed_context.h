@@ -1,4 +1,4 @@
-// What the followers and watchers of one run share.
+// The state that the change feed followers and the watchers of one simulation share.
 #pragma once
 
 #include <functional>
@@ -13,8 +13,8 @@ namespace ashlar::sim {
 struct FeedContext {
     enum class Phase : std::uint8_t {
         faults,   ///< Followers sleep, lose responses and repeat old positions.
-        calm,     ///< Followers only poll or wait.
-        waiting,  ///< Every call waits as long as it may.
+        calm,     ///< Followers behave correctly, and only poll or wait.
+        waiting,  ///< Every call asks for the longest wait that a node allows.
         stopped,
     };
     static constexpr Duration longest_wait = seconds(30);
@@ -26,7 +26,7 @@ struct FeedContext {
     std::function<std::vector<Machine*>()> machines;
     /// Receives each key that a follower was given, with the time at which its call began.
     std::function<void(const std::string& table, Instant began, const OwnedAnswer::One&)> delivered = nullptr;
-    /// Whether a log that had no copy may have disappeared before a follower could read it.
+    /// Whether a node that was the only replica of some keys may have left before a follower read its change log.
     std::function<bool()> may_have_lost_a_log = [] { return false; };
     Phase phase = Phase::faults;
     std::uint64_t calls = 0;

@@ -27,9 +27,9 @@ std::string FeedCopy::take(const OwnedAnswer& answer, const Call& call, FeedCoun
     return problem.empty() ? check_caught_up(answer, call, is_first) : problem;
 }
 
-/// A write that is in flight may be recorded by one replica before a snapshot begins or before that replica's log is
-/// lost, and by the other replicas only later. Such a write is not checked here, but by the comparison at the end of
-/// the run.
+/// Checks that a follower that is told it has caught up has received all acknowledged writes. Writes that were in
+/// flight when a snapshot began or a change log was lost are exempt, because some replicas may record them only later.
+/// The comparison at the end of the run covers those writes.
 std::string FeedCopy::check_caught_up(const OwnedAnswer& page, const Call& call, bool is_first) {
     const port::Followed& followed = page.followed;
     if (is_first || followed.snapshot_begins) place_->complete_from = call.ended;
@@ -90,7 +90,7 @@ std::string FeedCopy::take_page(const OwnedAnswer& page, FeedCounts& counts) {
     return followed.is_caught_up && snapshot ? "a page is marked as caught up during a snapshot" : "";
 }
 
-/// The client libraries give up on a permanent error, so a node that merely lags behind must not return one.
+/// Checks that a permanent error is justified. Client libraries do not retry these, so a lagging node must send none.
 std::string FeedCopy::take_failure(const OwnedAnswer& answer) {
     const Error& error = answer.failure.error;
     const bool is_current = !place_ || answer.epoch >= place_->epoch;

@@ -1,5 +1,5 @@
-// What a follower keeps: its position in a table's change feed, and its copy of one share of the table. It applies
-// pages as the manual tells applications to, and checks each response against the contract of the call.
+// A follower's state: its position in a table's change feed, and its copy of one share (token range) of the table. It
+// applies pages as the manual tells applications to, and checks each response against the feed's guarantees.
 #pragma once
 
 #include <optional>
@@ -23,28 +23,28 @@ public:
         bool is_from_now = false;
     };
 
-    /// What is known about a call apart from its response.
+    /// The start and end time of a call to the feed, and the writes that its response is checked against.
     struct Call {
         Instant began, ended;
-        /// If the page is caught up, the follower must have received every one of these that was acknowledged before
-        /// the call.
+        /// If the page says that the follower has caught up, the follower must have received each of these writes that
+        /// was acknowledged before the call began.
         std::span<const AcknowledgedWrite> writes;
     };
 
-    /// `tokens` is any machine that has started, and only computes the tokens of keys.
+    /// `tokens` may be any machine that has started. It is used only to compute the tokens of keys.
     FeedCopy(Subscription subscription, const Machine& tokens)
         : subscription_(std::move(subscription)), tokens_(&tokens) {}
 
     OwnedOrder next_call() const;
-    /// Applies the response to next_call(). Returns how it breaks the contract, or an empty string. If the table was
-    /// dropped and created again, the copy starts from nothing.
+    /// Applies the response to next_call(). Returns a description of the guarantee that it violates, or an empty
+    /// string. If the table was dropped and created again, the copy is emptied.
     std::string take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts);
-    /// Goes back to the position of an earlier copy of itself, but keeps the keys that it has received since.
+    /// Goes back to the feed position of `earlier`, but keeps the keys that were received since then.
     void rewind(const FeedCopy& earlier);
-    /// Keeps the first half of its share, and returns a copy that follows the second half from the same position.
+    /// Halves the token range. This object keeps the first half, and the result follows the second from this position.
     FeedCopy split();
 
-    /// Describes how the copy differs from `read`, or returns an empty string.
+    /// Describes how this copy differs from the keys that gets returned (`read`), or returns an empty string.
     std::string difference(const TableCopy& read, WallTime horizon) const;
     bool is_in_share(const Bytes& key) const;
     const Subscription& subscription() const { return subscription_; }
@@ -52,16 +52,16 @@ public:
     bool has_position() const { return place_.has_value(); }
 
 private:
-    /// What an application stores together with the position.
+    /// The feed position, and the state that an application would store with it.
     struct Place {
         Bytes position;
         TableId table;
         Epoch epoch;                ///< The newest epoch in which a node has accepted one of the follower's calls.
-        bool has_all_keys = false;  ///< False for `from_now` until a snapshot has ended.
+        bool has_all_keys = false;  ///< Set once a snapshot has ended.
         std::optional<std::set<Bytes>> snapshot{};  ///< The keys delivered since the snapshot in progress began.
         Instant complete_from{
-            0};  ///< Writes that were sent earlier may have been in flight across a gap or a snapshot.
-        std::uint64_t bridged = 0;  ///< Changes whenever another gap is bridged.
+            0};  ///< Writes sent before this time may have overlapped a log gap or a snapshot, and are not checked.
+        std::uint64_t bridged = 0;  ///< Changes when the follower catches up after a new gap in a log.
     };
 
     std::string take_page(const OwnedAnswer& page, FeedCounts& counts);

@@ -8,9 +8,9 @@ namespace ashlar::sim {
 struct FeedCounts {
     std::uint64_t pages = 0;
     std::uint64_t changes = 0;          ///< Keys that were delivered outside of snapshots.
-    std::uint64_t duplicates = 0;       ///< Changes that the follower already held in the same state.
+    std::uint64_t duplicates = 0;       ///< Changes that told the follower nothing new.
     std::uint64_t first_snapshots = 0;  ///< Snapshots for followers that had no position.
-    std::uint64_t later_snapshots = 0;  ///< Snapshots that repaired a gap.
+    std::uint64_t later_snapshots = 0;  ///< Snapshots that were needed because changes had been lost.
     std::uint64_t watch_reads = 0;
 
     FeedCounts& operator+=(const FeedCounts& other) {

@@ -19,8 +19,8 @@ bool is_verbose() {
     return std::getenv("ASHLAR_SIM_VERBOSE") != nullptr;
 }
 
-/// Returns a request for a plan. Replicas that are resized to a capacity of 0 own nothing, but stay members and keep
-/// their logs.
+/// Returns a request to plan a ring change. Nodes that are resized to a capacity of 0 hand over all their partitions,
+/// but stay members and keep their change logs.
 server::RingRequest plan_of(std::vector<std::string> join, std::vector<std::string> leave,
                             const std::vector<std::string>& resized = {}, std::uint32_t capacity = 0) {
     server::RingRequest request;
@@ -31,8 +31,8 @@ server::RingRequest plan_of(std::vector<std::string> join, std::vector<std::stri
     return request;
 }
 
-/// The follower consumes the log record of replica 0, but its read misses the write. It now depends on the other two
-/// logs.
+/// Writes only to replica 0. The follower consumes that replica's log record, but then reads the key from replicas that
+/// lack the write. It can now learn of the write only from the change logs of replicas 1 and 2.
 void miss_first_record(FeedStage& stage) {
     stage.put({0});
     stage.follow({1, 2, 3, 4});
@@ -173,8 +173,8 @@ struct FeedScript {
     const char* name;
     Sabotage planted;
     void (*play)(FeedStage&);
-    const char* anomaly;            ///< The beginning of the anomaly that the bug must cause.
-    std::uint64_t later_snapshots;  ///< The number of further snapshots that the correct code needs.
+    const char* anomaly;            ///< The beginning of the failure message that the bug must cause.
+    std::uint64_t later_snapshots;  ///< How many snapshots the correct code needs after the first.
     std::uint32_t newcomers = 0;
 };
 
@@ -211,7 +211,7 @@ const FeedScript feed_scripts[] = {
 
 class FeedPlay : public testing::TestWithParam<FeedScript> {};
 
-TEST_P(FeedPlay, IsClean) {
+TEST_P(FeedPlay, PassesWithoutTheInjectedBug) {
     FeedStage stage(GetParam().newcomers, Sabotage::none, is_verbose());
     GetParam().play(stage);
     const auto outcome = stage.end();
@@ -220,7 +220,7 @@ TEST_P(FeedPlay, IsClean) {
     EXPECT_EQ(stage.counts().later_snapshots, GetParam().later_snapshots);
 }
 
-TEST_P(FeedPlay, CatchesTheBug) {
+TEST_P(FeedPlay, FailsWithTheInjectedBug) {
     FeedStage stage(GetParam().newcomers, GetParam().planted, is_verbose());
     GetParam().play(stage);
     const auto outcome = stage.end();
@@ -238,7 +238,7 @@ void expect_clean_end(FeedStage& stage) {
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST(Followers, DoNotDelayOrDisplaceWrites) {
+TEST(Followers, ManyPendingFeedCallsNeitherDelayAWriteNorUseUpItsRateLimit) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.alter_table("requests-a-second", "50");
     const Duration alone = stage.put({0, 1, 2});
@@ -247,7 +247,7 @@ TEST(Followers, DoNotDelayOrDisplaceWrites) {
     expect_clean_end(stage);
 }
 
-TEST(Followers, AreToldToRetryByANodeThatLacksTheirTable) {
+TEST(Followers, GetARetryableErrorFromANodeThatHasNotLearnedOfTheRecreatedTable) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.recreate_table({2});
     EXPECT_EQ(stage.call(stage.follower(), 3).failure.error.code, Code::conflict);
@@ -256,8 +256,9 @@ TEST(Followers, AreToldToRetryByANodeThatLacksTheirTable) {
     expect_clean_end(stage);
 }
 
-/// Machine 3 believes that the logs are quiet, and then sees a second follower that is ahead and has nothing to read.
-TEST(Followers, SkipNoRecordWhoseNoticeWasLost) {
+/// The notification of a write to machine 3 is lost. Machine 3 then serves a second follower that already has the
+/// write, which must not make it believe that the first follower is up to date too.
+TEST(Followers, ReceiveAWriteEvenIfItsNotificationWasLost) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     const Duration wait = milliseconds(100);
     stage.call(stage.follower(), 3, wait);
@@ -270,8 +271,9 @@ TEST(Followers, SkipNoRecordWhoseNoticeWasLost) {
     expect_clean_end(stage);
 }
 
-/// Each write-back is recorded as a change, so one that cannot bring a replica up to date must not be repeated.
-TEST(Followers, ComeToRestBesideAReplicaWithAFullDisk) {
+/// A feed writes a value back to replicas that lack it, and each such write is logged as a change. If the write-back to
+/// a full disk were repeated, the follower would receive the key forever.
+TEST(Followers, ReceiveAWriteOnlyOnceWhileAReplicaHasAFullDisk) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.at(1).exhaust_disk();
     stage.wait(seconds(10));
@@ -289,7 +291,7 @@ TEST(Followers, ComeToRestBesideAReplicaWithAFullDisk) {
     expect_clean_end(stage);
 }
 
-TEST(Followers, CauseNoMessagesToTheirNodeWhileItIsDown) {
+TEST(Followers, ReplicasSendNoFeedMessagesToASubscribedNodeThatIsDown) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.call(stage.follower(), 2, milliseconds(100));
     stage.at(2).crash(Loss::nothing);
@@ -301,8 +303,8 @@ TEST(Followers, CauseNoMessagesToTheirNodeWhileItIsDown) {
     expect_clean_end(stage);
 }
 
-/// Only machine 0 holds the second value. A scan of all replicas finds that value, but the leader that the feed asks
-/// does not, and neither does the get.
+/// Takes a snapshot of a serial table while only machine 0 holds an uncommitted second value. A scan of all replicas
+/// would find that value, but the snapshot must agree with the later get, which does not.
 KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {
     SerialStage stage({.has_feed = true}, planted, is_verbose());
     stage.write({0, everybody}, {1});
@@ -312,13 +314,13 @@ KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {
     return stage.end();
 }
 
-TEST(SerialFeedPlay, IsClean) {
+TEST(SerialFeedPlay, ASnapshotOmitsAnUncommittedWrite) {
     const auto outcome = snapshot_meets_unfinished_write(Sabotage::none);
     EXPECT_EQ(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST(SerialFeedPlay, CatchesTheDeliveryOfAScannedValue) {
+TEST(SerialFeedPlay, DetectsAnInjectedBugThatPutsAnUncommittedWriteInASnapshot) {
     const auto outcome = snapshot_meets_unfinished_write(Sabotage::deliver_scanned_value);
     EXPECT_TRUE(outcome.anomaly.starts_with("no order explains")) << "the anomaly is: " << outcome.anomaly;
     EXPECT_EQ(outcome.trouble, "");

@@ -8,7 +8,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// This is far less than a wait lasts.
+/// The time in which a wait must react to an event. It is far shorter than the wait's own timeout.
 constexpr Duration stage_promptness = seconds(3);
 
 }  // namespace
@@ -37,7 +37,7 @@ OwnedOrder FeedStage::order_of(port::Call call) const {
     return order;
 }
 
-/// A call that has no response after `most` counts as lost.
+/// Sends a request and waits for the response. After the time `most`, the request counts as lost.
 OwnedAnswer FeedStage::ask(Machine& machine, const OwnedOrder& order, Duration most) {
     const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
     machine.send(order, [answer](const OwnedAnswer& given) { *answer = given; });
@@ -119,7 +119,7 @@ void FeedStage::touch() {
     if (expiries.empty() || expiries.front() < promised) complain("the value is not touched");
 }
 
-/// Continues for a few calls after the follower has caught up, because a gap takes several calls to stop counting.
+/// Makes a few more calls after catching up, because the feed needs several calls to treat a log gap as repaired.
 void FeedStage::follow(const Places& readers) {
     readers_ = readers;
     int caught_up = 0;

@@ -1,6 +1,6 @@
 // A scripted simulation of one key in a table with a change feed (see key_stage.h). The follower calls the machine that
-// owns nothing, and only when the script says so. There are no hints, because a hint would be recorded as another
-// write.
+// holds no data, and only when the script says so. Hinted handoff is off, because a delivered hint would be logged as
+// another change.
 #pragma once
 
 #include <optional>
@@ -15,43 +15,43 @@ public:
     /// After construction, the follower has taken its first snapshot and the key does not exist.
     FeedStage(std::uint32_t newcomers, Sabotage sabotage, bool verbose);
 
-    /// The first of these replicas coordinates a put, which reaches only them. The value lives for an hour.
-    /// Returns how long the client has waited.
+    /// Writes the key with a TTL of an hour. The write reaches only the replicas in `reached`, the first of which
+    /// coordinates it. Returns how long the client waited.
     Duration put(const Places& reached, Sync sync = Sync::always);
-    /// Like put(), but for the key's first put, which counts as acknowledged by a quorum.
+    /// Like put(), but also records the write as acknowledged by a quorum. Use it only for the key's first put.
     void put_at_quorum(const Places& reached);
     /// Extends the value's TTL at all replicas.
     void touch();
-    /// The follower catches up, and its reads of the key reach only `readers`.
+    /// Lets the follower catch up, while the feed's reads of the key reach only the machines in `readers`.
     void follow(const Places& readers);
-    /// Any follower makes one call at this machine, and processes the response.
+    /// Makes one call to the feed for `follower` at the machine `place`, and applies the response to the follower.
     OwnedAnswer call(FeedCopy& follower, std::size_t place, Duration wait = {}, std::uint32_t limit = 0);
-    /// Sends `calls` follower calls to this machine at once. No other replica responds to their reads.
+    /// Sends `calls` feed calls to one machine at once. They stay pending, because no other replica answers reads.
     void crowd_with_followers(std::size_t place, int calls);
-    /// The follower makes a few calls, during which the logs of `silent` do not respond and reads reach only `readers`.
+    /// Makes a few feed calls, while `silent` answer no log requests and reads of the key reach only `readers`.
     void follow_without(const Places& silent, const Places& readers);
-    /// Two machines crash, and many keys are written. The follower must be given all that a quorum can still read.
+    /// Crashes the machines `down` and writes many keys. The feed must deliver each key that a quorum can still read.
     void write_while_down(const Places& down);
-    /// From now on, no replica's notice of a write arrives.
+    /// From now on, drops the messages by which replicas notify waiting nodes of a write.
     void lose_notices() { loses_notices_ = true; }
 
-    /// A watcher takes a mark and reads the key.
+    /// Starts a watcher, which gets a mark (the position from which to wait for writes) and then reads the key.
     void begin_watch();
-    /// The watcher waits with its mark. It must have read the latest put after a few seconds.
+    /// Lets the watcher wait from its mark, and checks that it has read the latest put within a few seconds.
     void continue_watch();
-    /// A user waits, and the operator revokes the read permission. The wait must end, and the next call be refused.
+    /// Revokes a user's read permission during a wait. Checks that the wait ends and that the next call is refused.
     void revoke_during_wait(port::Call call);
 
-    /// The machines `ignorant` learn that the table was dropped, but not that it was created again.
+    /// Drops the table and creates it again. The machines in `ignorant` learn only of the drop.
     void recreate_table(const Places& ignorant = {});
     void alter_table(const std::string& setting, const std::string& value);
     void restart_cleanly(const Places& places);
-    /// Lets the key's partition move until it is joint and its replicas have been verified in sync.
+    /// Rebalances until both the old and the new replicas receive the key's writes and are verified in sync.
     void move_until_verified();
-    /// Lets all partitions arrive, and the members that are leaving leave.
+    /// Runs the rebalancing to its end, including the departure of leaving members.
     void finish_move();
 
-    /// Lets all messages pass and the follower catch up, and compares its copy with a get.
+    /// Ends the script: delivers all messages, lets the follower catch up, and compares its copy with a get.
     Outcome end();
     const FeedCounts& counts() const { return counts_; }
     FeedCopy& follower() { return *follower_; }

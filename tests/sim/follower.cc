@@ -60,7 +60,7 @@ void Follower::call() {
     order.following.wait = context_.phase == FeedContext::Phase::waiting ? FeedContext::longest_wait : habits_.wait;
     ++context_.calls;
     if (happens(habits_.loses)) {
-        // The next call may overtake this one.
+        // Simulate a lost response by ignoring it. The next call may even overtake this one.
         machine_->send(std::move(order), [](const OwnedAnswer&) {});
         return call_within(milliseconds(300));
     }
@@ -77,12 +77,12 @@ void Follower::take(const OwnedAnswer& answer, Instant began, bool waits) {
     last_response_ = response_text(answer);
     context_.trace.note(now, describe(), " at ", machine_->name(), ": ", last_response_);
     std::string problem;
-    // A member that was silent when the follower began counts as a gap, so one crash then justifies a snapshot.
+    // If a member was unreachable at the first call, its log counts as a gap, so a second snapshot may be justified.
     if (is_page && !copy_.has_position() && answer.followed.unreachable != 0) habits_.keeps_up = false;
     if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins && !context_.may_have_lost_a_log())
         problem = "it has kept up, but is given a second snapshot";
     if (habits_.limit != 0 && answer.items.size() > habits_.limit) problem = "a page exceeds the limit";
-    // A call that waits may rely on a notice that is still on its way.
+    // Check only polls for missing writes. A waiting call may not yet have been notified of the latest write.
     FeedCopy::Call call{began, now, {}};
     if (!waits) call.writes = context_.acknowledged;
     if (problem.empty()) problem = copy_.take(answer, call, context_.counts);
@@ -115,7 +115,7 @@ void Follower::misbehave() {
     }
 }
 
-/// A position that is damaged, or is used outside of its share or data centre, must never yield a page.
+/// Sends a position that is damaged or belongs to another token range or data centre, and checks that it is rejected.
 void Follower::try_bad_position() {
     OwnedOrder order = copy_.next_call();
     const std::vector<Machine*> machines = context_.machines();

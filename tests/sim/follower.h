@@ -1,4 +1,4 @@
-// A client that follows a table's change feed through any node, with the bad habits that its seed gives it.
+// A client that follows a table's change feed through any node. Depending on the seed, it also misbehaves (see Habits).
 #pragma once
 
 #include <functional>
@@ -12,19 +12,19 @@ namespace ashlar::sim {
 
 class Follower {
 public:
-    /// A rate of N means once in N calls, and 0 means never.
+    /// How the follower behaves. A rate of N means once in N calls, and 0 means never.
     struct Habits {
         std::uint32_t limit = 0;
         Duration wait{0};
-        Duration pause = milliseconds(100);  ///< The longest pause after a page that has caught up.
+        Duration pause = milliseconds(100);  ///< The longest pause between calls once caught up.
         std::uint64_t moves = 0;             ///< The rate of switching to another node.
         std::uint64_t loses = 0;             ///< The rate of losing a response.
         std::uint64_t rewinds = 0;           ///< The rate of going back to an old position.
         std::uint64_t sleeps = 0;
         Duration sleep{0};
-        std::uint64_t splits = 0;  ///< The rate of handing half of the share to a new follower.
+        std::uint64_t splits = 0;  ///< The rate of handing half of the token range to a new follower.
         std::string datacentre{};  ///< With local_quorum, the follower calls only the nodes of this data centre.
-        bool keeps_up = false;     ///< Nothing in this run justifies a second snapshot.
+        bool keeps_up = false;     ///< If set, a second snapshot fails the run.
     };
     using Spawn = std::function<void(FeedCopy, const Habits&)>;
 
@@ -32,8 +32,8 @@ public:
 
     void call();
     void stop() { is_stopped_ = true; }
-    /// Whether the follower was stopped, or else has caught up with all nodes since `since` and received no key for
-    /// `length`.
+    /// Whether the follower is idle: either it was stopped, or it has caught up with all nodes after the time `since`
+    /// and has received no key for the duration `length`.
     bool is_quiet(Instant since, Duration length) const;
     /// Returns the follower's name and subscription, for failure messages.
     std::string describe() const;
@@ -57,7 +57,7 @@ private:
     SeededRandom random_;
     Machine* machine_ = nullptr;
     bool is_stopped_ = false;
-    std::optional<Instant> caught_up_at_;  ///< Set if the last page had caught up and reached all nodes.
+    std::optional<Instant> caught_up_at_;  ///< Set if the last page was caught up with no node unreachable.
     Instant last_delivery_{0};
     std::string last_response_ = "none";
 };

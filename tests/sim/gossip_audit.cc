@@ -9,7 +9,7 @@ namespace ashlar::sim {
 void GossipAudit::record(const wire::RosterEntry& self) {
     History& history = histories_[{self.node, self.incarnation}];
     history.is_reused = history.is_reused || self.heartbeat < history.last;
-    // A step in which a gossip round and a report of progress coincide sends two heartbeats.
+    // One step can send two heartbeats, for a gossip round and for a progress report. Record the first one too.
     if (self.heartbeat == history.last + 2)
         for (NodeId accused : self.accuses) history.accusations.insert({history.last + 1, accused});
     history.last = self.heartbeat;

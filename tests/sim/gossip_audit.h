@@ -13,22 +13,22 @@ namespace ashlar::sim {
 
 class GossipAudit {
 public:
-    /// Call after every step of a node.
+    /// Records what a node announces about itself. Call it after every step of the node.
     void record(const wire::RosterEntry& self);
-    /// Finds a heartbeat that its node never reached, or an accusation that counts although its author had withdrawn it
-    /// by the heartbeat that the observer knows. Call at the end of a turn.
+    /// Reports if `observer` holds a heartbeat that a peer never sent, or still counts an accusation (a report that a
+    /// node is unreachable) although it has heard the heartbeat that withdrew it. Call it after an event loop turn.
     std::optional<std::string> check(const member::Members& observer, Instant now);
 
 private:
     struct History {
         std::uint64_t last = 0, highest = 1;  ///< A node that is starting sends heartbeat 1.
-        bool is_reused = false;               ///< A second process has counted from 0 in this incarnation.
+        bool is_reused = false;               ///< After a restart, the heartbeats began again in this incarnation.
         std::set<std::pair<std::uint64_t, NodeId>> accusations;  ///< Pairs of a heartbeat and the accused node.
     };
     struct Observer {
         Instant next{0};
-        /// How many checks in a row have seen a withdrawn accusation, by accuser and accused. A node updates its
-        /// accusers only four times a second, so a single sighting is normal.
+        /// By accuser and accused, how many checks in a row found a withdrawn accusation still counted. A node updates
+        /// its list of accusers only four times a second, so finding one in a single check is normal.
         std::map<std::pair<NodeId, NodeId>, int> times_withdrawn;
     };
     std::map<std::pair<NodeId, std::uint32_t>, History> histories_;

@@ -32,7 +32,7 @@ void KeyStage::build(Cast cast, Sabotage sabotage) {
                               {"l0_compact_tables", "2"},      {"partitions", "16"}};
     const std::size_t last = cast.owners + cast.newcomers;
     const node::Identity usual;
-    // The voter with the lowest ID proposes the steps of ring changes.
+    // The member with the lowest ID proposes the steps of ring changes, so give that ID to the last machine.
     std::vector<Member> founders{Member{NodeId{1}, usual.datacentre, usual.rack, 0}};
     for (std::size_t place = 0; place < cast.owners; ++place)
         founders.push_back(Member{NodeId{2 + place}, usual.datacentre, usual.rack, 1});
@@ -66,7 +66,7 @@ void KeyStage::build(Cast cast, Sabotage sabotage) {
     }
 }
 
-/// Chooses a key whose first owners are the machines 0, 1 and 2, in this order.
+/// Chooses a key whose preference list begins with the machines 0, 1 and 2, in this order.
 void KeyStage::choose_key() {
     const Ring& ring = driver().agreed().ring;
     for (int number = 0; number < 1000; ++number) {
@@ -138,7 +138,7 @@ void KeyStage::copy(std::size_t from, std::size_t to) {
     trace_.note(agenda_.now(), "STAGE a copy is awaited");
     const Bytes entry = at(from).stored_under(stored_as_);
     comparing_ = {from, to};
-    // A round of anti-entropy first waits for the owners that do not answer.
+    // This can take long, because an anti-entropy round first waits for the replicas that it cannot reach.
     for (int waited = 0; waited < 200 && at(to).stored_under(stored_as_) != entry; ++waited) wait(seconds(1));
     if (at(to).stored_under(stored_as_) != entry) complain("the entry is not copied");
     comparing_.clear();
@@ -194,7 +194,7 @@ void KeyStage::let_move(Move until) {
 // Machines
 
 void KeyStage::start_all() {
-    // After a refused start the disk is replaced, so the next start is that of a new node.
+    // Try repeatedly: if a node refuses to start, its disk is replaced and the next attempt starts a new node.
     const auto is_in = [](const auto& machine) {
         return machine->up() && (machine->joins() || machine->agreed().epoch().value != 0);
     };

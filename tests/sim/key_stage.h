@@ -1,10 +1,10 @@
 // A scripted simulation of one key. It uses the simulator's machines, network and disks, but has no random faults.
-// Gossip and consensus messages pass, while anti-entropy runs and partitions move only where the script allows it. A
-// derived class adds the clients, and decides which of their messages arrive. Each call returns when its effect is
-// complete.
+// Gossip and consensus messages are delivered, but anti-entropy runs and partitions move only when the script allows
+// it. A derived class adds the clients, and decides which of their messages arrive. Each method runs the simulation
+// until its effect is complete.
 //
-// Machines are identified by their place. The key's owners come first, in the order in which they are asked to lead,
-// and then the machines that may join. The last machine owns nothing, and proposes the steps of ring changes.
+// A machine is identified by its index, called its place. The key's replicas come first, in the order of its preference
+// list, and then the machines that may join. The last machine holds no data, and drives the ring changes.
 #pragma once
 
 #include <map>
@@ -27,25 +27,25 @@ public:
         bool has_feed = false;
         bool has_hints = true;
     };
-    /// How far the key's partition has moved.
+    /// The stages of moving the key's partition. New replicas get writes from `joint` on, and reads from `switched` on.
     enum class Move : std::uint8_t { planned, joint, switched, arrived };
     struct Outcome {
-        std::string anomaly;  ///< What clients were wrongly told, or empty if nothing was wrong.
-        std::string trouble;  ///< Any other problem: the script could not be played, or a machine reported an error.
+        std::string anomaly;  ///< Describes a wrong result that a client got, or is empty.
+        std::string trouble;  ///< Describes any other problem, such as a script step that failed, or is empty.
         std::uint64_t trace_hash = 0;
     };
 
     // Messages
-    /// Delivers the last write that was held back from this machine.
+    /// Delivers the last write to this machine that holds_back() has withheld.
     void deliver_late_write(std::size_t place);
     /// Lets anti-entropy run among these machines for a full round.
     void compare(const Places& among);
     /// Lets anti-entropy run between two machines until `to` has the entry of `from`.
     void copy(std::size_t from, std::size_t to);
 
-    // Plans and commits a ring change. The partition moves only as far as let_move() allows.
+    /// Plans and commits a ring change. The key's partition then moves only as far as let_move() allows.
     void change_ring(server::RingRequest request);
-    /// Lets the partition move up to this stage, and returns when it has got there or has had ample time to.
+    /// Lets the key's partition move up to the stage `until`. Returns when it gets there, or after a timeout.
     void let_move(Move until);
 
     // Machines
@@ -57,7 +57,7 @@ public:
     void wait(Duration length) { agenda_.run(agenda_.now() + length); }
 
 protected:
-    /// Enough time for a vote, a comparison or a start, including failed attempts.
+    /// The timeout for a metadata change, an anti-entropy round or a node's start, including failed attempts.
     static constexpr Duration patience = seconds(15);
 
     KeyStage(Cast cast, Sabotage sabotage, bool verbose);
@@ -65,8 +65,8 @@ protected:
 
     /// Creates the table and chooses the key. From then on, the script decides which messages arrive.
     void begin(port::CreateTable order);
-    /// Whether to hold a message back, as a stalled connection would. It is not called for anti-entropy or ring
-    /// changes.
+    /// Returns true to withhold a message, as a stalled connection would. It is not called for the messages of
+    /// anti-entropy or of ring changes.
     virtual bool holds_back(std::size_t from, std::size_t to, const wire::Message& message) = 0;
     bool wait_until(Duration most, const std::function<bool()>& is_so);
     OwnedAnswer administer(port::AdminRequest order);
@@ -80,7 +80,7 @@ protected:
     Bytes key_;
     EntryKey stored_as_;
     Outcome outcome_;
-    bool is_open_ = true;  ///< All messages arrive.
+    bool is_open_ = true;  ///< While set, all messages are delivered, whatever the script says.
     Places comparing_;
 
 private:
@@ -98,7 +98,7 @@ private:
         std::size_t from = 0;
         Bytes frame;
     };
-    std::map<std::size_t, LateWrite> late_writes_;  ///< By recipient.
+    std::map<std::size_t, LateWrite> late_writes_;  ///< The last withheld write for each recipient.
     std::optional<std::size_t> late_receiver_;
 };
 

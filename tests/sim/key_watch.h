@@ -1,5 +1,5 @@
-// Prints what the nodes store for the key named by the environment variable ASHLAR_SIM_KEY, to explain a lost or
-// returned value. The output goes to standard error between the lines of --verbose, and is not part of the trace hash.
+// A debugging aid for a value that was lost or has reappeared. It prints what the nodes store for the key named by the
+// environment variable ASHLAR_SIM_KEY. The output goes to standard error, and does not affect the trace hash.
 #pragma once
 
 #include "ashlar/storage_engine.h"

@@ -1,5 +1,6 @@
-// Recovery from a lost majority with whole nodes, and what the removed nodes can do when they return. Each story must
-// be clean for every seed, and must go wrong with the planted bug that it exists for. ASHLAR_SIM_SEEDS=N runs N seeds.
+// Tests recovery from the loss of a majority of the members, and that the force-removed nodes do no harm when they
+// return. Each scenario (Story) must pass for every seed, and must fail with its injected bug if it has one.
+// ASHLAR_SIM_SEEDS=N runs N seeds.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -17,7 +18,7 @@ enum class Others : std::uint8_t {
     are_down,          ///< They are down, and start again later.
     go_on,             ///< They keep serving as the majority, behind a network partition.
     remove_survivors,  ///< Like go_on, and their operator also force-removes the survivors.
-    recover_too,       ///< One of them dies, and the rest recover from that lost majority.
+    recover_too,       ///< Like go_on, but one of them dies, and the rest also recover from a lost majority.
 };
 
 struct Story {
@@ -76,7 +77,8 @@ private:
         stage_.wait(seconds(12));
     }
 
-    /// The last change is acknowledged, but only the last survivor has voted for it, and none has learned the outcome.
+    /// Creates a table and then cuts the survivors off from the majority. The creation is acknowledged, but only the
+    /// last survivor has voted for it, and no survivor has learned the outcome.
     void lose_majority() {
         stage_.intercepts = [this](std::size_t to, NodeId, const wire::Message& message) {
             if (to > kept_.back()) return false;
@@ -94,7 +96,8 @@ private:
         stage_.wait(seconds(20));
     }
 
-    /// The majority advances by more epochs than the survivors will need, and keeps hints for the survivors.
+    /// Lets the cut-off majority keep working, so that it gets a higher epoch than the survivors' next changes would
+    /// reach, and collects hints for the survivors.
     void let_others_go_on() {
         const std::size_t first = lost_.front();
         for (int i = 0; i < 20; ++i) stage_.create_table(first, kit::text("theirs-", i));
@@ -114,7 +117,7 @@ private:
     }
 
     void recover() {
-        if (story_.return_early)  // No step of the move is agreed until the others are back.
+        if (story_.return_early)  // Block the rebalancing until the removed nodes are back.
             stage_.intercepts = [this](std::size_t to, NodeId, const wire::Message& message) {
                 return to <= kept_.back() && std::holds_alternative<wire::Prepare>(message) && stage_.at(to).moves();
             };
@@ -126,7 +129,7 @@ private:
         stage_.expect(!has_voted_ || stage_.has_table(0, "last"), "a change that a survivor voted for is lost");
     }
 
-    /// Deletes half of the keys, and waits until their tombstones may be purged.
+    /// Overwrites half of the keys, deletes the others, and waits until the tombstones may be purged.
     void change_data() {
         stage_.wait_for_move(0);
         for (const char* table : {"kept", "seats"}) {
@@ -138,7 +141,8 @@ private:
         stage_.wait(seconds(30));
     }
 
-    /// Without `changed`, all keys must have their first value; a read may fail while partitions move.
+    /// Reads all keys at every survivor. If `changed` is empty, they must have their first value, and otherwise what
+    /// change_data() left. A read may fail while partitions move.
     void compare(const std::string& table, View changed) {
         for (const std::size_t place : kept_)
             for (int i = 0; i < story_keys; ++i) {
@@ -184,7 +188,7 @@ struct Named {
 
 class LostMajority : public testing::TestWithParam<Named> {};
 
-TEST_P(LostMajority, IsCleanAndCatchesItsPlantedBug) {
+TEST_P(LostMajority, RecoverySucceedsAndAnInjectedBugIsDetected) {
     const char* given = std::getenv("ASHLAR_SIM_SEEDS");
     const std::uint64_t seeds = given == nullptr ? 2 : std::strtoull(given, nullptr, 10);
     for (std::uint64_t seed = 1; seed <= seeds; ++seed)
@@ -205,7 +209,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Named{"both_sides_recover", {5, 2, Others::recover_too}, Sabotage::take_removed_state}),
     [](const auto& param) { return std::string(param.param.name); });
 
-/// Only n4 votes for the table of n0, which then dies. n4 misses the value that n1 proposes, but hears the decision.
+/// Runs two competing Paxos proposals, and returns whether n4 ends with the same metadata as n1. Only n4 accepts the
+/// proposal of n0, which then dies. n4 misses the value that n1 proposes next, but hears that it was decided.
 bool agrees_after_two_ballots(Sabotage sabotage) {
     SplitStage stage(5, 6, sabotage);
     stage.intercepts = [&stage](std::size_t to, NodeId from, const wire::Message& message) {
@@ -220,7 +225,7 @@ bool agrees_after_two_ballots(Sabotage sabotage) {
     return stage.at(4).agreed() == stage.at(1).agreed();
 }
 
-TEST(Decisions, CountOnlyForTheValueOfTheirBallot) {
+TEST(Decisions, ANodeDoesNotApplyADecisionToTheValueItAcceptedInAnotherBallot) {
     EXPECT_TRUE(agrees_after_two_ballots(Sabotage::none));
     EXPECT_FALSE(agrees_after_two_ballots(Sabotage::decide_other_ballot));
 }

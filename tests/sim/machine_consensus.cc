@@ -17,8 +17,8 @@ void Machine::bend_consensus(wire::Message& message) {
     given->state = bent_entry_;
 }
 
-/// Answers a recovery's request for a promise in place of the survivor. Returns true if it did, so that the request is
-/// not sent.
+/// Injected bug: during recovery from a lost majority, fakes a survivor's Paxos promise instead of asking for it.
+/// Returns true if it did, in which case the request must not be sent.
 bool Machine::pretends_survivor(const port::Peer& to, const wire::Message& message) {
     const auto* asked = std::get_if<wire::Prepare>(&message);
     if (recipe_.sabotage != Sabotage::skip_survivor || asked == nullptr || asked->lost.empty()) return false;

@@ -12,7 +12,7 @@ namespace {
 
 const std::string seal_path = "feed/seal";
 
-/// Makes the position claim that the member's log was read to its very end.
+/// Changes a feed position so that it claims that the node's change log was read completely.
 void pretend_read(feed::Position& position, NodeId node) {
     auto log = std::ranges::lower_bound(position.logs, node, {}, &feed::LogCursor::node);
     if (log == position.logs.end() || log->node != node) log = position.logs.insert(log, feed::LogCursor{node});
@@ -125,8 +125,8 @@ bool Machine::is_joint(Token token) const {
     return node_->metadata().catalogue.topology().span_of(token).stage == port::MoveStage::joint;
 }
 
-/// Returns true if the message is not to be sent. Only a feed reads the next replicas of a joint partition, and a
-/// write-back is recognised by its entry, which a replica has just returned.
+/// Injects bugs into a feed's reads: ignores the new replicas of a moving partition, or fakes the acknowledgement of a
+/// write-back, which is a write of an entry that was just read. Returns true if the message must not be sent.
 bool Machine::bends_feed_read(const port::Peer& to, const wire::Message& message) {
     if (const auto* read = std::get_if<wire::ReadRequest>(&message);
         read != nullptr && recipe_.sabotage == Sabotage::read_former_replicas && is_joint(read->key.token) &&
@@ -143,7 +143,7 @@ bool Machine::bends_feed_read(const port::Peer& to, const wire::Message& message
     return true;
 }
 
-/// A write that the bug does not record is hidden from the node's responses, until its key is written again.
+/// Notes the keys whose last write an injected bug omits from the change log. bend_log() hides their log records.
 void Machine::bend_recording(const Write& write) {
     if (!up()) return;
     const Sabotage bug = recipe_.sabotage;

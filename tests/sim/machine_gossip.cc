@@ -1,4 +1,4 @@
-// The part of Machine that checks, and plants bugs in, the gossip and the purges of large clusters.
+// The part of Machine that checks the gossip of large clusters, and injects bugs into it and into tombstone purging.
 #include <algorithm>
 
 #include "machine.h"

@@ -6,8 +6,8 @@
 
 namespace ashlar::sim {
 
-/// Guesses whether all versions were touched. The simulated clients use TTLs of whole milliseconds, whereas a touch
-/// almost never leaves one.
+/// Guesses whether every version in the entry had its TTL extended by a touch. Simulated clients write TTLs of whole
+/// milliseconds, whereas a touch almost always results in a fraction.
 bool Machine::is_touched(View entry) {
     bool any = false;
     kit::EntryWalk walk(kit::without_records(entry));
@@ -46,7 +46,7 @@ void Machine::bend_groups(wire::Message& message) const {
     }
 }
 
-/// Fakes the acknowledgement of a touch. Returns true if it did, so that the message is not sent.
+/// Injected bug: fakes a replica's acknowledgement of a touch. Returns true if the message must not be sent.
 bool Machine::pretends_touched(const port::Peer& to, const wire::Message& message) {
     const auto* write = std::get_if<wire::WriteRequest>(&message);
     if (recipe_.sabotage != Sabotage::touch_told_unstored || write == nullptr || !is_touched(write->entry))

@@ -22,7 +22,7 @@ const port::RingSpan& span_at(const port::RingMove& move, Token token) {
     return *found;
 }
 
-/// Raises a request's epoch to the term of the token's partition. Returns whether the epoch was older.
+/// Raises `asked` to the epoch that the token's partition currently requires. Returns whether `asked` was older.
 bool raise(Epoch& asked, const ledger::Agreed& agreed, Token token) {
     const Epoch term = agreed.move.any() ? span_at(agreed.move, token).term : agreed.epoch();
     if (term <= asked) return false;
@@ -51,7 +51,7 @@ void Machine::bend(wire::Message& message) {
                     if (agreed.move.former.back().ring.member(entry.node) != nullptr) entry.joint_proven = entry.epoch;
             return;
         case Sabotage::release_early:
-            // Peers also claim future epochs, which a node that is cut off by then could not announce.
+            // Pretend that all peers already know the next epochs, even a peer that is cut off before it learns them.
             if (auto* delta = std::get_if<wire::GossipDelta>(&message))
                 for (wire::RosterEntry& entry : delta->entries)
                     if (entry.epoch.value != 0) entry.epoch = std::max(entry.epoch, Epoch{agreed.epoch().value + 3});
@@ -88,7 +88,7 @@ void Machine::bend(wire::Message& message) {
     }
 }
 
-/// A replica that serves a request from an older term claims to have the whole range, as it did in that term.
+/// Alters outgoing messages for injected bugs. A reply to a read from an outdated epoch claims that no data is missing.
 const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Message& room) {
     if (const auto* ask = std::get_if<wire::ReadRequest>(&message); ask && skips_read_) unread_.insert(ask->ref.value);
     const auto* answer = std::get_if<wire::ReadResponse>(&message);
@@ -98,7 +98,7 @@ const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Me
     return room;
 }
 
-/// Whether the key's partition is moving, and the node owns the key only in the target ring.
+/// Whether the key's partition is moving, and the node is one of its new replicas but not one of the old ones.
 bool Machine::is_next_owner(NodeId node, const EntryKey& key) const {
     const ledger::Agreed& agreed = ledger_->state().agreed;
     const port::RingMove& move = agreed.move;
@@ -114,7 +114,7 @@ bool Machine::is_next_owner(NodeId node, const EntryKey& key) const {
     return owns(agreed.ring, agreed.replicator) && !owns(former.ring, former.replicator);
 }
 
-/// Fakes a new owner's acknowledgement of a write. Returns true if the message must not be sent.
+/// Injected bug: fakes a new replica's acknowledgement of a write. Returns true if the message must not be sent.
 bool Machine::pretends_stored(const port::Peer& to, const wire::Message& message) {
     const bool skips = recipe_.sabotage == Sabotage::skip_next_owner;
     if (!skips && recipe_.sabotage != Sabotage::count_next_early) return false;

@@ -1,5 +1,5 @@
-// The part of Machine that plants bugs in serial tables. Each bug breaks one rule of the protocol, by changing what a
-// leader hears from the owners or what an owner keeps.
+// The part of Machine that injects bugs into serial tables. Each bug breaks one rule of the protocol, by changing the
+// responses that a leader gets from the replicas, or the state that a replica keeps.
 #include <algorithm>
 #include <cstdlib>
 
@@ -19,7 +19,7 @@ Token Machine::token_of(View key, View group_by) const {
     return ring::token_of(*partitioner_, key, ring::separator_of(group_by));
 }
 
-/// Fakes a positive vote from the recipient. Returns true if it did, so that the message is not sent.
+/// Injected bug: fakes the recipient's positive vote. Returns true if the message must not be sent.
 bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) {
     const auto* read = wire::get_if<serial::SerialRead>(message);
     const auto* write = wire::get_if<serial::SerialWrite>(message);
@@ -80,7 +80,7 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
     so_far.unheard.erase(from);
     if (!vote->complete || !(vote->same || (bug == Sabotage::show_minority && is_behind))) return false;
     vote->same = vote->synced = true;
-    // Once these voters and the leader are a majority, pretend that the other owners hold the same entry.
+    // Once the matching replicas and the leader are a majority, pretend that all other replicas match too.
     if (++so_far.alike < so_far.unheard.size()) return false;
     for (const NodeId node : so_far.unheard) pretend_yes(node, vote->ref);
     serial_reads_.erase(reading);
@@ -121,8 +121,8 @@ void Machine::forget_at_start() {
     if (!ledger_->store_now(state)) std::abort();
 }
 
-/// Called before the disk is replaced. The new node keeps this one's ID and cluster metadata, but not its lease on
-/// ballot rounds.
+/// Injected bug: before the disk is replaced, saves the node's ID and cluster metadata for the new node. The record of
+/// the highest Paxos round that the node may have promised is not saved.
 void Machine::keep_id() {
     if (recipe_.sabotage != Sabotage::vote_when_wiped && recipe_.sabotage != Sabotage::keep_id_when_wiped) return;
     kept_ledger_ = ledger_->state();

@@ -1,4 +1,4 @@
-// The part of Machine that checks the Merkle trees, loses a key silently, and plants bugs in the tracking of writes.
+// The part of Machine that checks the Merkle trees, injects bugs into them, and makes an engine lose a key unnoticed.
 #include <algorithm>
 
 #include "kit/text.h"
@@ -8,8 +8,8 @@
 
 namespace ashlar::sim {
 
-/// The audit is off for other planted bugs, which other checks are meant to find. It is also off for a damaged disk, so
-/// that it does not discover a corrupt block for the node.
+/// Whether to check this node's Merkle trees. Injected bugs outside the trees are left for other checks to find. A
+/// damaged disk is skipped too, because the check's scan would find corrupt blocks that the node must find by itself.
 bool Machine::audits_trees() const {
     const Sabotage bug = recipe_.sabotage;
     return !rotten_ && !has_lost_silently_ &&
@@ -31,7 +31,7 @@ void Machine::audit_said(NodeId to, const wire::Message& message) {
     if (problem) reports_.complain(*problem);
 }
 
-/// A permit from before the clock was set back lets the engine purge values that look alive to the node.
+/// Fails the run on a false report of lost keys. After the clock was set back, a purge can look like a loss.
 void Machine::audit_reported_losses() {
     if (has_clock_fallen_) return;
     const std::int64_t lost = engine_host_->meter().value("repair_lost_keys");
@@ -53,21 +53,21 @@ void Machine::bend_tracking(node::Parts& parts) {
     if (bug != Sabotage::skip_first_write && bug != Sabotage::ignore_overflow) return;
     bent_tracking_ = std::make_unique<BentTracking>(*parts.engine, bug, parts.limits.tracked_keys_most);
     parts.engine = bent_tracking_.get();
-    // The batch now overflows in the wrapper, which marks no bucket.
+    // Restore the default batch limit, so that only the wrapper overflows, and the node does not notice.
     if (bug == Sabotage::ignore_overflow) parts.limits.tracked_keys_most = port::Limits{}.tracked_keys_most;
 }
 
-/// Takes the buckets that the next save would have stored, had it not waited for the engine's sync.
+/// Injected bug: captures the changed Merkle tree leaves without waiting for the engine to sync their writes.
 void Machine::remember_trees() {
     if (recipe_.sabotage != Sabotage::save_unsynced) return;
     bool has_more = false;
     unsynced_trees_ = node_->controls().forest.take_changed(~std::size_t{0}, has_more);
 }
 
-/// The planted bugs leave the file that a faulty save would have left, with valid checksums.
+/// Loads the saved Merkle trees. An injected bug first rewrites the file as a faulty save would, with valid checksums.
 Result<void> Machine::load_trees(const ledger::State& state, bool kept) {
     trees_ = std::make_unique<repair::TreeFile>(*ledger_disk_);
-    // Without saved trees, a start makes the disk calls with which the seeds of the planted bugs were recorded.
+    // If this seed saves no trees, skip loading them. Extra disk calls would change the runs of recorded seeds.
     if (!kept || (!swarm_.saves_trees && !state.clean)) return trees_->remove();
     const bool tears = recipe_.sabotage == Sabotage::accept_torn_save && !state.clean;
     std::vector<repair::SavedBucket> buckets = std::exchange(unsynced_trees_, {});
@@ -77,7 +77,7 @@ Result<void> Machine::load_trees(const ledger::State& state, bool kept) {
     for (repair::SavedBucket& bucket : buckets) bucket.as_of = engine_->applied();
     if (tears) {
         for (const auto& [place, bucket] : saved->buckets.buckets()) buckets.push_back(bucket);
-        // The end of the last chunk did not reach the disk, and reads as zeros.
+        // Simulate a torn write, in which the end of the last chunk reads as zeros.
         if (!buckets.empty()) buckets.back().content.sum.high = 0;
     }
     if (trees_->begin(saved->header) && trees_->append(buckets, saved->written)) (void)trees_->publish();

@@ -1,5 +1,5 @@
-// Scripts in which all or part of a replica's disk goes back in time. Where a planted bug switches the detection off,
-// the same script must end with wrong values.
+// Scripted tests in which all or part of a replica's disk is restored from an old copy. Some tests run again with an
+// injected bug that disables the detection of old copies, and must then end with wrong values.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 
 using Values = std::vector<Bytes>;
 
-/// Machines 0, 1 and 2 own the key, and 2 is the one whose disk goes back.
+/// Machines 0, 1 and 2 are the key's replicas. Machine 2, the victim, is the one whose disk is rolled back.
 class DiskStage final : public KeyStage {
 public:
     explicit DiskStage(Sabotage sabotage = Sabotage::none)
@@ -39,8 +39,9 @@ public:
         EXPECT_TRUE(wait_until(patience, [this] { return !victim().up(); }));
     }
 
-    /// Makes an image of the running victim, which has coordinated nothing, and then removes the key until no replica
-    /// has its tombstone.
+    /// Writes the key, takes a disk image of the running machines in `copied`, removes the key, and waits until all
+    /// replicas have purged its tombstone. The copied machines coordinate no write, so their write counters do not
+    /// reveal a rollback.
     void purge_after_an_image(const Places& copied = {2}) {
         put(0, "personal data");
         wait(seconds(1));
@@ -49,7 +50,7 @@ public:
         const auto is_purged = [this] {
             return std::ranges::all_of(Places{0, 1, 2}, [this](std::size_t place) { return !has_key(place); });
         };
-        // The engines drop a tombstone only when they compact.
+        // Write filler keys, because an engine drops a tombstone only when it compacts.
         for (int round = 0; round < 120 && !is_purged(); ++round) {
             for (int key = 0; key < 4; ++key) call(0, port::Call::put, kit::text(round, "-", key), Bytes(4000, 'x'));
             wait(seconds(1));
@@ -57,7 +58,7 @@ public:
         ASSERT_TRUE(is_purged());
     }
 
-    /// Sets the engine back to before the value "milk", and then adds a value through the victim.
+    /// Rolls the victim's engine directory back to before the value "milk", and then writes "sugar" through the victim.
     void add_after_the_engine_went_back() {
         put(2, "tea");
         stop_victim();
@@ -67,11 +68,11 @@ public:
         stop_victim();
         const NodeId before = victim().node_id();
         victim().roll_back_folder("engine");
-        // The put must come before anti-entropy has repaired the engine, unless the node is being rebuilt.
+        // Keep anti-entropy from repairing the engine before the put, unless the victim restarts as a new, empty node.
         stop_anti_entropy();
         start_all();
         is_open_ = victim().node_id() != before;
-        // A put claims to know the node's earlier versions only if it finds the key in memory.
+        // Read the key into memory first. Only then does the put's context claim to cover the node's earlier versions.
         call(2, port::Call::get, key_, {}, Level::one);
         put(2, "sugar");
         is_open_ = true;
@@ -87,7 +88,7 @@ public:
 private:
     bool holds_back(std::size_t, std::size_t, const wire::Message&) override { return false; }
 
-    /// Retries while a replica is being replaced.
+    /// Sends a request, and retries it for up to a minute, because it fails while a replica is being replaced.
     OwnedAnswer call(std::size_t via, port::Call kind, const Bytes& key, const Bytes& value = {},
                      Level level = Level::all) {
         OwnedOrder order;
@@ -119,12 +120,12 @@ Values after_a_quiet_replica_went_back(Sabotage sabotage) {
     return values;
 }
 
-TEST(QuietReplica, BringsNoPurgedKeyBack) {
+TEST(QuietReplica, ARolledBackDiskDoesNotResurrectAPurgedKey) {
     EXPECT_EQ(after_a_quiet_replica_went_back(Sabotage::none), Values{});
     EXPECT_EQ(after_a_quiet_replica_went_back(Sabotage::trust_old_copy), Values{"personal data"});
 }
 
-TEST(QuietReplica, StopsServingWhenTheMembersThatItCouldNotAskReturn) {
+TEST(QuietReplica, ARolledBackNodeStopsServingOnceItReachesTheOtherMembers) {
     DiskStage stage;
     stage.purge_after_an_image();
     stage.victim().roll_back();
@@ -145,7 +146,7 @@ void start_all_others(DiskStage& stage) {
     stage.wait(seconds(5));
 }
 
-TEST(QuietReplica, BringsNoPurgedKeyBackAfterAPowerFailure) {
+TEST(QuietReplica, ARolledBackDiskDoesNotResurrectAPurgedKeyAfterAllNodesLosePower) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.purge_after_an_image();
@@ -161,7 +162,7 @@ TEST(QuietReplica, BringsNoPurgedKeyBackAfterAPowerFailure) {
 
 class StartsFirstAfterAPowerFailure : public testing::TestWithParam<int> {};
 
-TEST_P(StartsFirstAfterAPowerFailure, AndBringsNoPurgedKeyBack) {
+TEST_P(StartsFirstAfterAPowerFailure, ARolledBackNodeIsStoppedByTheFirstMemberThatReturns) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.purge_after_an_image();
@@ -174,12 +175,12 @@ TEST_P(StartsFirstAfterAPowerFailure, AndBringsNoPurgedKeyBack) {
         stage.wait(seconds(5));
         ASSERT_TRUE(stage.victim().up());
     }
-    // One member is enough to stop the victim.
+    // A single running member is enough to tell the victim that its disk is outdated.
     stage.at(0).start();
     ASSERT_TRUE(stage.victim_reports_an_outdated_copy());
     EXPECT_FALSE(stage.victim().node()->facts().serves_requests);
 
-    // The victim stays out after a restart, although that member has noted its new lease and is down again.
+    // The victim must refuse to start again, even though the member that detected the rollback is now down.
     stage.wait(seconds(1));
     stage.at(0).crash(Loss::everything);
     stage.victim().crash(Loss::everything);
@@ -196,7 +197,7 @@ TEST_P(StartsFirstAfterAPowerFailure, AndBringsNoPurgedKeyBack) {
 
 INSTANTIATE_TEST_SUITE_P(Starts, StartsFirstAfterAPowerFailure, testing::Values(1, 3));
 
-TEST(TwoQuietReplicas, CannotConfirmEachOther) {
+TEST(TwoQuietReplicas, TwoRolledBackNodesThatSawOnlyEachOtherStopServingWhenAMemberReturns) {
     DiskStage stage;
     stage.at(1).heal();
     stage.purge_after_an_image({1, 2});
@@ -215,7 +216,7 @@ TEST(TwoQuietReplicas, CannotConfirmEachOther) {
     EXPECT_FALSE(stage.has_key(0));
 }
 
-TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
+TEST(AllNodes, ANodeWhoseDiskIsOnlySecondsOlderThanTheOthersKeepsItsIdAndServes) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.put(0, "tea");
@@ -229,7 +230,7 @@ TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
     stage.wait(seconds(3600));
     stage.stop_anti_entropy();
     start_all_others(stage);
-    // A restart does not make the data of the other nodes look newer.
+    // Restart the other nodes once more, which must not make their data look newer than the victim's.
     cut_the_power_of_all_others(stage);
     start_all_others(stage);
     stage.victim().start();
@@ -239,7 +240,7 @@ TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
     EXPECT_EQ(stage.victim().node_id(), before);
 }
 
-TEST(OneFolder, AnOutdatedEngineErasesNoValue) {
+TEST(OneFolder, AWriteAfterARollbackOfTheEngineDirectoryErasesNoSibling) {
     DiskStage honest;
     honest.add_after_the_engine_went_back();
     EXPECT_EQ(honest.get(), (Values{"milk", "sugar", "tea"}));
@@ -250,7 +251,7 @@ TEST(OneFolder, AnOutdatedEngineErasesNoValue) {
     EXPECT_EQ(careless.get(), (Values{"sugar", "tea"}));
 }
 
-TEST(OneFolder, OutdatedNodeMetadataIsRefusedEvenIfNoMemberAnswers) {
+TEST(OneFolder, RolledBackNodeMetadataIsRejectedEvenIfNoMemberAnswers) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.stop_victim();

@@ -1,4 +1,4 @@
-// Runs one seed, and turns a failed check of an invariant into the complaint of that run.
+// Runs one seed, and reports a violated invariant as that run's failure instead of aborting the process.
 #include <csetjmp>
 #include <string>
 
@@ -14,7 +14,7 @@ namespace {
 std::jmp_buf end_of_run;
 std::string broken_invariant;
 
-/// Checks can fail inside noexcept functions of plugins, so an exception could not leave the run.
+/// Leaves the run by longjmp. An exception would not do, because invariants are also checked in noexcept functions.
 [[noreturn]] void abandon_run(const char* name, kit::SourceLine where) {
     broken_invariant = kit::text("invariant violated: ", name, " (", where.file, ":", where.line, ")");
     std::longjmp(end_of_run, 1);
@@ -22,7 +22,7 @@ std::string broken_invariant;
 
 template <class Simulation>
 Verdict run_checked(const Plan& plan) {
-    // After a failed check the nodes are in the middle of a step and cannot be destroyed safely, so they are leaked.
+    // A violated invariant leaves the nodes in mid-step and unsafe to destroy, so the simulation is then leaked.
     Simulation* const simulation = new Simulation(plan);
     if (setjmp(end_of_run) != 0) {
         kit::on_broken_invariant = kit::stop_at_invariant;

@@ -28,14 +28,14 @@ struct Scaling {
     std::uint32_t least = 3, most = 6;
     struct Operator {
         cli::autoscale::Autoscale next;
-        bool is_busy = false;  ///< A step is in progress.
+        bool is_busy = false;  ///< The operator waits for a plan or a commit.
     };
-    std::vector<Operator> operators;  ///< Some clusters have two operators, which do not know of each other.
+    std::vector<Operator> operators;  ///< One or two autoscalers, which do not know of each other.
     std::uint64_t plans = 0;          ///< The number of committed plans.
     bool grew = false;                ///< Whether the last plan added nodes.
-    Instant changed_at{0};            ///< When the last plan began or, later, finished rebalancing.
+    Instant changed_at{0};            ///< When the last plan was committed, or finished rebalancing.
     bool moves = false;               ///< Whether rebalancing is in progress.
-    Epoch newest;                     ///< The epoch from which `moves` was taken. The nodes that know it may be down.
+    Epoch newest;                     ///< The newest epoch seen so far, which `moves` describes.
 
     Scaling(SeededRandom random, std::uint32_t founders);
 };

@@ -66,8 +66,8 @@ SerialClients::Shared SerialClients::begin(Key& key) {
     return effort;
 }
 
-/// Reads a key whose last write may be unfinished, and which gets no further writes. A different leader may serve each
-/// read.
+/// Reads a key `reads` times through random machines, after a write with an unknown outcome. The key gets no further
+/// writes, so the reads show whether different leaders agree on that outcome.
 void SerialClients::watch(Key& key, std::uint32_t reads) {
     town_.agenda.in(up_to(seconds(3)), [this, &key, reads] {
         if (town_.closed || key.calls + 1 >= SerialHistory::calls_max) return;
@@ -85,12 +85,12 @@ void SerialClients::act(std::size_t home) {
     effort->home = home;
     effort->order.timeout = random_.one_in(20) ? up_to(milliseconds(20)) : seconds(2);
     if (random_.below(100) < gets_) return attempt(effort);
-    // Some writes get a short timeout, because with enough time the nodes finish whatever a leader has begun.
+    // Give some writes a short timeout to leave them unfinished. With enough time, the nodes would complete them.
     if (random_.below(100) < in_haste_) effort->order.timeout = up_to(milliseconds(40));
     draw_write(*effort);
     writes_.push_back(effort);
     if (random_.below(100) >= held_up_) return attempt(effort);
-    // The answer to the delayed first attempt is ignored. The history records the outcome of the later attempts.
+    // Delay the first attempt and ignore its response. The history records the outcome of the retries.
     const Duration late = up_to(random_.one_in(2) ? seconds(1) : seconds(40));
     last_late_try_ = std::max(last_late_try_, town_.agenda.now() + late);
     town_.agenda.in(late, [this, order = effort->order] {
@@ -123,7 +123,7 @@ void SerialClients::draw_write(Effort& effort) {
         if (!creates) order.item.context = key.context;
         if (creates || (!removes && random_.one_in(2))) order.call = port::Call::put_if;
     }
-    // The ID has the time of the client's machine.
+    // The request ID contains a timestamp, which comes from the clock of the client's machine.
     order.request = id_made(town_.machines[effort.home]->wall() + (effort.home == 0 ? clock_error_ : Duration{0}));
 }
 
@@ -172,7 +172,7 @@ void SerialClients::try_again(const Shared& effort) {
     }
     effort->settles = effort->settles || random_.one_in(4);
     effort->order.timeout = seconds(2);
-    ++effort->tries;  // A late answer to the previous attempt is ignored.
+    ++effort->tries;  // Makes the client ignore a late response to the previous attempt.
     town_.agenda.in(up_to(random_.one_in(2) ? milliseconds(10) : milliseconds(400)), [this, effort] {
         if (!effort->is_over) attempt(effort);
     });
@@ -284,7 +284,7 @@ void SerialClients::check_service(const Machine& machine, const std::function<Ow
     std::vector<std::string> names{"beside a fast client"};
     const Duration lead = seconds(30) + up_to(random_.one_in(2) ? seconds(30) : seconds(86'400));
     for (std::size_t i = 0; i <= serial::KeyChanges::records_max; ++i) {
-        // While the purge time is ahead of the clock, a client whose clock exceeds the allowed skew is rejected.
+        // If tombstones were purged up to a future time, stay within the allowed clock skew, or the put is rejected.
         const bool is_kept_out = machine.wall() < machine.agreed().purged_before;
         serves(port::Call::put, names.front(), is_kept_out ? seconds(30) : lead);
     }

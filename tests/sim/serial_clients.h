@@ -1,5 +1,5 @@
-// Clients of a serial table. They read, write and remove a few keys, retry or settle unanswered writes, and record the
-// history of each key. Some first attempts are delayed, and arrive long after their request has ended.
+// Clients of a serial table, which read, write and remove a few keys and record each key's history. After a timeout
+// they retry or call `settle` to learn the outcome. Some first attempts are delayed until long after their retries.
 #pragma once
 
 #include <deque>
@@ -18,18 +18,18 @@ class SerialClients {
 public:
     static constexpr const char* table = "seats";
 
-    /// `after_answer` is called just after an answer, which is the worst moment for a fault.
+    /// `after_answer` is called just after a response, so that the caller can inject a fault at the worst moment.
     SerialClients(Town& town, std::uint64_t seed, std::function<void()> after_answer);
     /// Starts the clients. The table must exist.
     void live();
     /// Reads each key once more through `ask`, and checks that all histories are linearizable.
     void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
-    /// Adds what a change feed has delivered to its key's history, as a read that began at `began` and ends now.
+    /// Adds a value that a change feed delivered to its key's history, as a read from `began` until now.
     void record_delivery(Instant began, const OwnedAnswer::One& item);
-    /// Moves the clock of the clients on the first machine.
+    /// Shifts the clock with which the clients of the first machine create their request IDs.
     void shift_clock_of_one(Duration by) { clock_error_ = clock_error_ + by; }
-    /// Checks that the keys accept and settle writes, even beside a client whose clock is fast. Call it after judge(),
-    /// when all clocks are right. `ask` sends to `machine`.
+    /// Checks that puts and `settle` calls succeed, even after many writes by a client whose clock is fast. Call it
+    /// after judge(), once all clocks are right. `ask` sends a request to `machine`.
     void check_service(const Machine& machine, const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
     std::uint64_t acked() const { return acked_; }
     std::uint64_t keys() const { return keys_.size(); }
@@ -41,7 +41,7 @@ private:
         std::string name;
         SerialHistory history;
         std::size_t calls = 0;
-        std::size_t abandoned = 0;  ///< Writes with an unknown outcome. Each one doubles the search for an order.
+        std::size_t abandoned = 0;  ///< Writes with an unknown outcome. Each doubles the cost of the check.
         // The last value and context that any client has seen.
         std::uint64_t value = 0;
         Bytes context;
@@ -83,7 +83,7 @@ private:
     std::vector<Shared> writes_;
     std::uint64_t values_ = 0, acked_ = 0;
     Duration clock_error_{0};
-    // Chosen for each seed. The rates are percentages.
+    // The clients' behaviour, which is chosen for each seed. The integers are probabilities in percent.
     Duration think_, patience_;
     std::uint64_t gets_, removes_, with_ttl_, held_up_, abandons_, in_haste_;
     Instant last_late_try_{0};

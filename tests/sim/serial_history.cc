@@ -30,7 +30,7 @@ bool SerialHistory::search(const State& state) {
                (call.finds == SerialCall::Finds::anything ||
                 (call.finds == SerialCall::Finds::expected) == (call.expected == state.value));
     };
-    // A read that fits now can go first without ruling out any order.
+    // Place a read that matches the current value first. It changes nothing, so no backtracking is needed.
     for (std::size_t i = 0; i < calls_.size() && calls_[i].begin <= first_over->end; ++i)
         if (!calls_[i].writes && fits(i)) return search(after(i));
     for (std::size_t i = 0; i < calls_.size() && calls_[i].begin <= first_over->end; ++i)

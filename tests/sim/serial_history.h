@@ -32,15 +32,15 @@ public:
     static constexpr std::size_t calls_max = 256;
 
     void add(const SerialCall& call) { calls_.push_back(call); }
-    /// Notes that the value has a TTL, so it may disappear at any moment but never returns.
+    /// Notes that the value has a TTL, so it may disappear at any moment but must not reappear.
     void expires(std::uint64_t value) { expiring_.insert(value); }
     /// Records a value's fencing token. Returns false if the value had another token, which means that it was written
     /// twice.
     bool note_token(std::uint64_t value, std::int64_t token) {
         return tokens_.try_emplace(value, token).first->second == token;
     }
-    /// Returns an empty string if the history is linearizable, and otherwise describes the call that no order gets
-    /// past.
+    /// Returns an empty string if the history is linearizable. Otherwise describes the first call that no order of the
+    /// calls can explain.
     std::string fault();
 
 private:

@@ -1,9 +1,9 @@
-// For each rule of serial tables, a script (a play) with the order of events that makes the rule necessary. A play only
-// lists events, and the stage checks the result. The same play must pass with the rule and fail without it.
+// For each rule of the serial protocol, a script (a play) with the order of events that makes the rule necessary.
+// SerialStage checks that the result is linearizable. Each play must pass with its rule and fail without it.
 //
-// In a route, {0, {1}} means that machine 0 leads and reaches only machine 1, and {0, {1}, {}} that it reads from 1 but
-// its write reaches no other machine. In a write, {2, 1} stores 2 if the value is 1, and {0} removes the key.
-// ASHLAR_SIM_VERBOSE=1 prints every event.
+// The first argument of a request says which messages arrive. {0, {1}} means that machine 0 leads and reaches only
+// machine 1, and {0, {1}, {}} that it reads from 1 but its write reaches no other machine. In the second argument of a
+// write, {2, 1} stores 2 if the value is 1, and {0} removes the key. ASHLAR_SIM_VERBOSE=1 prints every event.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -37,13 +37,14 @@ void power_fails_after_a_read(SerialStage& stage) {
     stage.get({1, {2}});
 }
 
-/// Afterwards, only machine 1 can tell machine 0 that it no longer leads.
+/// Makes machine 2 the leader without machine 0 noticing. Only machine 1, the witness, knows of the new ballot.
 void overtake_the_leader(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     stage.write({2, {1}}, {2, 1});
 }
 
-/// Machine 1 is first made to store a lease on rounds, because a refusal for lack of one would end the old ballot too.
+/// Lets machine 0 write under its old ballot. The read of another key first makes machine 1 persist a bound on its
+/// promises. Without that bound, machine 1 would refuse the write for an unrelated reason and hide the bug.
 void let_the_old_leader_write(SerialStage& stage) {
     stage.get_another({0, {1}});
     stage.write({0, {1}}, {3, 1});
@@ -117,7 +118,7 @@ void the_earlier_of_two_unfinished_writes_is_copied(SerialStage& stage) {
 
 // Moves
 
-/// Writes the value 1, and begins to move the key from the owners 0, 1 and 2 to 0, 3 and 4, which get a copy.
+/// Writes the value 1, and begins to move the key from the replicas 0, 1 and 2 to 0, 3 and 4, which get a copy.
 void begin_move(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     server::RingRequest plan;
@@ -128,7 +129,8 @@ void begin_move(SerialStage& stage) {
     stage.compare(everybody);
 }
 
-/// Makes the partition joint and verifies it. Later writes are not compared before the switch.
+/// Advances the move until writes go to both the old and the new replicas, and verifies them in sync. Anti-entropy does
+/// not run again before reads switch to the new replicas.
 void prove_joint(SerialStage& stage) {
     begin_move(stage);
     stage.let_move(Move::joint);
@@ -157,7 +159,7 @@ void a_write_follows_the_copy(SerialStage& stage) {
     stage.get({3, {4}});
 }
 
-/// The five owners are reduced to 0, 1 and 2, and no new owner is added.
+/// Reduces five replicas to 0, 1 and 2, of which only 2 has the last write.
 void the_owners_that_stay_have_missed_a_write(SerialStage& stage) {
     stage.write({0, everybody}, {1});
     stage.write({2, {3, 4}}, {2});
@@ -178,7 +180,8 @@ void former_owners_miss_the_switch(SerialStage& stage) {
     stage.get({1, {2}});
 }
 
-/// Machine 1 has not learned that it was released, so it has dropped nothing.
+/// Machine 1 keeps an unfinished write because it never learns that it stopped being a replica, and then becomes a
+/// replica again when the ring change is cancelled.
 void a_former_owner_returns_with_a_later_write(SerialStage& stage) {
     prove_joint(stage);
     stage.write({0, everybody, {3, 4}}, {2, 1});
@@ -259,7 +262,7 @@ constexpr SerialStage::Cast two_join{3, 2}, five_owners{5, 0};
     Staged {                                                               \
 #mistake, winner::Mistake::mistake, Sabotage::planted, __VA_ARGS__ \
     }
-/// Each mistake of the model, the simulator's planted bug for it, and the play that catches it.
+/// Pairs each Mistake of the protocol model with the equivalent injected bug and the play that detects that bug.
 constexpr Staged staged[] = {
     STAGED(write_not_synced, acknowledge_before_sync, all_lose_power),
     STAGED(promise_not_synced, forget_promises, the_witness_restarts),
@@ -288,7 +291,7 @@ constexpr Staged staged[] = {
 #undef STAGED
 
 SerialStage::Outcome perform(void (*play)(SerialStage&), Sabotage planted, SerialStage::Cast cast = {}) {
-    // A planted bug must get past the invariants to show that the play exposes it.
+    // Ignore violated invariants while a bug is injected, to show that the play itself detects the bug.
     kit::on_broken_invariant = kit::stop_at_invariant;
     if (planted != Sabotage::none) kit::on_broken_invariant = [](const char*, kit::SourceLine) {};
     SerialStage stage(cast, planted, std::getenv("ASHLAR_SIM_VERBOSE") != nullptr);
@@ -298,13 +301,13 @@ SerialStage::Outcome perform(void (*play)(SerialStage&), Sabotage planted, Seria
 
 class SerialPlay : public testing::TestWithParam<Staged> {};
 
-TEST_P(SerialPlay, IsClean) {
+TEST_P(SerialPlay, IsLinearizableWithoutTheInjectedBug) {
     const auto outcome = perform(GetParam().play, Sabotage::none, GetParam().cast);
     EXPECT_EQ(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST_P(SerialPlay, CatchesTheMistake) {
+TEST_P(SerialPlay, IsNotLinearizableWithTheInjectedBug) {
     const auto outcome = perform(GetParam().play, GetParam().planted, GetParam().cast);
     EXPECT_NE(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
@@ -314,20 +317,20 @@ TEST_P(SerialPlay, CatchesTheMistake) {
 INSTANTIATE_TEST_SUITE_P(All, SerialPlay, testing::ValuesIn(staged),
                          [](const auto& param) { return std::string(param.param.name); });
 
-TEST(SerialPlays, EachMistakeOfTheModelHasOne) {
+TEST(SerialPlays, EveryMistakeInTheProtocolModelHasAScriptedTest) {
     ASSERT_EQ(std::size(staged) + 1, winner::mistake_names.size());
     for (std::size_t i = 0; i < std::size(staged); ++i) EXPECT_EQ(static_cast<std::size_t>(staged[i].of_model), i + 1);
 }
 
-/// Two safeguards keep a node with an empty disk from voting: it has a new ID, and it waits for a new epoch.
-/// `vote_when_wiped` removes both, and this bug only the first.
-TEST(SerialPlays, AnEmptyNodeThatKeptItsIdWouldStillWaitForAnEpoch) {
+/// Two safeguards keep a node with an empty disk from voting: it has a new ID, and it waits for a new epoch. The bug
+/// `vote_when_wiped` removes both. `keep_id_when_wiped` removes only the first, so it must be harmless.
+TEST(SerialPlays, AWipedNodeThatKeepsItsIdStillDoesNotVoteBeforeANewEpoch) {
     const auto outcome = perform(the_witness_loses_its_disk, Sabotage::keep_id_when_wiped);
     EXPECT_EQ(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST(SerialPlays, TheSamePlayLeavesTheSameTrace) {
+TEST(SerialPlays, RunningAScriptTwiceProducesTheSameTrace) {
     const auto first = perform(the_witness_is_set_back, Sabotage::none);
     EXPECT_EQ(perform(the_witness_is_set_back, Sabotage::none).trace_hash, first.trace_hash);
 }

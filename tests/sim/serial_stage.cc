@@ -9,7 +9,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// The client's timeout. It is long because a node waits for each owner ahead of it before it leads.
+/// The client's timeout. It is long because a node leads only after its forwards to all earlier replicas time out.
 constexpr Duration stage_deadline = seconds(4);
 
 }  // namespace
@@ -25,7 +25,7 @@ SerialStage::SerialStage(Cast cast, Sabotage sabotage, bool verbose) : KeyStage(
 
 bool SerialStage::holds_back(std::size_t from, std::size_t to, const wire::Message& message) {
     const bool leads = via_ && via_->leader == from;
-    // A node leads by itself if no other node accepts the request that it forwards.
+    // Withhold forwarded requests, so that the node that the script has chosen ends up leading the request itself.
     if (wire::holds_one_of<serial::SerialRequest>(message)) return true;
     if (wire::holds_one_of<serial::SerialRead>(message)) return !leads || !via_->reads.contains(to);
     if (wire::holds_one_of<serial::SerialWrite>(message)) return !leads || !via_->writes.contains(to);
@@ -36,7 +36,7 @@ void SerialStage::purge() {
     trace_.note(agenda_.now(), "STAGE a purge is awaited");
     comparing_ = all();
     const auto holds = [this](std::size_t place) { return !at(place).stored_under(stored_as_).empty(); };
-    // An engine drops a tombstone only when it compacts, so give it something to write.
+    // Write filler keys, because an engine drops a tombstone only when it compacts.
     OwnedOrder filler;
     filler.call = port::Call::put;
     filler.item.value = Bytes(9'000, 'x');
@@ -63,10 +63,10 @@ OwnedAnswer SerialStage::ask(const Via& via, OwnedOrder order) {
     const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
     at(via.leader).send(std::move(order), [answer](const OwnedAnswer& given) { *answer = given; });
     wait_until(patience, [&answer] { return answer->has_value(); });
-    wait(milliseconds(100));  // Lets the messages reach the owners that the quorum did not need.
+    wait(milliseconds(100));  // Lets the messages reach the replicas that the quorum did not need.
     via_.reset();
     const OwnedAnswer out = answer->value_or(lost);
-    if (out.kind != OwnedAnswer::Kind::reply) wait(seconds(2));  // Waits until no node counts as silent any more.
+    if (out.kind != OwnedAnswer::Kind::reply) wait(seconds(2));  // Lets the nodes forget the timeouts.
     trace_.note(agenda_.now(), "STAGE answer of kind ", static_cast<int>(out.kind), out.stored ? " stored " : " ",
                 out.item.values.empty() ? out.failure.error.detail : out.item.values.front());
     return out;

@@ -19,7 +19,7 @@ public:
         std::size_t leader;
         Places reads, writes;
     };
-    /// Each write has a unique value, and 0 means that the key is absent.
+    /// A put of a unique value, or a remove if `value` is 0. If `expected` is set, the write is conditional on it.
     struct Write {
         std::uint64_t value = 0;
         std::optional<std::uint64_t> expected{};
@@ -29,26 +29,26 @@ public:
     /// After construction, the table exists and machine 0 leads.
     SerialStage(Cast cast, Sabotage sabotage, bool verbose);
 
-    // Reads the key. The calls from here on act as clients, and a write without an answer may take effect at any later
-    // time.
+    /// Reads the key. This method and the following ones act as clients, and record their results in the history. A
+    /// write without a response may take effect at any later time.
     void get(const Via& via);
     /// Reads a key in another partition.
     void get_another(const Via& via);
-    /// Starts a follower with a snapshot. The delivered value of the key counts as a read.
+    /// Reads a snapshot from the change feed, and records the delivered value of the key as a read.
     void take_snapshot(const Via& via);
     void write(const Via& via, const Write& write);
-    /// Sends the write as a retry, and returns its first attempt, which is still in flight.
+    /// Sends the write marked as a retry, and returns its first attempt, which arrive() can deliver later.
     OwnedOrder repeat(const Via& via, const Write& write);
     /// Delivers a late first attempt, whose answer is ignored.
     void arrive(const Via& via, const OwnedOrder& first_try);
 
     // Messages
-    /// Lets anti-entropy run until no owner stores anything for the key.
+    /// Lets anti-entropy and compaction run until every replica has purged the key's tombstone.
     void purge();
-    /// These machines still vote, but do not learn what was decided.
+    /// From now on, these machines still vote on changes of the cluster metadata, but do not learn the outcomes.
     void keep_ignorant(Places places) { ignorant_ = std::move(places); }
 
-    /// Lets all messages pass, reads the key once more, and checks its history.
+    /// Ends the script: delivers all messages, reads the key once more, and checks that its history is linearizable.
     Outcome end();
 
 private:
@@ -62,7 +62,7 @@ private:
     void note_value(std::uint64_t value, const OwnedAnswer& answer);
 
     SerialHistory history_;
-    std::map<std::uint64_t, Bytes> contexts_;  ///< By value.
+    std::map<std::uint64_t, Bytes> contexts_;  ///< The causal context that was returned with each value.
     std::uint8_t requests_ = 0;
     std::optional<Via> via_;
     Places ignorant_;

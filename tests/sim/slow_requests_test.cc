@@ -1,4 +1,4 @@
-// The report of slow requests on simulated clusters, where the true cause is known.
+// Tests the report of slow requests (`ashlar slow`) on simulated clusters, where the true cause is known.
 #include <gtest/gtest.h>
 
 #include <cstdio>
@@ -19,11 +19,11 @@ Duration between_ms(SeededRandom& random, std::uint64_t least, std::uint64_t mos
 
 struct Diagnosis {
     std::string fault;      ///< A description of the fault and the workload.
-    std::string first_row;  ///< Empty if no request was slow.
+    std::string first_row;  ///< The report's first row, or empty if no request was slow.
     bool is_right = false;
 };
 
-/// Slows one disk, link or event loop, and checks that the first row names both the kind of fault and its place.
+/// Slows one disk, link or event loop, and returns whether the report's first row names that cause and its node.
 Diagnosis diagnose(std::uint64_t seed, Sabotage sabotage = Sabotage::none) {
     SlowStage stage(seed, sabotage);
     SeededRandom& random = stage.random();
@@ -37,7 +37,7 @@ Diagnosis diagnose(std::uint64_t seed, Sabotage sabotage = Sabotage::none) {
     workload.scan_percent = random.one_in(4) ? 3 : 0;
     workload.overwrites = random.one_in(3);
     if (!is_serial && random.one_in(2)) workload.level = {Level::all, 0};
-    // A quorum can hide a slow replica completely, and then there is rightly nothing to report.
+    // Send some requests at the level `all`, because quorum requests may never wait for the one slow replica.
     if (!is_serial) workload.all_percent = 10;
     stage.run(workload, milliseconds(500));
 
@@ -69,7 +69,7 @@ Diagnosis diagnose(std::uint64_t seed, Sabotage sabotage = Sabotage::none) {
 }
 
 /// ASHLAR_SLOW_SEEDS=300 measures the fraction of correct diagnoses on that many seeds, beginning at ASHLAR_SLOW_FIRST.
-TEST(SlowRequests, TheFirstRowNamesTheSlowDiskLinkOrLoop) {
+TEST(SlowRequests, TheReportsFirstRowNamesTheSlowDiskLinkOrEventLoop) {
     const char *many = std::getenv("ASHLAR_SLOW_SEEDS"), *from = std::getenv("ASHLAR_SLOW_FIRST");
     const std::uint64_t seeds = many == nullptr ? 21 : std::strtoull(many, nullptr, 10);
     const std::uint64_t first = from == nullptr ? 1 : std::strtoull(from, nullptr, 10);
@@ -97,7 +97,7 @@ std::string last_name(SlowStage& stage) {
     return stage.at(stage.size() - 1).name();
 }
 
-TEST(SlowRequests, PlantedBugThatCountsDiskTimeAsNetworkIsFound) {
+TEST(SlowRequests, ASlowReplicaDiskIsNotReportedAsNetworkDelay) {
     for (const Sabotage bug : {Sabotage::none, Sabotage::disk_counts_as_network}) {
         SlowStage stage(1, bug);
         stage.create_table(false);
@@ -108,7 +108,7 @@ TEST(SlowRequests, PlantedBugThatCountsDiskTimeAsNetworkIsFound) {
     }
 }
 
-TEST(SlowRequests, PlantedBugThatBlamesTheReplicaThatHelpedIsFound) {
+TEST(SlowRequests, ASpeculativeReadBlamesTheUnresponsiveReplicaAndNotTheOneThatAnswered) {
     for (const Sabotage bug : {Sabotage::none, Sabotage::blame_helper}) {
         SlowStage stage(2, bug);
         stage.create_table(false);
@@ -125,7 +125,7 @@ bool shows_a_key(const server::SlowReport& report) {
     return std::ranges::any_of(report.groups, has_key) || std::ranges::any_of(report.slowest, has_key);
 }
 
-TEST(SlowRequests, PlantedBugThatShowsKeysAfterARevocationIsFound) {
+TEST(SlowRequests, KeysAreHiddenFromAUserWhoseReadPermissionWasRevoked) {
     for (const Sabotage bug : {Sabotage::none, Sabotage::show_revoked_keys}) {
         SlowStage stage(3, bug);
         stage.create_table(false, {{"readers", "ann,shop"}, {"writers", "shop"}, {"named-only", "true"}});
@@ -150,7 +150,7 @@ TEST(SlowRequests, EachRequestCountsOnceEvenIfItIsForwardedOrABatch) {
     for (const server::SlowRow& row : report.groups) EXPECT_EQ(row.cause, Cause::disk) << row.waited_for;
 }
 
-TEST(SlowRequests, WritesOfOneKeyWaitInAQueue) {
+TEST(SlowRequests, ConcurrentWritesOfOneKeyAreReportedAsQueueingForThatKey) {
     SlowStage stage(5);
     stage.create_table(false);
     for (std::size_t from = 0; from < stage.size(); ++from)
@@ -171,7 +171,7 @@ TEST(SlowRequests, ARequestThatTimesOutNamesTheReplicaThatItWaitedFor) {
     EXPECT_EQ(report.groups.front().failed, report.groups.front().count);
 }
 
-TEST(SlowRequests, ALateResponseExplainsTheReadsThatWentOnWithoutIt) {
+TEST(SlowRequests, AResponseThatArrivesAfterTheReadEndedIdentifiesTheSlowLink) {
     SlowStage stage(2);
     stage.create_table(false);
     stage.network().slow(1, 0, milliseconds(300));
@@ -182,7 +182,7 @@ TEST(SlowRequests, ALateResponseExplainsTheReadsThatWentOnWithoutIt) {
     EXPECT_LT(report.groups.front().took, milliseconds(300));
 }
 
-TEST(SlowRequests, AScanNamesTheSlowDisk) {
+TEST(SlowRequests, ASlowScanIsAttributedToTheSlowDiskOfAReplica) {
     SlowStage stage(6);
     stage.create_table(false);
     stage.at(1).slow_disk(milliseconds(100));
@@ -193,7 +193,7 @@ TEST(SlowRequests, AScanNamesTheSlowDisk) {
     EXPECT_EQ(report.groups.front().waited_for, "disk of n1");
 }
 
-TEST(SlowRequests, AnOlderReplicaIsNamedWithoutACauseAndNeverAsTheNetwork) {
+TEST(SlowRequests, ASlowReplicaOfAnOlderReleaseIsReportedWithAnUnknownCause) {
     SlowStage stage(1, Sabotage::none, 1);
     stage.create_table(false);
     const server::SlowReport report = with_a_slow_replica(stage);
@@ -203,7 +203,7 @@ TEST(SlowRequests, AnOlderReplicaIsNamedWithoutACauseAndNeverAsTheNetwork) {
     EXPECT_TRUE(report.silent.empty());
 }
 
-TEST(SlowRequests, TheReportNamesNodesThatAreSilentOrHaveRestarted) {
+TEST(SlowRequests, TheReportListsNodesThatDidNotRespondOrHaveRestarted) {
     SlowStage stage(7);
     stage.wait(seconds(30));
     stage.at(1).crash(Loss::nothing);
@@ -228,7 +228,7 @@ TEST(SlowRequests, TheKeysOfADroppedTableAreNotShown) {
     EXPECT_TRUE(stage.report({.table = SlowStage::table}).groups.empty());
 }
 
-TEST(SlowRequests, TheTableSetsTheThresholdAndTheWallClockDoesNotMatter) {
+TEST(SlowRequests, TheTablesSlowMsSettingDecidesWhichRequestsCountAsSlow) {
     SlowStage stage(1);
     stage.create_table(false, {{"slow-ms", "500"}});
     EXPECT_EQ(with_a_slow_replica(stage).slow, 0u);

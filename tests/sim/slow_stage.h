@@ -14,7 +14,7 @@ class SlowStage {
 public:
     static constexpr const char* table = "carts";
 
-    /// `older` machines at the end of the list speak the protocol of release 0.9.2.
+    /// The last `older` machines speak the node protocol of release 0.9.2, which reports no causes of waits.
     explicit SlowStage(std::uint64_t seed, Sabotage sabotage = Sabotage::none, std::size_t older = 0);
 
     struct Workload {
@@ -47,7 +47,7 @@ public:
     SeededRandom& random() { return random_; }
     /// Returns the number of requests that the clients have sent.
     std::uint64_t sent() const { return sent_; }
-    /// Returns the first thing that went wrong on the stage itself, or an empty string.
+    /// Returns the first failure of the simulation itself, such as an unanswered admin call, or an empty string.
     const std::string& trouble() const { return trouble_; }
 
 private:

@@ -1,5 +1,5 @@
-// A scripted cluster of simulated machines that can be split in two. Machines are identified by their place, and the
-// seed decides the timing, the loss of background messages and the ring. Each call returns when its effect is complete.
+// A scripted cluster of simulated machines that can be split in two. A machine is identified by its index (place). The
+// seed decides the timing, the message loss and the ring. Each method runs the simulation until its effect is complete.
 #pragma once
 
 #include <functional>
@@ -29,16 +29,16 @@ public:
     OwnedAnswer create_table(std::size_t place, const std::string& name, View resolver = {},
                              std::uint32_t replicas = 0);
     bool has_table(std::size_t place, const std::string& name);
-    /// Plans and commits the force-removal, and returns the plan's warnings.
+    /// Force-removes the machines in `dead` through the machine at `place`, and returns the plan's warnings.
     std::string force_remove(std::size_t place, const Places& dead);
     void wait_for_move(std::size_t place);
 
-    /// An empty value removes the key. Returns whether the write was acknowledged.
+    /// Overwrites the key, or removes it if `value` is empty. Returns whether the write was acknowledged.
     bool write(std::size_t place, const std::string& table, const Bytes& key, const Bytes& value, Level level);
     /// Returns the values of the key, or the error in angle brackets.
     std::string read(std::size_t place, const std::string& table, const Bytes& key, Level level);
 
-    /// Records `what` as the complaint if `is_so` is false and nothing has failed before.
+    /// Records `what` as the run's failure if `is_so` is false and nothing has failed before.
     void expect(bool is_so, const std::string& what);
     const std::string& complaint() const { return complaint_; }
 

@@ -1,4 +1,4 @@
-// Checks one node's responses in the surveys that permit purges, against the messages that really reached the node.
+// Before tombstones are purged, a survey asks if each member is clear of hints and stray data. This checks the answers.
 #pragma once
 
 #include <map>
@@ -14,9 +14,9 @@ namespace ashlar::sim {
 class SurveyAudit {
 public:
     void heard(NodeId from, const wire::Message& message, const Ring& ring);
-    /// Checks a message that the node sends. A node may report that it is clear only for the ring that it was asked
-    /// about. It may report that all members are clear only if each of them confirmed a question that was sent after
-    /// the request arrived.
+    /// Checks a message that the node sends, and describes any violation. A node may report itself clear only for the
+    /// ring that it was asked about. It may report all members clear only if each of them confirmed that in response to
+    /// a question that was sent after the request arrived.
     std::optional<std::string> said(NodeId self, NodeId to, const wire::Message& message);
 
 private:
@@ -31,9 +31,9 @@ private:
         Epoch epoch;
     };
     std::uint64_t events_ = 0;
-    std::map<std::pair<NodeId, std::uint64_t>, Request> requests_;  ///< By sender and ref.
-    std::map<std::uint64_t, Question> questions_;                   ///< By ref.
-    /// For each node and epoch, Question::sent of the last question that the node confirmed.
+    std::map<std::pair<NodeId, std::uint64_t>, Request> requests_;  ///< By sender and message reference.
+    std::map<std::uint64_t, Question> questions_;                   ///< By message reference.
+    /// For each node and epoch, when the last question was sent that the node answered with "clear".
     std::map<std::pair<NodeId, Epoch>, std::uint64_t> clear_;
 };
 

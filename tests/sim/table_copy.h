@@ -11,7 +11,7 @@
 
 namespace ashlar::sim {
 
-/// The hashes of a key's values, each with its expiry time, in order. It is empty if the key does not exist.
+/// The sorted hashes of a key's values, each with its expiry time. The list is empty if the key does not exist.
 using KeyState = std::vector<std::pair<std::uint64_t, WallTime>>;
 using TableCopy = std::map<Bytes, KeyState>;
 /// Sends a request to a healthy cluster and waits for the response.
@@ -19,12 +19,12 @@ using Ask = std::function<OwnedAnswer(const OwnedOrder&)>;
 
 KeyState state_of(const OwnedAnswer::One& item);
 
-/// Gets every key that a scan of the table lists, and the keys of `copies`, which a scan omits if they are gone.
+/// Reads every key that a scan of the table lists, and also every key in `copies`, which may have been removed since.
 Result<TableCopy> read_table(const port::Table& table, const std::vector<const TableCopy*>& copies, const Ask& ask);
 
-/// Describes the first key that `covers` accepts and in which `held` and `read` differ, or returns an empty string.
-/// Values that expire by `horizon` are left out, because expiry is not a write and each node judges it by its own
-/// clock.
+/// Describes the first key whose values differ between `held` and `read`, or returns an empty string. Only keys for
+/// which `covers` returns true are compared. Values that expire by `horizon` are ignored, because an expiry is not
+/// delivered as a change and each node judges it by its own clock.
 std::string first_difference(const TableCopy& held, const TableCopy& read, WallTime horizon,
                              const std::function<bool(const Bytes&)>& covers);
 

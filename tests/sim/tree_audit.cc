@@ -10,11 +10,11 @@
 namespace ashlar::sim {
 namespace {
 
-/// Bounds the CPU time that the audit adds to a seed.
+/// The least virtual time between two checks, which bounds the CPU time that the audit adds to a run.
 constexpr Duration audit_pause = milliseconds(200);
 
-/// Whether any version has a request ID. Such a version may be a duplicate of one in another SSTable, which changes its
-/// hash.
+/// Whether any version in the entry has a request ID. Such a version may duplicate a retried write in another SSTable,
+/// and removing the duplicate changes the entry's hash.
 bool has_request_id(View entry) {
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)
@@ -50,7 +50,7 @@ public:
     Result<Bytes> join(TableId table, View a, View b) const noexcept override { return joiner_.join(table, a, b); }
     Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override {
         auto settled = joiner_.settle(table, entry, keep);
-        // With an unlimited purge permit, the engine is only asking what will eventually become of the entry.
+        // Ignore calls that change nothing, and calls with no purge limit, which only preview the result.
         if (!settled || keep.forget_before == repair::no_moment || *settled == entry) return settled;
         WallTime& from = audit_.exact_from_[table];
         from = std::max(from, settled->empty() || has_request_id(entry) ? repair::no_moment : keep.now);
@@ -67,7 +67,7 @@ std::unique_ptr<Joiner> TreeAudit::watching(const Joiner& joiner) {
 }
 
 void TreeAudit::heard(Instant now, NodeId from, const wire::HashRequest& request, std::uint64_t changes) {
-    // The response to a duplicated or repeated request may have been computed for its earlier copy.
+    // Skip a request that was seen before, because its response may have been computed when the first copy arrived.
     const bool is_new = requests_.emplace(from, request.ref.value).second;
     if (!is_new || request.by_token || request.slice_bits != 0 || now < pick_at_) return;
     picked_ = Picked{from, request, changes};

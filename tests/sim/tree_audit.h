@@ -1,9 +1,9 @@
-// Compares the hashes that a node sends to other replicas with a plain scan of its engine.
+// Compares the Merkle tree hashes that a node sends to other replicas with hashes computed from a scan of its engine.
 //
-// A wrong hash usually causes a comparison by token, which corrects the tree, so the checks of convergence would hardly
-// ever notice it. A response is checked only if nothing was written since its request arrived. An engine also changes
-// entries without a write, and a tree need not follow that. So a table is not checked as of a time before the engine
-// last expired one of its values, and not at all after the engine has purged an entry or settled one with a request ID.
+// Anti-entropy usually corrects a wrong hash by comparing the keys, so the final checks would hardly ever notice one. A
+// response is checked only if nothing was written since its request arrived. Compaction also changes entries, which a
+// tree need not reflect. So a hash for a time before the engine last expired a value of the table is not checked, and
+// no hash is checked once the engine has purged an entry of the table or compacted one with a request ID.
 #pragma once
 
 #include <map>
@@ -18,15 +18,15 @@
 
 namespace ashlar::sim {
 
-/// An audit outlives the restarts of its node, as saved trees do.
+/// Keep the same TreeAudit across the restarts of its node, because the node's saved trees survive them too.
 class TreeAudit {
 public:
-    /// Returns a joiner for the engine, which tells the audit of the expiries and purges that the engine carries out.
+    /// Wraps the engine's Joiner, so that the audit learns when compaction expires or purges an entry.
     std::unique_ptr<Joiner> watching(const Joiner& joiner);
 
-    /// Picks some of the arriving requests for a check. `changes` counts the writes and retirements of the engine.
+    /// Notes an arriving hash request, and picks some for check(). `changes` counts the engine's writes and deletions.
     void heard(Instant now, NodeId from, const wire::HashRequest& request, std::uint64_t changes);
-    /// Returns what is wrong with a response, or nothing.
+    /// If the response answers the picked request, compares its hashes with a scan, and describes any difference.
     std::optional<std::string> check(Instant now, NodeId to, const wire::HashResponse& response, std::uint64_t changes,
                                      StorageEngine& engine, const Joiner& joiner);
     /// Called when the node goes down.
@@ -43,8 +43,8 @@ private:
         std::uint64_t changes = 0;
     };
 
-    std::map<TableId, WallTime> exact_from_;               ///< Hashes as of an earlier time may differ from a scan.
-    std::set<std::pair<NodeId, std::uint64_t>> requests_;  ///< The requests that have arrived, by sender and ref.
+    std::map<TableId, WallTime> exact_from_;               ///< Hashes for earlier times are not checked.
+    std::set<std::pair<NodeId, std::uint64_t>> requests_;  ///< The requests seen so far, by sender and reference.
     std::optional<Picked> picked_;
     Instant pick_at_{0};
 };

@@ -17,7 +17,7 @@ struct Users {
 
     struct Fact {
         bool holds = false;
-        std::set<std::size_t> known_at;  ///< The places of the machines that have confirmed the value.
+        std::set<std::size_t> known_at;  ///< The indexes of the machines that have confirmed the value.
         std::uint64_t changes = 0;
 
         std::optional<bool> at(std::size_t place) const {

@@ -1,5 +1,5 @@
-// A client that watches a key or a key group as the libraries do: it takes a mark, reads, and reads again only when a
-// wait reports a change.
+// A client that watches a key or a key group as the libraries do. It gets a mark (the position from which to wait for
+// writes), reads the key, and reads it again only when a wait reports a change.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@ class Watcher {
 public:
     struct Habits {
         std::string table;
-        Bytes key;  ///< For a group, the prefix.
+        Bytes key;  ///< The watched key, or the prefix of the watched key group.
         bool is_group = false;
         Level level = Level::quorum;
         Duration wait = FeedContext::longest_wait;
@@ -29,7 +29,7 @@ public:
     bool covers(const Bytes& key) const { return habits_.is_group ? key.starts_with(habits_.key) : key == habits_.key; }
     /// Returns when the last read began, if every wait since then has reported that nothing has changed.
     std::optional<Instant> believes_current_since() const { return current_since_; }
-    /// Describes how the result of the last read differs from `read`, or returns an empty string.
+    /// Describes how the watcher's last read differs from the expected keys in `read`, or returns an empty string.
     std::string difference(const TableCopy& read, WallTime horizon) const;
     std::string describe() const;
     const Habits& habits() const { return habits_; }

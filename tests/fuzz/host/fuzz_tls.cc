@@ -111,7 +111,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     Bytes plain;
     if (data[1] % 3 == 1) {
         read_all(session, stream, piece, plain);
-        check(plain.empty());  // Valid records cannot be made without the session's keys.
+        check(plain.empty());  // Random bytes must never decrypt to any plain text.
     } else {
         read_all(session, client.encrypted(stream), piece, plain);
         check(plain == stream);

@@ -86,7 +86,7 @@ Result<void> Kernel::make_plugins(const Options& options) {
         if (!made) return made;
     joiner_.emplace(std::map<std::string, ConflictResolver*>{{resolver_name, resolver_.get()}});
     engine_host_.emplace(engine_disk_, *joiner_, host_.random().next());
-    // The nodes store nothing, and their disks are in this process's memory.
+    // Keep the engine's buffers tiny, because the nodes store no data and all of them share this process's memory.
     return make(engine_, PluginKind::storage_engine, engine_name, *engine_host_,
                 {{"memtable_bytes", "64 KiB"}, {"block_cache_bytes", "64 KiB"}});
 }

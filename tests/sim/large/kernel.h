@@ -18,7 +18,7 @@ namespace ashlar::sim::large {
 
 class Kernel {
 public:
-    /// `port` is the node's port on the switch. The nodes from Options::nodes on wait to be added to the ring.
+    /// Starts the node at a port of the Switch. Nodes with a port of Options::nodes or higher wait to join the ring.
     static Result<std::unique_ptr<Kernel>> start(const Options& options, std::uint32_t port, Log& log);
 
     node::Node& node() { return *node_; }

@@ -112,7 +112,7 @@ void Loop::handle(const Input& input) {
     const Frame& frame = std::get<Frame>(input);
     auto reader = wire::FrameReader::open(frame.bytes, cluster_mark());
     kit::invariant(static_cast<bool>(reader), "a frame that was not damaged can be opened");
-    // A seed node's list of seeds includes its own address.
+    // Ignore frames from this node itself, which a seed node sends because its own address is among the seeds.
     if (reader->sender() == self_) return;
     wire::Message message;
     while (reader->next(message)) {
@@ -165,7 +165,7 @@ void Loop::flush() {
 }
 
 void Loop::run(port::WorkQueue queue, port::WorkId id, Work& work, Instant until) {
-    // Each queue has one worker. Work is run as soon as it is handed out, and only its completion waits.
+    // Model one worker thread per queue. The work runs at once, but is reported as done only after the worker's delay.
     agenda_.at(agenda_.now(), [this, queue, id, &work, until] {
         if (!is_running()) return;
         Instant& busy_until = workers_busy_until_[queue];
@@ -206,8 +206,8 @@ void Loop::write(LogLevel level, View line) noexcept {
                     static_cast<int>(line.size()), line.data());
 }
 
-/// Comparing the states of all peers is slow, so it is done only when the node's metrics show that some peer is in
-/// doubt.
+/// Counts the peers that this node has newly marked suspect or down, as true or false alarms. Examining all peers is
+/// slow, so it is done only when the node's metrics show a suspect peer or a new down verdict.
 void Loop::count_alarms() {
     const member::Members& members = kernel_->node().peers().members;
     const std::int64_t marked_down = marked_down_->value;

@@ -1,5 +1,5 @@
-// The event loop of one node of a large cluster. It stands in for kernel/host: it runs the kernel in turns, carries out
-// its effects in virtual time, and counts what the node sends and how much CPU time each turn takes.
+// The event loop of one node of a large cluster, in place of kernel/host. It passes batches of events (turns) to the
+// kernel, carries out the kernel's I/O in virtual time, and measures the node's traffic and the CPU time of each turn.
 #pragma once
 
 #include <deque>
@@ -26,12 +26,12 @@ public:
     /// Simulates a power failure, of which the node's peers get no notice.
     void kill();
     bool is_running() const override { return kernel_ != nullptr; }
-    /// Valid while the node is running.
+    /// Returns the node's kernel. Call it only while the node is running.
     Kernel& kernel() { return *kernel_; }
     NodeId id() const { return self_.node; }
     const std::string& name() const { return name_; }
 
-    /// Makes an admin call, whose outcome replaces that of the call before it.
+    /// Starts an admin call. Its result appears in outcome(), and the result of any earlier call is discarded.
     void administer(port::AdminCall call);
     const std::optional<Result<port::AdminAnswer>>& outcome() const { return outcome_; }
     /// Called for each message before the node handles it. It must not kill the node.
@@ -87,14 +87,14 @@ private:
     Instant busy_until_{0};
     Instant busy_measured_{0};
     Instant wakes_at_ = port::never;
-    // The most expensive step of the present turn.
+    // These fields find the event that takes the most CPU time in the current turn.
     Duration step_began_{0};
     Duration longest_step_{0};
     View longest_step_of_;
-    // What count_alarms() saw last.
+    // The metrics and peer states with which count_alarms() detects that a peer became suspect or down.
     const Meter::Counter* suspects_ = nullptr;
     const Meter::Counter* marked_down_ = nullptr;
-    std::vector<PeerState> peer_states_;  ///< By port.
+    std::vector<PeerState> peer_states_;  ///< Indexed by the peer's switch port.
     std::uint64_t counted_changes_ = 0;
     std::int64_t counted_downs_ = 0;
     bool had_suspects_ = false;

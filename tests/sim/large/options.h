@@ -1,4 +1,4 @@
-// The cluster that ashlar-sim-large builds, and what it does with it.
+// The command-line options of ashlar-sim-large: the shape of the cluster, and the phases to run.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,9 @@ struct Options {
     std::string detector = "heartbeat";
     Duration idle = seconds(30);
     std::set<std::string> without;  ///< The phases that are left out.
-    /// Steps and blocking work last as long in virtual time as they took in CPU time. Such a run cannot be repeated.
+    /// If set, the CPU time that a node uses also passes in virtual time. Such a run is not reproducible.
     bool charges_cpu = false;
-    /// The nodes share their preference lists, which are equal, so that one process has the time and memory for them.
+    /// If set, all nodes share one cache of preference lists, which saves the simulator time and memory.
     bool shares_lists = true;
     bool verbose = false;
 };

@@ -14,7 +14,7 @@ public:
     explicit Report(bool verbose) : verbose_(verbose) {}
 
     void begin_phase(View title);
-    /// Only virtual times and counts may have a limit, because CPU times depend on the machine.
+    /// Prints a figure and checks it against `limit`. Give CPU times no limit, because they depend on the machine.
     void figure(View name, double value, View unit, std::optional<double> limit = std::nullopt);
     void duration(View name, Duration value, std::optional<double> limit_s = std::nullopt);
     /// Prints what every phase reports: false alarms, traffic and CPU time.

@@ -16,7 +16,7 @@ constexpr Duration patience = seconds(120);
 constexpr Duration poll_interval = milliseconds(10);
 /// The nodes start at even intervals within this time.
 constexpr Duration start_spread = seconds(2);
-/// After the first ring, the news of the start takes this long to reach every node.
+/// The time allowed after the first ring for gossip about the nodes' start to reach every node.
 constexpr Duration settling_time = seconds(10);
 
 port::CreateTable table_named(const std::string& name) {
@@ -130,7 +130,7 @@ Result<void> Scenario::kill_one() {
     return {};
 }
 
-/// The proposer dies when a majority has accepted its table, but before it can tell anyone so.
+/// Kills a node after a majority has accepted its proposal of a table, but before it can announce the decision.
 Result<void> Scenario::kill_proposer() {
     Loop& proposer = *choose_victims(1).front();
     const std::size_t majority = proposer.kernel().metadata().members().size() / 2 + 1;
@@ -164,7 +164,7 @@ Loop& Scenario::add_node() {
     return *nodes_.emplace_back(std::make_unique<Loop>(agenda_, network_, options_, observer_));
 }
 
-/// Chooses running nodes at random, other than the operator's.
+/// Chooses `count` running nodes at random, except for the node that receives the admin calls.
 std::vector<Loop*> Scenario::choose_victims(std::size_t count) {
     std::vector<Loop*> out;
     for (const auto& node : nodes_)
@@ -212,7 +212,7 @@ Result<port::AdminAnswer> Scenario::ask(port::AdminCall call) {
     return *node.outcome();
 }
 
-/// The admin API and the console call these functions on the event loop, outside of any step.
+/// Measures the CPU time of a status and of the console's ring view, which both block a real node's event loop.
 void Scenario::measure_status() {
     Kernel& kernel = operator_node().kernel();
     const Duration began = cpu_time();

@@ -37,7 +37,7 @@ private:
     Loop& operator_node() { return *nodes_.front(); }
     Loop& add_node();
     std::vector<Loop*> choose_victims(std::size_t count);
-    /// Runs until every running node meets the condition, which must not become false again. Returns how long it took.
+    /// Runs until every running node meets the condition, and returns how long that took. Once met, it must stay met.
     Result<Duration> until_all(View what, const std::function<bool(Loop&)>& condition);
     Result<Duration> until_table_exists(const std::string& name);
     Result<Duration> until_marked_down(const std::vector<Loop*>& victims);

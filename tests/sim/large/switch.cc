@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration latency = microseconds(250);
 
-/// Each packet carries 1,448 bytes and has another 90 of Ethernet, IP and TCP. The link moves 125 bytes a microsecond.
+/// Returns the time on a 1 Gbit/s link (125 bytes/us), with 90 bytes of headers for every 1,448 bytes of payload.
 Duration transmission_time(std::size_t bytes) {
     const std::size_t packets = bytes / 1448 + 1;
     return microseconds(static_cast<std::int64_t>((bytes + packets * 90) / 125 + 1));
@@ -41,7 +41,7 @@ bool Switch::send(std::uint32_t from, const std::string& to, port::Channel chann
     return true;
 }
 
-/// The last byte has reached the switch. It is passed on at once unless the receiver's link has a backlog.
+/// Delivers a frame that has reached the switch, at once or after the backlog on the receiver's link.
 void Switch::arrive(std::uint32_t to, port::Channel channel, Bytes frame) {
     Port& port = ports_[to];
     port.receives_until = std::max(agenda_.now(), port.receives_until + transmission_time(frame.size()));

@@ -1,8 +1,8 @@
 // A network switch to which every node has a full-duplex link of 1 Gbit/s.
 //
-// A frame occupies the link of its sender and then that of its receiver, each in the order of arrival, so a node that
-// sends the same large message to everyone delays its own gossip. Nothing is lost, except to and from nodes that are
-// dead.
+// Frames queue first on the sender's link and then on the receiver's, so a node that sends a large message to every
+// peer delays its own gossip. No frame is lost, unless its sender or its receiver has been killed before the frame is
+// delivered.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@ public:
 
     explicit Switch(Agenda& agenda) : agenda_(agenda) {}
 
-    /// Returns the number of the endpoint's port. The endpoint must outlive the switch's use.
+    /// Connects an endpoint, and returns its port number. The endpoint must stay alive while the switch is in use.
     std::uint32_t attach(Endpoint& endpoint);
     static std::string address(std::uint32_t port, port::Channel channel);
     /// Sends a frame, which leaves no earlier than `ready`. Returns false if no running node has this address.

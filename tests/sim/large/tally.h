@@ -1,4 +1,4 @@
-// What all nodes of a large cluster have done since a phase began.
+// Statistics on the traffic, failure detection and CPU time of all nodes during one phase of a large simulation.
 #pragma once
 
 #include <time.h>
@@ -47,7 +47,7 @@ struct Observer {
         NodeId id;
         bool is_dead = false;
     };
-    std::vector<Node> nodes;  ///< By port.
+    std::vector<Node> nodes;  ///< Indexed by switch port.
 };
 
 }  // namespace ashlar::sim::large

@@ -1,5 +1,5 @@
-// The part of World for seeds that focus on one situation. Clients use only the first key, and mostly read it, because
-// a write would repair what went wrong. The faults inspect the state and strike at the worst moment.
+// The part of World for seeds that focus on one rare situation (see Focus). Clients use only the first key and mostly
+// read it, because a write would hide an earlier error. Faults are timed by inspecting the nodes' state.
 #include "world.h"
 
 namespace winner {
@@ -33,8 +33,8 @@ Nodes World::ahead() const {
     return out;
 }
 
-/// Whether to drop a message. Some writes of a leader reach no other node, or only one side of a move. Some reads miss
-/// exactly the nodes with the latest entry.
+/// Whether to drop a message. Some writes reach no node but the leader, or only the old or only the new replicas during
+/// a move. Some reads miss exactly the nodes that have the latest entry.
 bool World::is_shunned(const Message& m) {
     const bool writes = m.kind == Message::Kind::write;
     if (!is_narrow() || is(Focus::power) || is(Focus::purges)) return false;
@@ -51,7 +51,7 @@ bool World::is_shunned(const Message& m) {
     return m.to != m.from && (now.whom & bit(m.to)) != 0;
 }
 
-/// Copies stale entries between nodes, so that many owners agree on an entry that is not the latest.
+/// Copies stale entries between nodes, so that many replicas agree on an entry that is not the latest.
 void World::copy_what_is_behind() {
     if ((!is(Focus::unfinished_writes) && !is(Focus::returns)) || !random_.percent(30)) return;
     const int from = random_.below(machines);
@@ -60,38 +60,38 @@ void World::copy_what_is_behind() {
 
 void World::ask_narrowly(Client& client) {
     using Kind = Request::Kind;
-    // Each write with an unknown outcome doubles the search for an order.
+    // Stop writing after 8 writes with an unknown outcome, because each doubles the cost of the linearizability check.
     const bool reads = random_.percent(65) || left_open_ >= 8 || (is(Focus::returns) && ring_.next == 0);
     const bool overlap = is(Focus::purges) || is(Focus::power) || is(Focus::disks);
     if (overlap ? random_.percent(80) : std::ranges::any_of(clients_, &Client::busy)) return;
     ask(client, reads ? Kind::get : random_.percent(60) ? Kind::put_if : Kind::put, 0);
 }
 
-/// Chooses the leader of a request. With lost disks, it is one of two nodes that cannot reach each other. Otherwise it
-/// is any owner, under a new ballot.
+/// Chooses the leader for a request. With Focus::disks, it is one of two nodes that cannot reach each other. Otherwise
+/// it is a random replica, which is made to start a new ballot.
 int World::lead_narrowly(const Client& client) {
     if (is(Focus::disks)) return client.request.client % 2 * 2;
     int leader = random_.below(machines);
     while (!(ring_.readers() & bit(leader))) leader = random_.below(machines);
-    // An owner that is about to be released leads the last write.
+    // Just before reads switch to the new replicas, let a replica that is about to be dropped lead.
     if (is(Focus::returns) && is_about_to_switch() && std::popcount(ahead()) == 1)
         leader = std::countr_zero(ring_.owners & ~ring_.next);
     nodes_[leader]->step_down();
     return leader;
 }
 
-/// Returns the next owners, or the current ones if it is not yet time for a move.
+/// Returns the replicas to move the partition to, or the current replicas if it is not yet time for a move.
 Nodes World::move_narrowly(Nodes drawn) const {
     if (now_ - moved_at_ < 100) return ring_.owners;
     if (is(Focus::returns)) return ring_.owners ^ (bit(2) | bit(3));
     if (!is(Focus::fast_moves)) return drawn;
-    // Of five owners, only the two that missed the last write remain.
+    // Grow to five replicas, and then shrink to the two that missed the last write.
     if (std::popcount(ring_.owners) < 5) return 0b011111;
     const Nodes behind = ring_.owners & ~ahead();
     return std::popcount(behind) == 2 ? behind : ring_.owners;
 }
 
-/// Whether to delay the switch, so that writes continue for a while after the next owners have compared their data.
+/// Whether to delay switching reads to the new replicas, so that writes continue after they have copied the data.
 bool World::lingers() const {
     return (is(Focus::slow_moves) || is(Focus::returns)) && now_ - moved_at_ < 300;
 }

@@ -11,8 +11,8 @@
 namespace winner {
 namespace {
 
-/// The seed that finds each mistake, from mistake 1 on. After a change to the model, the first command above finds new
-/// ones.
+/// For each Mistake from number 1 on, a seed that detects it. After a change to the model, run `serial_model 50000` to
+/// find new seeds.
 constexpr std::uint64_t finding_seeds[] = {115, 40814, 255, 303, 79,   4,    7,   3483, 109, 2503, 1,   967,
                                            543, 807,   439, 475, 1563, 3635, 111, 9,    223, 1182, 4288};
 static_assert(std::size(finding_seeds) + 1 == mistake_names.size());

@@ -36,8 +36,8 @@ struct Sent {
     int not_before = 0;
 };
 
-/// Some rules matter only if several rare events coincide and no write repairs the result. Every fourth seed focuses on
-/// one such situation.
+/// The rare situation that a seed concentrates on, as every fourth seed does. Some rules of the protocol matter only if
+/// several rare events coincide and no later write hides the result.
 enum class Focus { none, power, unfinished_writes, slow_moves, fast_moves, returns, disks, purges, count };
 
 Focus focus_of(std::uint64_t seed);
@@ -60,8 +60,8 @@ public:
         for (int* level : {&loses_, &cuts_, &crashes_, &disks_, &moves_, &duels_, &copies_, &purges_, &expires_})
             *level = random_.percent(60) ? 1 + random_.below(3) : 0;
         syncs_ = 10 + random_.below(90);
-        // In some runs the owners never change, and two of them that cannot reach each other both try to lead, with
-        // slow disks.
+        // In some runs the replicas never change and the disks are slow, while two replicas that cannot reach each
+        // other both try to lead.
         if (random_.percent(40)) {
             moves_ = 0;
             duels_ = cuts_ = 3;
@@ -120,7 +120,7 @@ private:
         return !calm_ && level != 0 && random_.below(1000) < level * per_mille;
     }
     Node& any() { return *nodes_[random_.below(machines)]; }
-    /// Whether the node's disk was replaced and it must wait for a later term before it takes part again.
+    /// Whether the node's disk was replaced, so that it must not vote until it has learned of a later epoch (term).
     bool is_barred(int node) const { return nodes_[node]->disk().ring.term < barred_[node]; }
 
     void step() {
@@ -150,8 +150,8 @@ private:
         if (rarely(purges_, 60)) purge(random_.below(keys));
     }
 
-    /// Cuts links between nodes, and between the clients and a node. Often only the two leaders are separated, or the
-    /// owners learn of no newer ring.
+    /// Chooses anew which links are cut, between nodes and between the clients and a node. Often only the two competing
+    /// leaders are separated. Sometimes the replicas are also kept from learning of new rings.
     void cut_links() {
         const int percent = calm_ || random_.percent(75) ? 0 : random_.below(50);
         for (int a = 0; a < machines; ++a)
@@ -174,9 +174,9 @@ private:
         const Message m = wire_[i].message;
         if (wire_[i].not_before > now_ && !calm_) return;
         const bool from_client = m.kind == Message::Kind::request;
-        if (is_cut_[from_client ? m.to : m.from][m.to]) return;  // The message will arrive later.
+        if (is_cut_[from_client ? m.to : m.from][m.to]) return;  // The message stays queued until the link heals.
         if (!from_client && rarely(loses_, 20)) {
-            wire_[i].not_before = now_ + random_.below(400);  // The message will be delivered again.
+            wire_[i].not_before = now_ + random_.below(400);  // Keep the message queued, to deliver a duplicate.
         } else {
             wire_[i] = wire_.back();
             wire_.pop_back();
@@ -186,7 +186,7 @@ private:
         if (m.kind == Message::Kind::answer) return handle_answer(m);
         if (is_barred(m.to) || (!from_client && is_barred(m.from))) return;
         nodes_[m.to]->receive(m);
-        // The worst moment for a fault is just after the node has answered.
+        // Inject faults just after the node has handled a message, which is the worst moment.
         if (rarely(crashes_, dies_after_answer_)) crash(m.to);
         if (rarely(disks_, dies_after_answer_)) replace_disk(m.to);
     }
@@ -231,7 +231,7 @@ private:
         if (kind == Request::Kind::put_if) client.request.expected = random_.percent(50) ? 0 : shown_[key];
         if (client.request.value != 0 && rarely(expires_, 150)) {
             client.request.ttl = (20 + random_.below(300)) * tick;
-            // The expiry is a change that no client requested, and may happen at any time.
+            // Model the expiry as a conditional removal with an unknown outcome, which may take effect at any time.
             histories_[key].add({Call::Kind::write_if, now_, INT_MAX, 0, client.request.value});
         }
         original_[name] = client.request;
@@ -239,13 +239,13 @@ private:
     }
 
     void send(const Client& client) {
-        // Clients may prefer different nodes, including a node that has not learned of a new ring.
+        // Clients may prefer different nodes, so that leaders compete. A preferred node may have an outdated ring.
         int& favourite = favourites_[duels_ > 0 ? client.request.client % 2 : 0];
         const bool serves = nodes_[favourite]->disk().ring.readers() & bit(favourite);
         if (!serves || rarely(duels_, 10) || random_.percent(client.request.attempt > 1 ? 30 : 1))
             favourite = random_.below(machines);
         if (is_narrow()) favourite = lead_narrowly(client);
-        if (calm_) favourite = first_reader();  // Otherwise several nodes could keep each other from leading forever.
+        if (calm_) favourite = first_reader();  // After the faults, use one leader to avoid a livelock.
         Message m;
         m.to = favourite;
         m.key = client.key;
@@ -267,7 +267,7 @@ private:
             call.expected = asked.expected;
             call.number = m.answer.number;
         } else if (!is_last) {
-            return;  // The latest attempt may still be applied.
+            return;  // Ignore the refusal of an earlier attempt, because the latest one may still be applied.
         }
         if (m.answer.kind == Kind::too_old && client.request.attempt > 0) return leave_open(client);
         if (m.answer.kind == Kind::value) shown_[client.key] = m.answer.value;
@@ -287,7 +287,7 @@ private:
         client.busy = false;
     }
 
-    // The ring, as the consensus of all nodes would change it (kernel/core/balance/move_steps.h)
+    // Ring changes, as the cluster's consensus would make them (kernel/core/balance/move_steps.h)
 
     void learn(int node) {
         if (!(deaf_ & bit(node)) && nodes_[node]->disk().ring.term < ring_.term) nodes_[node]->learn(ring_);
@@ -334,7 +334,7 @@ private:
                 if (mistake_ == Mistake::switched_before_the_copy) compared = 0;
                 if (all(compared, has_all)) {
                     ring_.stage = Ring::Stage::switched;
-                    // Some clients learn of the next owners at once, while some former owners learn of them late.
+                    // Some clients use the new replicas at once, while the old replicas may learn of the switch late.
                     favourites_[1] = first_reader();
                     if (random_.percent(50)) deaf_ = ring_.owners;
                 } else if (random_.percent(5)) {
@@ -365,7 +365,7 @@ private:
     }
     void take_photo(int node) { photo_ = {node, nodes_[node]->disk()}; }
 
-    /// Replaces a disk only while all owners are complete, so that a majority never loses its data.
+    /// Replaces a node's disk, but only while no replica lacks data, so that a majority never loses its data.
     void replace_disk(int node) {
         if (!all(ring_.readers(), [](const Store& disk) { return disk.complete; })) return;
         for (int i = 0; i < machines; ++i)
@@ -380,9 +380,9 @@ private:
         nodes_[node]->replace_disk(found);
     }
 
-    /// Purges a tombstone as docs/internals/protocols.md, "Safe deletes" describes. All owners must hold the same
-    /// tombstone, no other node may hold the key, and no older copy may be in flight. The members first agree on a
-    /// later purge time.
+    /// Purges a tombstone as docs/internals/protocols.md, "Safe deletes" describes. All replicas must hold the same
+    /// tombstone, no other node may hold the key, and no older copy may be in flight. If the tombstone is newer than
+    /// the ring's `purged_before`, this call only raises that time, in a new term.
     void purge(int key) {
         const Entry held = nodes_[std::countr_zero(ring_.owners)]->disk().entries[key];
         if (ring_.stage != Ring::Stage::settled || held.value != 0 || held.number == 0) return;
@@ -417,7 +417,7 @@ private:
         int ref = 0;
         Nodes whom = 0;
     };
-    std::array<Shunning, machines> shunning_{};  ///< By leader.
+    std::array<Shunning, machines> shunning_{};  ///< For each leader, the nodes that its current request misses.
     int now_ = 0;
     bool calm_ = false;  ///< The faults have ended, and every request must be served.
     int loses_ = 0, cuts_ = 0, crashes_ = 0, disks_ = 0, moves_ = 0, duels_ = 0, copies_ = 0, purges_ = 0, expires_ = 0;

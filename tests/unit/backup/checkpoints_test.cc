@@ -31,7 +31,7 @@ protected:
         node_.settle();
         return begun.checkpoint ? begun.checkpoint->number : 0;
     }
-    /// Advances the time in small steps, which the node does not mistake for a pause of its process.
+    /// Advances the time in small steps, because the node would mistake one large step for a pause of its process.
     void wait(Duration time) {
         for (; time.us > 0; time = time - milliseconds(500)) {
             node_.pass(milliseconds(500));
@@ -48,7 +48,7 @@ protected:
     TestNode node_;
 };
 
-TEST_F(CheckpointsTest, ContainsEarlierWritesButNoLaterOnes) {
+TEST_F(CheckpointsTest, ACheckpointContainsEarlierWritesButNoLaterOnes) {
     const std::uint64_t number = made();
     ASSERT_TRUE(node_.put("later", "value").ok());
     const Answer told = ask(number);
@@ -65,7 +65,7 @@ TEST_F(CheckpointsTest, ContainsEarlierWritesButNoLaterOnes) {
     EXPECT_EQ(keys, 100);
 }
 
-TEST_F(CheckpointsTest, EqualContentHasEqualMarks) {
+TEST_F(CheckpointsTest, OnlyFilesWhoseContentChangedGetANewFingerprint) {
     const Answer one = ask(made()), two = ask(made());
     ASSERT_EQ(one.files.size(), two.files.size());
     for (std::size_t i = 0; i < one.files.size(); ++i) EXPECT_EQ(one.files[i].mark, two.files[i].mark);
@@ -76,7 +76,7 @@ TEST_F(CheckpointsTest, EqualContentHasEqualMarks) {
     EXPECT_EQ(differing, 1u);
 }
 
-TEST_F(CheckpointsTest, RejectsReadsOutsideItsFiles) {
+TEST_F(CheckpointsTest, RejectsReadsOfOtherFilesAndOfInvalidRanges) {
     const std::uint64_t number = made();
     const server::CheckpointFile file = ask(number).files.front();
     EXPECT_EQ(read(number, file.name, 0, 12).piece->size(), 12u);
@@ -89,7 +89,7 @@ TEST_F(CheckpointsTest, RejectsReadsOutsideItsFiles) {
     EXPECT_EQ(read(number + 1, file.name, 0, 12).failure->error.code, Code::not_found);
 }
 
-TEST_F(CheckpointsTest, IsRemovedOnRequestOrWhenIdle) {
+TEST_F(CheckpointsTest, ACheckpointIsRemovedOnRequestOrAfterTenIdleMinutes) {
     const std::uint64_t one = made(), two = made();
     EXPECT_EQ(directories(), 2u);
     EXPECT_TRUE(ask(one, {}, true).ok());
@@ -104,7 +104,7 @@ TEST_F(CheckpointsTest, IsRemovedOnRequestOrWhenIdle) {
     EXPECT_EQ(ask(two).failure->error.code, Code::not_found);
 }
 
-TEST_F(CheckpointsTest, IsRemovedWhenTheDiskIsFull) {
+TEST_F(CheckpointsTest, ACheckpointIsRemovedWhenTheDiskIsFull) {
     const std::uint64_t number = made();
     node_.engine->refuse_writes = fail(Code::no_space, "the disk is full");
     wait(seconds(2));
@@ -113,7 +113,7 @@ TEST_F(CheckpointsTest, IsRemovedWhenTheDiskIsFull) {
     EXPECT_EQ(ask(0).failure->error.code, Code::no_space);
 }
 
-TEST_F(CheckpointsTest, AreLimitedInNumberAndRemovedByARestart) {
+TEST_F(CheckpointsTest, CheckpointsAreLimitedInNumberAndRemovedByARestart) {
     for (std::size_t i = 0; i < server::Checkpoints::most; ++i) made();
     EXPECT_EQ(ask(0).failure->error.code, Code::overloaded);
     node_.restart();

@@ -67,7 +67,7 @@ TEST(MergedReplicas, YieldsEachKeyOnceInOrderWithItsEntriesMerged) {
     EXPECT_EQ(damage, (std::vector<std::uint64_t>{0, 0, 0, 0}));
 }
 
-TEST(MergedReplicas, AnotherReplicaMakesUpForDamage) {
+TEST(MergedReplicas, KeysInDamagedBlocksAreReadFromAnotherReplica) {
     std::vector<std::uint64_t> damage;
     EXPECT_EQ(merged({{{1, 1, "a", "1"}, {0, 0, "", "", true}, {0, 0, "", "", true}, {3, 1, "c", "9"}},
                       {{1, 1, "a", "1"}, {2, 1, "b", "1"}, {3, 1, "c", "1"}}},

@@ -1,4 +1,4 @@
-// Tests how the autoscaler requests and releases machines when its commands fail, hang or start two machines.
+// Tests how the autoscaler requests and releases machines, also when the commands that do so fail or hang.
 #include <gtest/gtest.h>
 
 #include "autoscale/machine_commands.h"
@@ -29,7 +29,7 @@ TEST(AutoscaleMachines, RequestsTheMissingMachinesAndAddsThemInOnePlan) {
     EXPECT_EQ(steps[0].nodes, (std::vector<std::string>{"east-4", "east-5"}));
 }
 
-TEST(AutoscaleMachines, AFailedCommandIsRetriedForTheSameNameWithBackoff) {
+TEST(AutoscaleMachines, AFailedAddCommandIsRetriedWithTheSameNodeNameAndBackoff) {
     East east(3);
     for (thrift::NodeStanding& node : east.seen.nodes) node.rack = "r1";
     Autoscale scale(growing);
@@ -47,7 +47,7 @@ TEST(AutoscaleMachines, AFailedCommandIsRetriedForTheSameNameWithBackoff) {
     }
 }
 
-TEST(AutoscaleMachines, WaitsForANewNodeThatTheAdviceDoesNotListYet) {
+TEST(AutoscaleMachines, RequestsNoSecondMachineWhileTheNewNodeIsNotYetListedAsWaiting) {
     East east(3);
     Autoscale scale(growing);
     east.set_advice("short", 3, 4);
@@ -58,7 +58,7 @@ TEST(AutoscaleMachines, WaitsForANewNodeThatTheAdviceDoesNotListYet) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty()) << "no machine east-5";
 }
 
-TEST(AutoscaleMachines, ReportsANodeThatNeverAppearsAfterASuccessfulCommand) {
+TEST(AutoscaleMachines, ReportsANodeThatNeverAppearsAfterASuccessfulAddCommand) {
     East east(3);
     Autoscale scale(growing);
     east.set_advice("short", 3, 4);
@@ -72,7 +72,7 @@ TEST(AutoscaleMachines, ReportsANodeThatNeverAppearsAfterASuccessfulCommand) {
               "racks first, otherwise retrying this rack in 1 min. Check that machine's log, then stop it");
 }
 
-TEST(AutoscaleMachines, AWaitingNodeIsAddedEvenIfACommandFails) {
+TEST(AutoscaleMachines, AWaitingNodeIsAddedEvenIfTheRequestForAnotherMachineFails) {
     East east(3);
     Autoscale scale(growing);
     east.set_advice("short", 3, 5);
@@ -95,7 +95,7 @@ TEST(AutoscaleMachines, ACommandThatHangsIsKilledAndCountsAsFailed) {
     EXPECT_TRUE(commands.ended().empty());
 }
 
-TEST(AutoscaleMachines, RacksFillEvenlyCountingWaitingAndRequestedNodes) {
+TEST(AutoscaleMachines, NewMachinesGoToTheEmptiestRackCountingWaitingAndRequestedNodes) {
     East east(3);
     Autoscale scale(growing);
     east.add("spare", false).rack = "r1";
@@ -170,7 +170,7 @@ TEST(AutoscaleMachines, AMachineIsReleasedOnceItsNodeHasLeft) {
     EXPECT_TRUE(scale.next(east.seen, 60).empty()) << "once";
 }
 
-TEST(AutoscaleMachines, AMachineThatAnOperatorNamedIsLeftToTheOperator) {
+TEST(AutoscaleMachines, TheMachineOfAManuallyNamedNodeIsNotTreatedAsTheAutoscalersOwn) {
     East east(4);
     east.seen.nodes[3].name = "shop-4";
     east.seen.nodes[3].member = false;
@@ -187,7 +187,7 @@ TEST(AutoscaleMachines, AMachineThatReusesARemovedNodesNameIsNotReleased) {
     East east(5);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.epoch = 7;
-    // A node that has just started assumes that the former east-5 is alive.
+    // Add an earlier, removed node named east-5, which a freshly started member would still report as alive.
     thrift::NodeStanding& former = *east.seen.nodes.insert(east.seen.nodes.begin(), east.seen.nodes[4]);
     former.member = false;
     former.epoch = 3;
@@ -206,7 +206,7 @@ TEST(AutoscaleMachines, AMachineIsNotReleasedIfItsRemovalIsCancelled) {
     Autoscale scale({.most = 9, .least = 3});
     scale.leaves("east-4");
     EXPECT_TRUE(scale.next(east.seen, 0).empty());
-    // A node that has just started may not know east-4 yet.
+    // Remove east-4 from the status, as a freshly started member that has not heard of it yet would.
     east.seen.nodes.pop_back();
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
@@ -224,21 +224,21 @@ TEST(AutoscaleMachines, AMachineIsReleasedOnlyOnceEvenIfItSeemsAliveAgain) {
     EXPECT_TRUE(scale.next(east.seen, 30).empty());
 }
 
-TEST(AutoscaleMachines, TheNameOfANodeThatHasLeftIsFreeAgain) {
+TEST(AutoscaleMachines, TheNameOfANodeThatHasLeftIsReusedForTheNextMachine) {
     East east(5);
-    east.seen.nodes[3].state = "down";  // This member will come back.
+    east.seen.nodes[3].state = "down";  // east-4 is down but still a member, so its name stays taken.
     east.seen.nodes[4].state = "down";
     east.seen.nodes[4].member = false;
     east.set_advice("short", 4, 5);
     EXPECT_EQ(Autoscale(growing).next(east.seen, 0).at(0).nodes.front(), "east-5");
 }
 
-TEST(AutoscaleMachines, ARequestedMachineIsNotConfusedWithAFormerNodeOfItsName) {
+TEST(AutoscaleMachines, ARequestedMachineIsNotConfusedWithARemovedNodeOfTheSameName) {
     East east(4);
     east.set_advice("short", 4, 5);
     Autoscale scale(growing);
     EXPECT_EQ(scale.next(east.seen, 0).at(0).nodes.front(), "east-5");
-    // A node that has just started assumes that the former east-5 is alive.
+    // Add an earlier, removed node named east-5, which a freshly started member would still report as alive.
     thrift::NodeStanding& former = east.add("east-5", false);
     former.epoch = 3;
     east.seen.epoch = 7;

@@ -9,8 +9,8 @@ namespace {
 
 using Asked = std::vector<std::string>;
 
-/// The data centre East with a simulated cloud and an autoscaler that polls once a minute. Commands end at once unless
-/// they hang.
+/// The data centre `east` with a simulated cloud provider and an autoscaler that polls once a minute. `racks` says what
+/// happens when a machine is requested in each rack.
 struct Cloud : East {
     enum class Does { works, fails, hangs, never_joins };
 
@@ -75,13 +75,13 @@ struct Cloud : East {
     bool returns_well = true;
     std::int64_t began = 5000, minute = 0;
     std::vector<std::pair<std::string, std::int64_t>> hanging;
-    Asked asked;  ///< Each element has the form "MINUTE NAME RACK".
+    Asked asked;  ///< The requests so far, as "MINUTE NAME RACK", or "MINUTE return NAME RACK" for a release.
     std::string said;
 };
 using Does = Cloud::Does;
 const Rules returning{.most = 9, .adds = true, .replace_dead_after = 600, .returns = true};
 
-TEST(AutoscaleMemory, AZoneWithoutMachinesIsAvoidedAfterThreeAttempts) {
+TEST(AutoscaleMemory, ARackThatSuppliesNoMachinesIsAvoidedAfterThreeAttempts) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::fails;
     cloud.pass(3);
@@ -98,7 +98,7 @@ TEST(AutoscaleMemory, AZoneWithoutMachinesIsAvoidedAfterThreeAttempts) {
     EXPECT_EQ(cloud.asked, (Asked{"10 east-5 r3", "10 east-6 r2"})) << "the next rise does not wait for it again";
 }
 
-TEST(AutoscaleMemory, AFailedZoneGetsOneAttemptLaterAndIsUsedOnceItRecovers) {
+TEST(AutoscaleMemory, AFailedRackGetsOneAttemptLaterAndIsUsedOnceItRecovers) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::fails;
     cloud.pass(40);
@@ -113,7 +113,7 @@ TEST(AutoscaleMemory, AFailedZoneGetsOneAttemptLaterAndIsUsedOnceItRecovers) {
     EXPECT_EQ(memory_text(cloud.scale.memory(), 0, 0), "") << "all is forgiven";
 }
 
-TEST(AutoscaleMemory, WithTwoZonesDownTheThirdIsFoundHoweverTheyFail) {
+TEST(AutoscaleMemory, TheThirdRackIsUsedWhenRequestsInTwoRacksFailHangOrNeverJoin) {
     const auto asked = [](Does first, Does second) {
         Cloud cloud(returning, 4);
         cloud.racks = {{"r1", first}, {"r2", second}};
@@ -127,7 +127,7 @@ TEST(AutoscaleMemory, WithTwoZonesDownTheThirdIsFoundHoweverTheyFail) {
               (Asked{"0 east-4 r1", "10 east-4 r2", "25 return east-4 r2", "25 east-5 r3"}));
 }
 
-TEST(AutoscaleMemory, ZonesThatFailSlowlyDoNotStarveAWorkingZone) {
+TEST(AutoscaleMemory, AWorkingRackIsTriedBeforeRacksWhoseMachinesNeverJoinAreRetried) {
     Cloud cloud(returning, 6);
     for (const char* name : {"a", "b"}) cloud.add(name, true);
     cloud.set_advice("short", 5, 6);
@@ -136,7 +136,7 @@ TEST(AutoscaleMemory, ZonesThatFailSlowlyDoNotStarveAWorkingZone) {
     EXPECT_EQ(cloud.asked.back(), "60 east-8 r5");
 }
 
-TEST(AutoscaleMemory, MachinesThatFailTogetherCountAsOneAttempt) {
+TEST(AutoscaleMemory, SimultaneousFailedRequestsInARackCountAsOneAttemptForTheBackoff) {
     Cloud cloud(growing, 6);
     for (thrift::NodeStanding& node : cloud.seen.nodes) node.rack = "r1";
     cloud.racks["r1"] = Does::fails;
@@ -145,7 +145,7 @@ TEST(AutoscaleMemory, MachinesThatFailTogetherCountAsOneAttempt) {
               (Asked{"0 east-4 r1", "0 east-5 r1", "0 east-6 r1", "1 east-4 r1", "1 east-5 r1", "1 east-6 r1"}));
 }
 
-TEST(AutoscaleMemory, IfAllZonesFailEachIsRetriedTwiceAnHourUntilOneWorks) {
+TEST(AutoscaleMemory, IfAllRacksFailEachIsRetriedTwiceAnHourUntilOneWorks) {
     Cloud cloud(growing, 4);
     cloud.racks = {{"r1", Does::fails}, {"r2", Does::fails}, {"r3", Does::fails}};
     cloud.pass(180);
@@ -171,7 +171,7 @@ TEST(AutoscaleMemory, AMachineThatNeverJoinsIsReleasedAndTheNextHasAnotherNameAn
         << "after an hour the name is free again";
 }
 
-TEST(AutoscaleMemory, ReleasingABrokenMachineIsRetriedEvenAfterTheShortageEnds) {
+TEST(AutoscaleMemory, AFailedReleaseOfAMachineIsRetriedEvenWhenNoMoreNodesAreNeeded) {
     Cloud cloud(returning, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.returns_well = false;
@@ -185,7 +185,7 @@ TEST(AutoscaleMemory, ReleasingABrokenMachineIsRetriedEvenAfterTheShortageEnds) 
     EXPECT_EQ(cloud.status(), "");
 }
 
-TEST(AutoscaleMemory, UnreleasedBrokenMachinesCountTowardsMaxNodes) {
+TEST(AutoscaleMemory, UnreleasedMachinesThatNeverJoinedCountTowardsMaxNodes) {
     Cloud cloud({.most = 5, .adds = true}, 4);
     cloud.racks = {{"r1", Does::never_joins}, {"r2", Does::never_joins}, {"r3", Does::never_joins}};
     cloud.pass(600);
@@ -193,13 +193,13 @@ TEST(AutoscaleMemory, UnreleasedBrokenMachinesCountTowardsMaxNodes) {
     for (const std::string& one : cloud.asked) names.insert(one.substr(one.find(' ') + 1, 6));
     EXPECT_EQ(names, (std::set<std::string>{"east-4", "east-5"}));
     EXPECT_NE(cloud.status().find("; it has not released machines that never joined: stop "), std::string::npos);
-    // The operator fixes one of the machines.
+    // Once an operator has fixed one of the machines, its node is added.
     cloud.add("east-5", false);
     cloud.pass(1);
     EXPECT_TRUE(cloud.seen.nodes.back().member);
 }
 
-TEST(AutoscaleMemory, AtMaxNodesTheNextMachineWaitsUntilTheBrokenOneIsReleased) {
+TEST(AutoscaleMemory, AtMaxNodesAMachineThatNeverJoinedIsReleasedBeforeTheNextIsRequested) {
     Cloud cloud({.most = 4, .adds = true, .returns = true}, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.pass(20);
@@ -215,7 +215,7 @@ TEST(AutoscaleMemory, ANodeThatAppearsAfterItsMachineWasReleasedIsNotAdded) {
     EXPECT_FALSE(cloud.seen.nodes.back().member);
 }
 
-TEST(AutoscaleMemory, ANodeOfAFailedZoneIsReplacedElsewhereAndTheZoneIsUsedAgainLater) {
+TEST(AutoscaleMemory, ADeadNodeInAFailedRackIsReplacedElsewhereAndTheRackIsUsedAgainLater) {
     Cloud cloud(returning, 3);
     cloud.racks["r3"] = Does::fails;
     cloud.kill(2);
@@ -242,7 +242,7 @@ TEST(AutoscaleMemory, TwoDeadNodesAreNotReplacedAndTheStatusSaysWhy) {
               "partition: restart or force-remove them");
 }
 
-TEST(AutoscaleMemory, RestartingEveryMinuteDoesNotChangeTheDecisions) {
+TEST(AutoscaleMemory, RestartingTheAutoscalerEveryMinuteDoesNotChangeItsDecisions) {
     Cloud steady(returning, 4), restless(returning, 4);
     steady.racks = restless.racks = {{"r1", Does::fails}, {"r2", Does::never_joins}};
     steady.pass(25);
@@ -256,7 +256,7 @@ TEST(AutoscaleMemory, RestartingEveryMinuteDoesNotChangeTheDecisions) {
     EXPECT_EQ(restless.status(), steady.status());
 }
 
-TEST(AutoscaleMemory, AnUnfinishedCommandIsRunAgainAfterARestart) {
+TEST(AutoscaleMemory, AnUnfinishedAddCommandIsRunAgainAfterTheAutoscalerRestarts) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::hangs;
     cloud.pass(2);
@@ -265,7 +265,7 @@ TEST(AutoscaleMemory, AnUnfinishedCommandIsRunAgainAfterARestart) {
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "2 east-4 r1"}));
 }
 
-TEST(AutoscaleMemory, TheSavedStateQuotesNamesAndSkipsInvalidLines) {
+TEST(AutoscaleMemory, TheSavedStatePreservesSpecialCharactersAndSkipsInvalidLines) {
     Memory memory;
     memory.racks[{"east", "hall \"b\" 2"}] = {4, 90, true, "it ended \\ badly"};
     const std::string text = memory_text(memory, 100, 5000);
@@ -283,7 +283,7 @@ TEST(AutoscaleMemory, TheSavedStateQuotesNamesAndSkipsInvalidLines) {
     EXPECT_EQ(read.orders.at("east-5").since, 20) << "by a clock that is ahead";
 }
 
-TEST(AutoscaleMemory, ARejectedStepIsInTheStatusUntilTheNextPoll) {
+TEST(AutoscaleMemory, ARejectedPlanIsShownInTheStatusUntilTheNextPoll) {
     East east(3);
     Autoscale scale(growing);
     scale.refused("east", "a cannot be added: its disk is too small");

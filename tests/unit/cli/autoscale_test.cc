@@ -26,14 +26,14 @@ TEST(Autoscale, AddsOnlyOneOfTwoNodesWithTheSameName) {
     ASSERT_EQ(scale.next(east.seen, 0).size(), 1u);
     (void)scale.added("east-4", true, "", 5);
     for (const char* digits : {"9a11c0de55aa0b17", "0f3c5d0b7a1e4c22"}) east.add("east-4", false).node = digits;
-    east.seen.advice[0].waiting.clear();  // The advice omits nodes that share a name.
+    east.seen.advice[0].waiting.clear();  // The cluster does not list nodes with duplicate names as waiting.
     EXPECT_TRUE(scale.next(east.seen, 15).empty()) << "one may be the former self of the other";
     const std::vector<Step> steps = scale.next(east.seen, 75);
     ASSERT_EQ(steps.size(), 2u) << sentences(steps);
     EXPECT_EQ(steps[0].sentence, "several nodes are named east-4: adding 0f3c5d0b7a1e4c22. Stop 9a11c0de55aa0b17");
     EXPECT_EQ(steps[1].kind, Kind::join);
     EXPECT_EQ(steps[1].nodes, std::vector<std::string>{"0f3c5d0b7a1e4c22"});
-    // The duplicate is still waiting, but does not block the next request.
+    // The second node named east-4 is still waiting, but must not block the request for the next machine.
     east.seen.nodes.back().member = true;
     east.set_advice("short", 4, 5);
     EXPECT_EQ(scale.next(east.seen, 600).at(0).nodes.front(), "east-5");
@@ -52,7 +52,7 @@ TEST(Autoscale, NeverExceedsMaxNodes) {
     for (const Step& step : scale.next(full.seen, 15)) EXPECT_EQ(step.kind, Kind::none);
 }
 
-TEST(Autoscale, ADryRunReportsEachShortage) {
+TEST(Autoscale, ADryRunReportsARequestEachTimeTheClusterNeedsANode) {
     East east(3);
     Autoscale scale(growing);
     for (const std::int64_t now : {0, 3600}) {
@@ -101,7 +101,7 @@ TEST(Autoscale, IgnoresAdviceFromANodeWithAnOlderRing) {
     EXPECT_EQ(scale.next(east.seen, 30).at(0).kind, Kind::join);
 }
 
-TEST(Autoscale, ReleasesTheMachineOfARemovalThatBeganBeforeItStarted) {
+TEST(Autoscale, ReleasesTheMachineOfANodeWhoseRemovalBeganBeforeTheAutoscalerStarted) {
     East east(5);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.nodes[4].member = false;
@@ -138,7 +138,7 @@ TEST(Autoscale, CancelsTheRemovalOfANodeThatIsNeededAgain) {
     ASSERT_EQ(steps.size(), 1u) << "nobody has agreed yet";
     EXPECT_EQ(steps[0].kind, Kind::cancel);
     EXPECT_EQ(steps[0].sentence, "") << "once";
-    // The removal may have been requested by another autoscaler, or by this one before a restart.
+    // A new autoscaler also cancels the removal, which another instance or an earlier run may have started.
     EXPECT_EQ(Autoscale({.most = 9}).next(east.seen, 0).at(0).kind, Kind::cancel);
     EXPECT_TRUE(Autoscale({.most = 3}).next(east.seen, 0).empty());
     EXPECT_TRUE(Autoscale({.most = 9, .least = 4}).next(east.seen, 0).empty()) << "people let it go";
@@ -146,7 +146,7 @@ TEST(Autoscale, CancelsTheRemovalOfANodeThatIsNeededAgain) {
     EXPECT_TRUE(Autoscale({.most = 9}).next(east.seen, 0).empty()) << "people know why";
 }
 
-TEST(Autoscale, SaysOnceWhyItWaitsForANodeThatIsDown) {
+TEST(Autoscale, ReportsOnlyOnceThatADownNodeBlocksScaling) {
     East east(4);
     east.set_advice("blocked", 4, 4);
     east.seen.nodes[2].state = "down";
@@ -157,7 +157,7 @@ TEST(Autoscale, SaysOnceWhyItWaitsForANodeThatIsDown) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(Autoscale, ADeadNodeIsReplacedOnlyIfThatIsEnabled) {
+TEST(Autoscale, ADeadNodeIsReplacedOnlyIfReplaceDeadAfterIsSet) {
     East east(4);
     east.set_advice("blocked", 4, 4);
     thrift::NodeStanding& dead = east.seen.nodes[2];
@@ -175,12 +175,12 @@ TEST(Autoscale, ADeadNodeIsReplacedOnlyIfThatIsEnabled) {
     ASSERT_EQ(steps.size(), 1u);
     EXPECT_EQ(steps[0].dead, "east-3");
     EXPECT_EQ(steps[0].nodes, std::vector<std::string>{"spare"});
-    // Two nodes that are down at once may be a network partition.
+    // With a second node down, nothing is replaced, because the cause may be a network partition.
     east.seen.nodes[1].state = "down";
     EXPECT_TRUE(Autoscale(replacing).next(east.seen, 0).empty());
 }
 
-TEST(Autoscale, TimesADeadNodeItselfIfTheRespondingNodeNeverHeardFromIt) {
+TEST(Autoscale, MeasuresANodesDowntimeItselfIfTheClusterDoesNotReportIt) {
     East east(4);
     east.set_advice("blocked", 4, 4);
     east.seen.nodes[2].state = "down";
@@ -190,14 +190,14 @@ TEST(Autoscale, TimesADeadNodeItselfIfTheRespondingNodeNeverHeardFromIt) {
     EXPECT_TRUE(scale.next(east.seen, 1000).empty());
     EXPECT_TRUE(scale.next(east.seen, 1599).empty());
     EXPECT_EQ(scale.next(east.seen, 1600).size(), 1u);
-    // The responding node restarts, and forgets when it last heard from the dead node.
+    // The downtime that a member has reported still counts after that member restarts and forgets it.
     Autoscale other(replacing);
     east.seen.nodes[2].heard_ms_ago = 400'000;
     EXPECT_TRUE(other.next(east.seen, 1000).empty());
     east.seen.nodes[2].heard_ms_ago = -1;
     EXPECT_TRUE(other.next(east.seen, 1199).empty());
     EXPECT_EQ(other.next(east.seen, 1200).size(), 1u);
-    // If the node was up in between, the wait starts again.
+    // If the dead node was up in between, its downtime is counted from zero again.
     Autoscale last(replacing);
     EXPECT_TRUE(last.next(east.seen, 1000).empty());
     east.seen.nodes[2].state = "alive";
@@ -226,20 +226,20 @@ TEST(Autoscale, TheReplacementOfADeadNodeIsRequestedOnceAndThenAdded) {
               "east-3 is down: replacing it with east-5. Release the machine of east-3 yourself, and never restart the "
               "node with its old data directory");
     scale.gave_up("east-3");
-    // The machine of east-3 may still exist, so the add command would start none under that name.
+    // The name east-3 is not reused. Its machine may still exist, and the add command would then start no new one.
     east.seen.nodes[4].member = true;
     east.seen.nodes[2].member = false;
     east.set_advice("short", 4, 5);
     east.seen.advice[0].waiting.clear();
     EXPECT_EQ(scale.next(east.seen, 600).at(0).nodes.front(), "east-6");
-    // The force-removed node comes back.
+    // If the force-removed node comes back, the autoscaler does not release its machine.
     east.seen.nodes[2].state = "alive";
     east.seen.nodes[2].epoch = east.seen.epoch = 7;
     east.set_advice("steady", 4, 4);
     EXPECT_TRUE(scale.next(east.seen, 615).empty()) << "its machine was left to people";
 }
 
-TEST(Autoscale, ADeadNodeIsReplacedWhilePartitionsMove) {
+TEST(Autoscale, ADeadNodeIsReplacedEvenDuringRebalancing) {
     East east(4);
     east.set_advice("moving", 4, 4);
     east.seen.moves = true;
@@ -282,7 +282,7 @@ TEST(Autoscale, ANodeThatDiesWhileLeavingIsForceRemoved) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(Autoscale, SaysOnceWhyItCannotGrow) {
+TEST(Autoscale, ReportsOnlyOnceWhyTheClusterCannotGrow) {
     East east(3);
     Autoscale scale({.most = 4});
     east.set_advice("short", 3, 8);
@@ -292,7 +292,7 @@ TEST(Autoscale, SaysOnceWhyItCannotGrow) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(Autoscale, TheDataCentreWithTheGreaterShortageGoesFirst) {
+TEST(Autoscale, TheDataCentreThatLacksMoreNodesIsScaledUpFirst) {
     East east(4);
     east.set_advice("short", 4, 5);
     east.add("e", false);

@@ -1,4 +1,5 @@
-// Tests a store that several clusters share: which backup is chosen, which are retained, and which files are deleted.
+// Tests a backup store that several clusters share: which backup is chosen, which are retained, and which files are
+// deleted.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -103,7 +104,7 @@ TEST_F(Place, ANewClusterMatchesABackupByNodeNamesOrAsksTheUser) {
     EXPECT_EQ(find(again, "nobody").failure().exit, Exit::not_found);
 }
 
-TEST_F(Place, BackupsWithoutAClusterIdAreMatchedByNameWithARemark) {
+TEST_F(Place, BackupsWithoutAClusterIdAreMatchedByClusterNameAndTheUserIsTold) {
     add(made("20260101-000000", "", n1));
     add(made("20260102-000000", "", n2));
     add(made("20260103-000000", wiki_id, n2));
@@ -128,7 +129,7 @@ TEST_F(Place, ACompleteBackupIsPreferredAndANewerPartialOneIsMentioned) {
     EXPECT_EQ(find(cluster(orders_id, n1))->lacks, (std::vector<std::string>{"default"}));
 }
 
-TEST_F(Place, ADamagedManifestHidesNoOtherBackup) {
+TEST_F(Place, ADamagedManifestIsSkippedAndAnOlderBackupIsFound) {
     add(made("20260101-000000", orders_id, n1));
     write("20260102-000000.backup", "{\"ashlar_backup\":");
     auto found = find(cluster(orders_id, n1));
@@ -137,7 +138,7 @@ TEST_F(Place, ADamagedManifestHidesNoOtherBackup) {
     EXPECT_FALSE(find(cluster(wiki_id, n2))) << "it may be the one";
 }
 
-TEST(Retention, PartialBackupsNeverDisplaceCompleteOnes) {
+TEST(Retention, PartialBackupsNeverCauseCompleteOnesToBePruned) {
     BackupPrune rule;
     rule.last = 2;
     const std::vector<std::string> whole = {"20260101-000000", "20260102-000000"};
@@ -185,7 +186,7 @@ TEST_F(Place, OnlyThisClustersDamagedOrEmptyManifestsMayBePruned) {
     write("20260105-000000.backup", std::string(3000, '\0'));
     write("20260106-000000.backup", changed(text_of("20260106-000000", orders_id, n1)));
     const std::set<std::string> cut = {"20260102-000000", "20260103-000000", "20260104-000000", "20260105-000000"};
-    // These files belong to another cluster, a later release and another program.
+    // Files of another cluster, of a later release and of another program must never count as broken backups.
     const std::string theirs = text_of("20260107-000000", wiki_id, n2);
     write("20260107-000000.backup", theirs.substr(0, theirs.size() - 30));
     write("20260108-000000.backup", "{\"ashlar_backup\":2,\"id\":\"20260108-000000\"}\n");
@@ -198,19 +199,20 @@ TEST_F(Place, OnlyThisClustersDamagedOrEmptyManifestsMayBePruned) {
     std::set<std::string> with_changed = cut;
     with_changed.insert("20260106-000000");
     EXPECT_EQ(broken_backups(*store_, *contents, orders, "20260109-000000"), with_changed);
-    // If the store lists no sizes, a short read may be a hidden failure of the command, so no backup counts as broken.
+    // Without listed file sizes, a short read may be a silent failure of the storage command, so no backup counts as
+    // broken.
     for (auto& [name, bytes] : contents->names) bytes = std::nullopt;
     EXPECT_TRUE(broken_backups(*store_, *contents, orders, "").empty());
 }
 
-TEST_F(Place, ABrokenBackupOfAnotherClusterKeepsItsFilesAndBlocksNoDeletion) {
+TEST_F(Place, AnotherClustersDamagedManifestKeepsItsFilesAndDoesNotBlockDeletingOurBackup) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     auto text = store_->read_whole("20260102-000000.backup", manifest_bytes_max);
     write("20260102-000000.backup", text->substr(0, text->size() - 30));
     EXPECT_EQ(*delete_backups(*store_, *contents_of(*store_), {"20260101-000000"}), 1);
     EXPECT_EQ(names(), (std::set<std::string>{"20260102-000000.backup", n2 + "-f-20260102-000000.data"}));
-    // A backup from a later release may need any file, so nothing can be deleted.
+    // The manifest of a later release cannot be read and may refer to any file, so nothing may be deleted.
     write("20260103-000000.backup", "{\"ashlar_backup\":2,\"id\":\"20260103-000000\"}\n");
     EXPECT_FALSE(delete_backups(*store_, *contents_of(*store_), {"20260102-000000"}));
 }
@@ -223,7 +225,7 @@ Manifest counted(const std::string& id, const std::string& cluster_id, const std
     return out;
 }
 
-TEST_F(Place, ARestoreAsksAboutAnEarlierClusterButNotAboutAConcurrentOne) {
+TEST_F(Place, ARestoreAsksWhichBackupToUseIfTheClusterMayHaveBeenRebuiltOrEmptied) {
     const auto restored = [this](const std::string& named = "") {
         auto out = find_backup(*store_, {"", named, true, true}, cluster(wiki_id, n2));
         return out ? out->manifest.id : out.failure().sentence;
@@ -242,7 +244,7 @@ TEST_F(Place, ARestoreAsksAboutAnEarlierClusterButNotAboutAConcurrentOne) {
     EXPECT_NE(restored().find("There may have been a newer backup"), std::string::npos) << restored();
 }
 
-TEST_F(Place, TheStartTimeIdentifiesABackupUnlessTwoShareIt) {
+TEST_F(Place, ABackupIdMayBeShortenedToItsStartTimeUnlessThatIsAmbiguous) {
     add(made("20260101-000000-0000000a", orders_id, n1));
     EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101-000000"), "20260101-000000-0000000a");
     EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101"), "20260101");

@@ -27,7 +27,7 @@ TEST(Listed, ParsesTheSizesAndPathsThatListCommandsPrint) {
     }
 }
 
-TEST(BackupFile, HasTheSameIdentityInABackupOfTheFirstRelease) {
+TEST(BackupFile, AFileIsRecognisedUnderTheObjectNamesOfOldAndNewReleases) {
     const BackupFile old{"table-1", "00ab-table-1-52-0123456789abcdef.data", 52, 1};
     BackupFile made{"table-1", "00ab-table-1-52-0123456789abcdef-5eed5eed.data", 52, 1};
     made.mark = "0123456789abcdef";
@@ -51,7 +51,7 @@ TEST(Contents, AFilesSizeIsCheckedOnlyIfTheExpectedSizeIsKnown) {
     EXPECT_FALSE(has_size(contents, file, false));
 }
 
-TEST(Retention, KeepsTheNewestBackupOfEachPeriod) {
+TEST(Retention, KeepsTheNewestBackupOfEachDayWeekOrMonth) {
     const std::vector<std::string> ids = {"20251231-230000", "20260101-010000", "20260104-235959", "20260105-000000",
                                           "20260105-120000", "20260112-000000", "20260301-000000"};
     BackupPrune rule;
@@ -72,7 +72,7 @@ TEST(Retention, KeepsTheNewestBackupOfEachPeriod) {
     EXPECT_EQ(kept(ids, rule).size(), ids.size());
 }
 
-TEST(Room, NamesTheNodeWithTheGreatestShortage) {
+TEST(Room, NamesTheNodeThatLacksTheMostDiskSpace) {
     const std::vector<NodeRoom> nodes = {{"a", 1, 100}, {"b", 1, 50}, {"c", 2, 120}};
     EXPECT_EQ(shortage_of(nodes, 200).node, nullptr);
     ASSERT_NE(shortage_of(nodes, 260).node, nullptr);

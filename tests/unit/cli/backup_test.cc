@@ -25,7 +25,7 @@ Manifest example() {
     return out;
 }
 
-TEST(Manifest, SurvivesARoundTrip) {
+TEST(Manifest, IsUnchangedAfterBeingWrittenAndParsed) {
     const std::string text = manifest_text(example());
     auto back = manifest_from(text, "it");
     ASSERT_TRUE(back) << back.failure().sentence;
@@ -58,7 +58,7 @@ TEST(Manifest, AnUnsafeFileNameIsRejected) {
     }
 }
 
-TEST(Coverage, TheConsistencyLevelDeterminesTheAcknowledgedCopies) {
+TEST(Coverage, TheWriteLevelDeterminesHowManyReplicasHoldAnAcknowledgedWrite) {
     const auto& level = thrift::g_ashlar_constants;
     thrift::TableDescription table;
     const std::vector<Copies> three = {{"", 3, 3}}, alone = {{"", 3, 1}}, two_places = {{"east", 3, 3}, {"west", 3, 3}};
@@ -78,7 +78,7 @@ TEST(Coverage, TheConsistencyLevelDeterminesTheAcknowledgedCopies) {
     EXPECT_EQ(copies(level.LEVEL_COUNT, three), 3);
 }
 
-TEST(Coverage, ATableIsIncompleteIfTheMissingNodesMayHoldAllCopies) {
+TEST(Coverage, ATableIsIncompleteIfNodesMissingFromTheBackupMayHoldAllCopiesOfAWrite) {
     const Manifest manifest = example();
     EXPECT_TRUE(uncovered(manifest.tables, 0).empty());
     EXPECT_EQ(uncovered(manifest.tables, 1), (std::vector<std::string>{"log"}));

@@ -28,13 +28,14 @@ TEST(BenchWorkload, KeysAreDrawnAccordingToTheDistribution) {
     EXPECT_EQ(uniform.size(), 100u);
     for (const auto& [key, count] : uniform) EXPECT_NEAR(count, 1'000, 200) << key;
 
-    // 1 / (1 + 1/2^0.99 + ... + 1/1000^0.99) is 0.131.
+    // The most likely key has the probability 1 / (1 + 1/2^0.99 + ... + 1/1000^0.99) = 0.131.
     const auto latest = drawn(Spread::latest, 1'000, times);
     EXPECT_NEAR(latest.at(999), 13'100, 800) << "the newest key";
     EXPECT_NEAR(latest.at(998), 6'600, 500);
     EXPECT_GE(latest.begin()->first, 0);
 
-    // YCSB's zipfian: 1 / (1 + 1/2^0.99 + ... + 1/(10^10)^0.99) is 0.0378, and no key is left out.
+    // In YCSB's Zipfian distribution, the most likely key has the probability 1 / (1 + 1/2^0.99 + ... + 1/(10^10)^0.99)
+    // = 0.0378, and every key is drawn.
     for (const std::int64_t keys : {1'000, 10'000}) {
         const auto zipf = drawn(Spread::zipf, keys, 10 * times);
         EXPECT_EQ(static_cast<std::int64_t>(zipf.size()), keys);
@@ -52,7 +53,7 @@ TEST(BenchWorkload, KeysAreDrawnAccordingToTheDistribution) {
     EXPECT_EQ(drawn(Spread::zipf, 1, times).size(), 1u);
 }
 
-TEST(BenchWorkload, NewKeysAreDrawnAndPopularKeysStayPopular) {
+TEST(BenchWorkload, AfterInsertsTheNewKeysAreDrawnAndPopularKeysStayPopular) {
     constexpr std::int64_t before = 1'000, after = 1'100;
     const auto old = drawn(Spread::zipf, before, 100'000), grown = drawn(Spread::zipf, after, 100'000);
     std::int64_t added = 0, same = 0;
@@ -67,7 +68,7 @@ TEST(BenchWorkload, NewKeysAreDrawnAndPopularKeysStayPopular) {
     EXPECT_GE(same * 10, most * 8) << same << " of " << most;
 }
 
-TEST(BenchWorkload, OperationsFollowTheMix) {
+TEST(BenchWorkload, OperationsAreDrawnInTheProportionsOfTheWorkload) {
     Chooser chooser(*ycsb("d"), 3);
     std::map<Step, int> steps;
     for (int i = 0; i < 100'000; ++i) ++steps[chooser.step()];
@@ -78,7 +79,7 @@ TEST(BenchWorkload, OperationsFollowTheMix) {
     EXPECT_FALSE(ycsb("g"));
 }
 
-TEST(BenchValues, EachByteOfAValueIsChecked) {
+TEST(BenchValues, AValueWithAChangedByteOrFromAnotherKeyIsDetected) {
     const Values ours(5, 1'000), others(6, 70'000);
     std::string value;
     ours.make(17, 3, value);
@@ -97,7 +98,7 @@ TEST(BenchValues, EachByteOfAValueIsChecked) {
     EXPECT_EQ(ours.read(17, value).version, 0u);
 }
 
-TEST(BenchHistory, AVersionIsStaleOnlyIfItWasCertainlyReplaced) {
+TEST(BenchHistory, AVersionCountsAsStaleOnlyAfterALaterNonConcurrentWriteSucceeded) {
     using Outcome = History::Outcome;
     History history(1);
     EXPECT_EQ(history.begin(0), 1u);
@@ -107,7 +108,7 @@ TEST(BenchHistory, AVersionIsStaleOnlyIfItWasCertainlyReplaced) {
     EXPECT_EQ(history.begin(0), 2u);
     history.end(0, Outcome::refused);
     EXPECT_EQ(history.oldest(0), 1u);
-    // Either of two concurrent writes may win.
+    // Either of two concurrent writes may win, so version 3 is not stale even after version 4 is written.
     EXPECT_EQ(history.begin(0), 3u);
     EXPECT_EQ(history.begin(0), 4u);
     history.end(0, Outcome::written);

@@ -22,13 +22,13 @@ TEST(CsvLayout, ChoosesTheDelimiterThatFitsAllRows) {
     EXPECT_EQ(layout(""), ", 0");
 }
 
-TEST(CsvLayout, AnAmbiguousDelimiterAsksForTheOption) {
+TEST(CsvLayout, AnAmbiguousDelimiterIsAnErrorThatSuggestsTheDelimiterOption) {
     EXPECT_EQ(layout("a,b;c\n1,2;3\n"), "the delimiter could be \",\" or \";\": choose one with --delimiter");
     EXPECT_EQ(layout("a,b;c\n1,2;3\n", ';'), "; 0");
     EXPECT_EQ(layout("a,b;c\n1,2\n", 0), ", 0") << "one of them does not fit the second row";
 }
 
-TEST(CsvLayout, ASepLineSetsTheDelimiterAndIsSkipped) {
+TEST(CsvLayout, AnExcelSepLineSetsTheDelimiterAndIsSkipped) {
     EXPECT_EQ(layout("sep=;\r\nid;name\r\n1;tea\r\n"), "; 7");
     EXPECT_EQ(layout("\"sep=,\"\nid,name\n"), ", 8");
     EXPECT_EQ(layout("sep=,\nid;name\n", ';'), "; 6");
@@ -74,7 +74,7 @@ TEST(CsvLayout, DetectsASpaceAfterEachDelimiter) {
     EXPECT_FALSE(csv_layout("id, name,note\n1, tea,x\n", true, 0).blanks_between);
 }
 
-TEST(CsvLayout, TheLastRowOfASampleMayBeCutOff) {
+TEST(CsvLayout, DetectsTheDelimiterEvenIfTheSampleEndsInTheMiddleOfARow) {
     EXPECT_EQ(csv_layout("id;name\n1;tea\n2", false, 0).delimiter, ';');
 }
 

@@ -26,7 +26,7 @@ std::string lines_for(const std::string& directory, const Service& service) {
     return barrier ? barrier->lines : "";
 }
 
-TEST(Doctor, SuggestsTheUnitLinesThatGiveAccessToTheDataDirectory) {
+TEST(Doctor, SuggestsTheSystemdSettingsThatGiveAccessToTheDataDirectory) {
     const Service packaged = sandboxed("yes", "strict", "-/var/lib/ashlar");
     EXPECT_EQ(lines_for("/var/lib/ashlar", packaged), "");
     EXPECT_EQ(lines_for("/var/lib/ashlar/engine", packaged), "");
@@ -49,7 +49,7 @@ TEST(Doctor, SuggestsTheUnitLinesThatGiveAccessToTheDataDirectory) {
 
 class Disks : public testing::Test {
 protected:
-    /// Creates the sysfs directory of a disk that claims to rotate.
+    /// Creates a fake sysfs directory for a disk that reports itself as rotational.
     std::string disk(const std::string& path, const std::string& maker = "") {
         const files::path place = folder_ / path.c_str();
         files::create_directories(place / "queue");
@@ -61,7 +61,7 @@ protected:
     TestFolder folder_;
 };
 
-TEST_F(Disks, OnlyPhysicalDisksCountAsRotating) {
+TEST_F(Disks, VirtualDisksDoNotCountAsRotatingEvenIfTheyClaimTo) {
     const std::string real = disk("pci0/ata1/block/sda", "ATA");
     EXPECT_TRUE(is_rotating(real));
     files::create_directories(real + "/sda1");

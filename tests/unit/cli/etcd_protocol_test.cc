@@ -11,7 +11,7 @@ std::string etcd_trailers() {
     return grpc::frame(grpc::headers_frame, grpc::end_headers | grpc::end_stream, 1, "trailers");
 }
 
-/// A response whose message is split over two DATA frames, behind a frame that belongs to the connection.
+/// Builds a gRPC response whose message is split over two DATA frames and preceded by an unrelated SETTINGS frame.
 std::string etcd_response(const std::string& message) {
     const std::string data = '\0' + grpc::big_endian(message.size(), 4) + message;
     return grpc::frame(grpc::settings_frame, 1, 0, {}) + grpc::frame(grpc::headers_frame, grpc::end_headers, 1, "h") +
@@ -33,7 +33,7 @@ TEST(EtcdProtocolTest, ReadsAValueOnceItsStreamHasEnded) {
     EXPECT_EQ(answer.acknowledgement, grpc::window_update(grpc::message_head_bytes + message.size()));
 }
 
-TEST(EtcdProtocolTest, FindsNoValueInAnEmptyOrMalformedRange) {
+TEST(EtcdProtocolTest, FindsNoValueInAnEmptyOrMalformedRangeResponse) {
     for (const std::string& message : {grpc::field(1, "header"), std::string("\x12\x7F"), std::string("\x12\xFF")}) {
         const Answer answer = etcd_protocol()->read(Call::get, etcd_response(message));
         EXPECT_TRUE(answer.is_done);
@@ -41,7 +41,7 @@ TEST(EtcdProtocolTest, FindsNoValueInAnEmptyOrMalformedRange) {
     }
 }
 
-TEST(EtcdProtocolTest, CountsACallWithoutAMessageAsFailed) {
+TEST(EtcdProtocolTest, CountsAResponseWithoutAGrpcMessageAsAFailureWithUnknownOutcome) {
     const auto etcd = etcd_protocol();
     for (const std::string& response : {etcd_trailers(), grpc::frame(grpc::reset_frame, 0, 1, "code")}) {
         EXPECT_EQ(etcd->size_of(response), response.size());
@@ -52,11 +52,11 @@ TEST(EtcdProtocolTest, CountsACallWithoutAMessageAsFailed) {
     }
 }
 
-TEST(EtcdProtocolTest, RejectsAnotherProtocol) {
+TEST(EtcdProtocolTest, RejectsAnHttp1Response) {
     EXPECT_EQ(etcd_protocol()->size_of("HTTP/1.1 400 Bad Request\r\n"), std::nullopt);
 }
 
-TEST(EtcdProtocolTest, UsesANewOddStreamForEachRequest) {
+TEST(EtcdProtocolTest, UsesANewOddHttp2StreamIdForEachRequest) {
     const auto etcd = etcd_protocol();
     EXPECT_EQ(grpc::number_at(etcd->get("key"), 5, 4), 1U);
     EXPECT_EQ(grpc::number_at(etcd->put("key", "value", "", ""), 5, 4), 3U);

@@ -1,4 +1,4 @@
-// The groups and examples in the help, and the names that must not appear in it.
+// Tests the CLI's help: its command groups, descriptions and examples, and that it uses no outdated option names.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -25,7 +25,7 @@ void for_each_command(const Visit& visit) {
     visit_below("ashlar", ashlar, visit);
 }
 
-/// Splits at spaces outside single quotes, which is all the shell syntax that an example may use.
+/// Parses an example as a command line. It splits at spaces outside single quotes, and knows no other shell syntax.
 Reading read_line(const std::string& line) {
     std::vector<std::string> words(1);
     bool is_quoted = false;
@@ -67,13 +67,14 @@ TEST(Help, TheMainCommandsHaveExamples) {
         EXPECT_FALSE(ashlar.verb(name).examples.empty()) << name;
 }
 
-TEST(Help, EveryTopLevelCommandIsInAGroup) {
+TEST(Help, EveryTopLevelCommandIsInAHelpGroup) {
     Verb ashlar;
     add_verbs(ashlar);
     for (const Verb& verb : ashlar.verbs) EXPECT_FALSE(verb.group.empty()) << verb.name;
 }
 
-/// Verb::verb() adds a command that it does not find, so a misspelt name in a group or an example shows here.
+/// This also catches a misspelt command name in a help group or an example, because Verb::verb() then creates a command
+/// without a description.
 TEST(Help, EveryCommandAndOptionIsDescribed) {
     for_each_command([](const std::string& command, const Verb& verb) {
         EXPECT_TRUE(command == "ashlar" || !verb.about.empty()) << command;
@@ -81,7 +82,7 @@ TEST(Help, EveryCommandAndOptionIsDescribed) {
     });
 }
 
-/// With such a pair, CLI11 2.4 would reject the whole grammar, and every command would fail.
+/// CLI11 2.4 rejects a positional argument and an option of the same name, which would make every command fail.
 TEST(Help, NoPositionalArgumentHasTheNameOfAnOption) {
     for_each_command([](const std::string& command, const Verb& verb) {
         for (const Option& positional : verb.options)
@@ -91,7 +92,7 @@ TEST(Help, NoPositionalArgumentHasTheNameOfAnOption) {
     });
 }
 
-TEST(Help, NoOptionIsDeclaredUnderAReleasedName) {
+TEST(Help, NoOptionIsDeclaredUnderAnOldSpellingThatIsNowAnAlias) {
     for_each_command([](const std::string& command, const Verb& verb) {
         for (const Option& option : verb.options) {
             if (command == "ashlar bench" && option.names == "--keys") continue;

@@ -20,7 +20,7 @@ TEST(JsonRecords, ReadsWhatExportWrites) {
         (Texts{"a=1", std::string("\xff=\0\x01", 4)}));
 }
 
-TEST(JsonRecords, AMemberMayDifferInCaseIfNoOtherFits) {
+TEST(JsonRecords, AFieldNameMatchesCaseInsensitivelyIfThereIsNoExactMatch) {
     EXPECT_EQ(read_json(R"({"ID":7})", "id"), (Texts{R"(7={"ID":7})"}));
     EXPECT_EQ(read_json(R"({"ID":7,"id":8})", "id"), (Texts{R"(8={"ID":7,"id":8})"}));
     EXPECT_NE(read_json(R"({"ID":7,"Id":8})", "id").front().find("only in case"), std::string::npos);
@@ -32,7 +32,7 @@ TEST(JsonRecords, AMemberMayDifferInCaseIfNoOtherFits) {
     }
 }
 
-TEST(JsonRecords, ReadsSiblingsExpiryTimesAndKinds) {
+TEST(JsonRecords, ReadsSiblingsExpiryTimesAndCrdtKinds) {
     Lines lines(text_source(R"({"key":"k","siblings":[{"value":"x","dot":"d","expires":"never"},)"
                             R"({"value":"y","expires_us":5},{"value":"7","kind":"counter"}],"table":{"name":"t"}})"),
                 4096);
@@ -49,21 +49,21 @@ TEST(JsonRecords, ReadsSiblingsExpiryTimesAndKinds) {
     EXPECT_EQ(found.settings, "{\"name\":\"t\"}");
 }
 
-TEST(JsonRecords, TheSettingsOfAnEmptyTableAreNotARecord) {
+TEST(JsonRecords, ALineWithOnlyTableSettingsIsNotReadAsARecord) {
     Lines lines(text_source("{\"table\":{\"name\":\"t\"}}\n"), 4096);
     JsonRecords reader(lines, "");
     EXPECT_EQ(reader.next().kind, Found::Kind::settings);
     EXPECT_EQ(reader.next().kind, Found::Kind::end);
 }
 
-TEST(JsonRecords, NonStringValuesKeepTheirSpelling) {
+TEST(JsonRecords, NonStringValuesAreStoredAsTheirOriginalJsonText) {
     EXPECT_EQ(read_json(R"({"key":"a","value":1.50}{"key":"b","value":true}{"key":7,"value":null})"
                         R"({"key":"c","value": {"x": [1e3, "}"]} ,"more":1})"),
               (Texts{"a=1.50", "b=true", "7=null", "c={\"x\": [1e3, \"}\"]}"}));
     EXPECT_EQ(read_json(R"({"key":"a","siblings":[{"value":1.50},{"value":"x"}]})"), (Texts{"a=1.50|x"}));
 }
 
-TEST(JsonRecords, ReportsIgnoredMembers) {
+TEST(JsonRecords, ReportsJsonFieldsThatWereNotStored) {
     auto remark = [](const std::string& text, const std::string& key_field, const std::string& ttl_field) {
         Lines lines(text_source(text), 4096);
         JsonRecords reader(lines, key_field, ttl_field);
@@ -80,7 +80,7 @@ TEST(JsonRecords, ReportsIgnoredMembers) {
     EXPECT_EQ(remark(R"({"key":"a","value":"1","expires":"never","table":{"name":"t"}})", "", ""), "");
 }
 
-TEST(JsonRecords, WholeObjectsAreStoredByteForByte) {
+TEST(JsonRecords, WithAKeyFieldWholeObjectsAreStoredByteForByte) {
     EXPECT_EQ(read_json(" {\"id\": 7,  \"price\": 1.50, \"x\":1e3}\n{\"id\":\"b\"}\n", "id"),
               (Texts{"7={\"id\": 7,  \"price\": 1.50, \"x\":1e3}", "b={\"id\":\"b\"}"}));
     EXPECT_EQ(read_json("{\"id\": 18446744073709551615}\n", "id"),
@@ -128,7 +128,7 @@ TEST(JsonRecords, AMalformedObjectDoesNotAffectLaterRecords) {
               (Texts{"1={\"id\":1}", "!not valid JSON; the rest of the line was skipped"}));
 }
 
-TEST(JsonRecords, HostileInputIsBounded) {
+TEST(JsonRecords, DeeplyNestedOversizedAndNonUtf8RecordsAreRejected) {
     const std::string ok = "{\"key\":\"ok\",\"value\":\"1\"}\n";
     EXPECT_EQ(read_json(std::string(100'000, '[') + "\n" + ok, "", 1'000'000), (Texts{"!not valid JSON", "ok=1"}));
     EXPECT_EQ(read_json("{\"key\":\"" + std::string(5000, 'x') + "\",\"value\":\"1\"}\n" + ok),
@@ -137,7 +137,7 @@ TEST(JsonRecords, HostileInputIsBounded) {
               (Texts{"!not UTF-8: specify the file's encoding, for example --encoding windows-1252"}));
 }
 
-TEST(JsonRecords, SaysWhereEachRecordEnds) {
+TEST(JsonRecords, ReportsTheLineAndEndOffsetOfEachRecord) {
     Lines lines(text_source("\n{\"key\":\"a\",\"value\":\"1\"}\n{"), 4096);
     JsonRecords reader(lines, "");
     Found found = reader.next();

@@ -72,7 +72,7 @@ protected:
     std::string path_ = folder_ / "keys";
 };
 
-/// The first certificate in a text, if it belongs to the key.
+/// Returns the first certificate in `certificate_text`, or fails if it does not match the private key.
 Result<Identity> identity_in(const std::string& key_text, const std::string& certificate_text) {
     const auto key = Identity::read_key(key_text);
     const auto all = Identity::read_certificates(certificate_text);
@@ -110,7 +110,7 @@ TEST_F(Keys, AClientCertificateIsNotValidForAServer) {
               X509_V_ERR_INVALID_PURPOSE);
 }
 
-TEST_F(Keys, AnotherClustersAuthorityIsNotTrusted) {
+TEST_F(Keys, ACertificateIsNotValidUnderAnotherClustersCa) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(KeyFolder::create(folder_ / "other", "shop"));
     auto issued = issue(Role::client, "web");
@@ -119,7 +119,7 @@ TEST_F(Keys, AnotherClustersAuthorityIsNotTrusted) {
               X509_V_OK);
 }
 
-TEST_F(Keys, OnlyCertificatesCanBeReadByOthers) {
+TEST_F(Keys, OnlyCertificateFilesAreReadableByOtherUsers) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::client, "web"));
     ASSERT_TRUE(issue(Role::node, "n1"));
@@ -168,7 +168,7 @@ TEST_F(Keys, ARenewalReplacesTheFileAndKeepsItsAddressesAndValidity) {
     EXPECT_NE(never.failure().sentence.find("`ashlar cert node n2 --address"), std::string::npos);
 }
 
-TEST_F(Keys, ReadsRecordsOfEarlierReleasesAndSkipsATruncatedLine) {
+TEST_F(Keys, RenewalReadsAnOlderReleasesListOfIssuedCertificatesAndSkipsATruncatedLine) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     std::ofstream(path_ + "/issued.jsonl")
         << R"({"serial":"4A","role":"node","name":"n1","until":"2027-01-01","addresses":["10.0.0.1"]})"
@@ -229,7 +229,7 @@ TEST_F(Keys, WarnsOfAnExpiringCaUntilItsRotationBegins) {
     EXPECT_EQ(end_note(*take_next_step(*folder)), "");
 }
 
-TEST_F(Keys, ANameMayBeAsLongAsNodesAllow) {
+TEST_F(Keys, CertificatesAcceptLongClusterAndNodeNames) {
     const std::string longest(255, 'c');
     ASSERT_TRUE(KeyFolder::create(path_, longest));
     const std::string name = std::string(100, 'n') + ".example";

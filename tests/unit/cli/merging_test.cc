@@ -17,7 +17,7 @@ std::string operation(const std::function<void(CrdtOperation&)>& fill) {
     return out.bytes();
 }
 
-TEST(Merging, ExportedTextBecomesTheOperationsThatRecreateIt) {
+TEST(Merging, AnExportedCrdtIsConvertedToTheOperationsThatRecreateIt) {
     using import::operations_for;
     EXPECT_EQ(operations_for("counter", "-42", 1000), (Bytes{operation([](CrdtOperation& to) { to.increment(-42); })}));
     EXPECT_EQ(operations_for("register", "42", 1000), (Bytes{operation([](CrdtOperation& to) { to.assign("42"); })}));
@@ -47,7 +47,7 @@ TEST(Merging, ExportedTextBecomesTheOperationsThatRecreateIt) {
         EXPECT_FALSE(operations_for(kind, text, 1000)) << kind << " " << text;
 }
 
-TEST(Merging, OperationsAreSplitAtTheStepAndSizeLimits) {
+TEST(Merging, ALargeSetIsImportedInSeveralOperationsWithinTheSizeLimits) {
     std::string text = "[";
     for (int i = 0; i < 250; ++i) text += (i > 0 ? ",\"" : "\"") + std::to_string(i) + "\"";
     EXPECT_EQ(import::operations_for("set", text + "]", 100'000)->size(), 3u) << "100 steps each";

@@ -49,7 +49,7 @@ void World::tick(Process& process) {
     if (chance(5)) {
         const std::string key = kit::text("k", below(model_keys));
         const bool removes = chance(5);
-        // The application leaves most lost keys alone, as it would in a large table.
+        // Rarely rewrite a key that the source has lost, because a new write would hide the loss.
         if (!last_copies_.contains(key) || chance(10)) {
             const Cell cell{removes ? std::nullopt : std::optional(std::to_string(++versions_)), now_us_,
                             !removes && chance(3) ? now_us_ + hour_us : 0};
@@ -65,7 +65,7 @@ void World::tick(Process& process) {
 
 void World::run_upstream() {
     if (chance(1000)) {
-        // The operator gives up the writes that have not arrived.
+        // The operator promotes the source, which abandons the upstream writes that have not arrived.
         ++events["promoted source"];
         is_chained_ = source_.state.is_target = false;
         source_.state.is_promoted = true;
@@ -113,7 +113,7 @@ void World::start_fault(Process& process) {
             });
             break;
         case 5:
-            // While the operator's consent lasts, only a recovery tells a new loss from the accepted one.
+            // During --accept-loss, lose data only by a recovery from a lost majority, or it would go unnoticed.
             lose_source_data(!accepting_.empty() || chance(2));
             break;
         case 6:
@@ -129,8 +129,8 @@ void World::start_fault(Process& process) {
             break;
         case 8:
         case 9:
-            // The process is paused while a standby takes over.
-            // A lease cannot fence it if the record is lost or the target's clock goes back during the pause.
+            // Pause this mirror process while a standby takes over. That is skipped if the progress record is lost or
+            // the target's clock may go back, because the lease could then not keep the paused process from writing.
             if (running_ > 1 || process.accepts || !record_ || target_.skew_us != 0 ||
                 now_us_ < target_.skewed_until_us + 10 * second_us)
                 break;
@@ -162,7 +162,7 @@ void World::lose_source_data(bool recovers) {
     for (auto& [key, cells] : history_) {
         if (cells.empty() || !chance(8)) continue;
         const Cell latest = cells.back(), earlier = cells[static_cast<std::size_t>(below(std::ssize(cells)))];
-        // Without a recovery, an earlier removal or a recent value looks like a new write.
+        // Without a recovery from a lost majority, only going back to an old value is distinguishable from a write.
         const bool goes_back =
             recovers || (earlier.value && earlier.written_us < std::min(mirrored_until_us, now_us_ - 60 * second_us));
         if (goes_back && earlier.value == latest.value) continue;
@@ -192,7 +192,7 @@ void World::lose_target_data(bool all) {
     if (!all) ++target_.state.lost_nodes;
 }
 
-/// Restores the target from a copy that has the same record. The restart is so quick that no call fails.
+/// Rolls the target back to when the mirror last saved its progress. The restart is so quick that no call fails.
 void World::revert_target() {
     ++events["reverted target"];
     std::erase_if(last_copies_, [this](const std::string& key) {
@@ -254,7 +254,7 @@ void World::decide_about_stop() {
     accepting_ = record->stop.id;
     (void)run_process(Task::accept_loss, record->stop.id);
     accepting_.clear();
-    // A supervisor repeats the command line, which must not accept a later loss.
+    // Repeat the same --accept-loss command after a new loss, as a service manager would. It must not accept that loss.
     const auto after = stored_record();
     if (!has_faults_ || !after || after->stop.id == record->stop.id) return;
     lose_source_data(true);

@@ -1,7 +1,7 @@
-// A seeded model of two clusters, against which the real decision code of the mirror runs.
+// A simulation of a source and a target cluster, in which the real logic of `ashlar mirror` runs under random faults.
 //
-// Every call of a mirror lets time pass, and meanwhile an application writes and faults begin. The model checks that
-// the reported recovery point is true, that no last copy is destroyed, and that a promoted table is left alone.
+// During each call that the mirror makes, time passes, an application writes and faults may begin. The model checks the
+// reported recovery point, that data which survives only at the target is kept, and that no promoted table is written.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 
 namespace ashlar::cli::mirror::model {
 
-/// Each planted bug removes one piece of evidence or one safeguard that the mirror relies on.
+/// The bugs that a test can inject. Each hides a fact from the mirror or disables one of its safeguards.
 enum class Bug : std::uint8_t {
     none,
     ignores_leases,
@@ -29,7 +29,7 @@ enum class Bug : std::uint8_t {
 };
 
 struct Cell {
-    std::optional<std::string> value;  ///< unset in a tombstone
+    std::optional<std::string> value;  ///< Not set in a tombstone.
     std::int64_t written_us = 0, expires_us = 0;
     std::int64_t version = 0;
 };
@@ -58,11 +58,11 @@ private:
     class Process;
     class ModelTable;
 
-    /// Lets some time pass, in which anything may happen. `process` is about to make a call.
+    /// Called before each call of `process`. Advances the time, and may write to the source or start a fault.
     void tick(Process& process);
     void start_fault(Process& process);
     void write_at_source(const std::string& key, std::optional<std::string> value, std::int64_t expires_us);
-    /// Does what the mirror into the source does, and lets it fail.
+    /// Simulates the upstream mirror, which copies a third cluster into the source and sometimes fails.
     void run_upstream();
     void lose_source_data(bool recovers);
     void lose_target_data(bool all);
@@ -83,15 +83,15 @@ private:
     std::int64_t now_us_ = 1'700'000'000'000'000;
     std::int64_t versions_ = 0;
     bool has_faults_ = true, may_promote_ = false;
-    /// If set, the target is never damaged or repaired and the clocks are right, so its tombstones are last copies too.
+    /// If set, the target loses no data and the clocks are right, so the mirror must preserve its tombstones too.
     const bool has_sound_target_;
     int running_ = 0;
     Cluster source_, target_;
     std::optional<Entry> record_;
-    std::map<std::string, Cell> target_copy_;  ///< The target's data when the record was last written.
+    std::map<std::string, Cell> target_copy_;  ///< The target's data when the mirror last saved its progress.
 
-    std::vector<std::pair<std::string, std::int64_t>> log_;  ///< the changed keys, with their times
-    std::int64_t log_generation_ = 0;  ///< A position from an earlier generation leads to a snapshot.
+    std::vector<std::pair<std::string, std::int64_t>> log_;  ///< The source's change log of keys and times.
+    std::int64_t log_generation_ = 0;  ///< Raising it invalidates all feed positions, which forces a snapshot.
     std::int64_t cut_off_until_us_ = 0;
 
     // In a chain, the application writes to a third cluster, and another mirror brings its writes to the source.
@@ -101,10 +101,10 @@ private:
     std::optional<Entry> upstream_record_;
     std::int64_t upstream_down_until_us_ = 0;
 
-    std::map<std::string, std::vector<Cell>> history_;  ///< The writes of each key since the source last lost it.
+    std::map<std::string, std::vector<Cell>> history_;  ///< Each key's writes since the source last lost the key.
     std::set<std::string> last_copies_;
     std::int64_t target_damaged_us_ = 0;
-    std::string accepting_;  ///< the ID of the stop that an operator is ending with --accept-loss
+    std::string accepting_;  ///< The ID of the mirror's stop that an operator is overriding with --accept-loss.
     std::string violation_;
 };
 

@@ -1,4 +1,4 @@
-// One process of a mirror in the model, and what its calls do to the two clusters.
+// The simulated environment of one mirror process: the calls that it can make, and their effects on the two clusters.
 #pragma once
 
 #include <cstring>
@@ -15,7 +15,7 @@ inline Failure refusal_with(std::int32_t error_code) {
     return out;
 }
 
-/// Returns a context in the format of a table in which the latest write wins.
+/// Returns a causal context in the format of a last-write-wins table.
 inline std::string context_with(std::int64_t stamp) {
     std::string out(34, '\0');
     out.front() = '\4';
@@ -32,7 +32,7 @@ class World::Process final : public Host, public Feed, public RecordStore {
 public:
     explicit Process(World& world) : world(world), calls_left(world.has_faults_ ? 20 + world.below(400) : 20'000) {}
 
-    /// Fails if the call does not reach the cluster. A process that was killed reaches nothing.
+    /// Simulates sending a call to the cluster. Fails if the cluster is down or this process was killed.
     Result<Done> reach(Cluster& cluster) {
         if (--calls_left == 0) is_killed = world.chance(2);
         if (!is_killed) world.tick(*this);
@@ -88,10 +88,10 @@ public:
         thrift::ChangesResponse page;
         std::int64_t generation = -1;
         std::size_t read = 0;
-        std::string after;  // the last key of the snapshot so far, or "~" outside of snapshots
+        std::string after;  // The last key of the snapshot so far, or "~" if no snapshot is in progress.
         std::istringstream(position.value_or("")) >> generation >> read >> after;
         if (position && world.now_us_ < world.cut_off_until_us_) {
-            // A call that waits relies on subscriptions, which outlive a partition.
+            // In a network partition, a waiting call still reports "caught up", as its subscriptions have not expired.
             page.caught_up = after == "~" && (wait_ms > 0 || world.bug_ == Bug::is_always_caught_up);
             page.unreachable = page.caught_up ? 0 : 2;
             page.lag_us = page.caught_up ? 0 : 1;
@@ -139,7 +139,7 @@ public:
         record.key = key;
         record.values.emplace_back().value = value;
         record.context = std::to_string(++world.versions_);
-        // The operator has accepted the losses up to the moment at which the stop's ID was used.
+        // The mirror has now used the operator's --accept-loss, so it may overwrite all data that was lost so far.
         if (accepts && world.stored_record()->stop.id != world.accepting_) {
             accepts = false;
             world.last_copies_.clear();
@@ -204,7 +204,7 @@ private:
             return refusal_with(client::api.ERROR_CONFLICT);
         const Entry found = process_.entry_of(cluster_, entry.key, clock_us());
         const bool is_as_read = entry.context.empty() ? found.values.empty() : entry.context == found.context;
-        // Under last-write-wins, only the fence keeps a stale write out.
+        // Under last-write-wins, a mirror's write is unconditional, so only the check of its fence above can reject it.
         if (!is_as_read && (kind == client::TableKind::serial || !fence))
             return refusal_with(client::api.ERROR_CONFLICT);
         Cell cell{{}, clock_us(), 0, ++world_.versions_};

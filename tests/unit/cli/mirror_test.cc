@@ -1,5 +1,5 @@
-// The decisions of a mirror, in a seeded model of two clusters under faults. ASHLAR_MIRROR_SEEDS sets the number of
-// seeds.
+// Tests how a mirror decides what is safe to copy, partly in a simulation of two clusters under faults
+// (mirror_model.h). ASHLAR_MIRROR_SEEDS sets the number of seeds.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -14,7 +14,7 @@ namespace {
 
 using model::Bug, model::World;
 
-TEST(MirrorModel, KeepsLastCopiesAndReportsTheTrueRecoveryPoint) {
+TEST(MirrorModel, NeverOverwritesDataThatTheSourceLostAndReportsATrueRecoveryPoint) {
     const char* given = std::getenv("ASHLAR_MIRROR_SEEDS");
     const std::uint64_t seeds = given != nullptr ? std::strtoull(given, nullptr, 10) : 150;
     std::map<std::string, int> events;
@@ -30,7 +30,7 @@ TEST(MirrorModel, KeepsLastCopiesAndReportsTheTrueRecoveryPoint) {
         EXPECT_GT(events[name], 10) << name;
 }
 
-TEST(MirrorModel, FindsEachPlantedBug) {
+TEST(MirrorModel, TheSimulationDetectsEachInjectedBug) {
     for (const Bug bug : {Bug::ignores_leases, Bug::ignores_promotions, Bug::is_always_caught_up, Bug::hides_recoveries,
                           Bug::invents_tombstones, Bug::hides_clocks, Bug::hides_lost_nodes, Bug::hides_connections,
                           Bug::hides_removals, Bug::hides_upstream}) {
@@ -49,7 +49,7 @@ Entry entry_with(const std::string& value, std::int64_t written_s, const char* k
     return out;
 }
 
-TEST(MirrorDifference, TellsLostDataFromNewWrites) {
+TEST(MirrorDifference, DistinguishesDataLossAtTheSourceFromNewWrites) {
     const Baseline until_100_s{200'000'000, 0, 100'000'000};
     const auto judge = [&](const Entry& source, const Entry& target) {
         return difference_of(source, target, until_100_s);
@@ -68,7 +68,7 @@ TEST(MirrorDifference, TellsLostDataFromNewWrites) {
     EXPECT_EQ(judge(entry_with("71", 150, "counter"), entry_with("70", 50, "counter")), Difference::rewritten);
 }
 
-TEST(MirrorDifference, AFailbackQuestionsOnlyWhatMayNotHaveBeenCopied) {
+TEST(MirrorDifference, AFailbackReportsConflictsOnlyForWritesThatMayNotHaveBeenMirrored) {
     // The recovery point was at 100 s, the promotion at 110 s, and the reverse mirror began at 150 s.
     const Baseline failback{200'000'000, 0, 150'000'000, Fork{110'000'000, 100'000'000, 150'000'000}};
     const auto judge = [&](const Entry& source, const Entry& target) {
@@ -89,7 +89,8 @@ TEST(MirrorDifference, AFailbackQuestionsOnlyWhatMayNotHaveBeenCopied) {
     EXPECT_FALSE(is_revived(entry_with("new", 120), failback));
 }
 
-/// Returns a CRDT that shows the write time of the fifth operation of node 9. `last` has the nodes' last operations.
+/// Returns a CRDT entry whose write time is that of operation 5 of node 9. `last` is its vector clock, which maps each
+/// node to its last operation.
 Entry crdt_with(const char* kind, const std::string& value, std::int64_t written_s,
                 const std::map<std::uint64_t, std::uint64_t>& last = {{9, 5}}) {
     Entry out = entry_with(value, written_s);
@@ -101,7 +102,7 @@ Entry crdt_with(const char* kind, const std::string& value, std::int64_t written
     return out;
 }
 
-TEST(MirrorDifference, ACrdtIsOlderOnlyIfNoOperationCanHaveFollowedItsWriteTime) {
+TEST(MirrorDifference, ACrdtCountsAsRolledBackOnlyIfItsWriteTimeIsThatOfItsLastOperation) {
     const Baseline until_100_s{200'000'000, 0, 100'000'000};
     for (const char* kind : {"counter", "set", "map"}) {
         const Entry copy = crdt_with(kind, "7", 50);
@@ -123,7 +124,7 @@ TEST(MirrorDifference, AFailbackDoesNotTrustTheWriteTimeOfACrdtWithSeveralWriter
     EXPECT_EQ(difference_of(crdt_with("counter", "8", 120), counter, failback), Difference::harmless);
 }
 
-TEST(MirrorCrdts, TheGapOfAMapHasOnlyWhatIsMissing) {
+TEST(MirrorCrdts, ComparingTwoMapsYieldsOnlyTheMissingFieldsAndElements) {
     const Entry whole = crdt_with(
         "map",
         R"({"counters":{"m":1,"n":2},"maps":{"in":{"sets":{"s":["a",{"base64":"/w=="}]}}},"registers":{"r":"x"}})", 0);
@@ -138,7 +139,7 @@ TEST(MirrorCrdts, TheGapOfAMapHasOnlyWhatIsMissing) {
     EXPECT_FALSE(gap_between(crdt_with("map", "[]", 0), whole));
 }
 
-TEST(MirrorDifference, ALostTouchIsAnOlderValue) {
+TEST(MirrorDifference, ALostTtlExtensionCountsAsARollbackOfTheValue) {
     Entry brief = entry_with("a", 40), touched = entry_with("a", 50);
     brief.values.front().__set_expires_us(210'000'000);
     touched.values.front().__set_expires_us(900'000'000);
@@ -155,7 +156,7 @@ TEST(MirrorDifference, ALostTouchIsAnOlderValue) {
     EXPECT_FALSE(has_gone_back(witnesses.at(0), expired, client::TableKind::latest_wins, 900'000'000));
 }
 
-TEST(MirrorFindings, ConsentCoversNewWritesButNoFurtherLoss) {
+TEST(MirrorFindings, AnAcceptedLossAllowsLaterWritesButNotFurtherLosses) {
     const auto with = [](Difference difference, int count) {
         Findings out;
         out.keys = 500;

@@ -52,7 +52,7 @@ TEST(OutputFile, ReplacesAFileAtomicallyAndKeepsItsPermissions) {
     EXPECT_EQ(mode_of(folder / "new") & 0777, 0600u);
 }
 
-TEST(OutputFile, FollowsLinks) {
+TEST(OutputFile, WritesToTheTargetOfASymbolicLinkAndKeepsTheLink) {
     TestFolder folder;
     std::filesystem::create_directory(folder / "far");
     std::filesystem::create_symlink("far/file", folder / "link");

@@ -11,7 +11,7 @@ namespace {
 using Part = Wave::Part;
 constexpr Wave::Size least{true, false}, between{false, false}, most{false, true};
 
-/// Advances the wave second by second until the given part begins. Returns the highest rate on the way.
+/// Advances the load curve second by second until the phase `until` begins. Returns the highest rate on the way.
 double pass(Wave& wave, double& now, Part until, Wave::Size size) {
     double highest = 0;
     for (const double end = now + 1000; wave.part() != until && now < end; ++now)
@@ -20,7 +20,7 @@ double pass(Wave& wave, double& now, Part until, Wave::Size size) {
     return highest;
 }
 
-TEST(PlaygroundWave, StaysHighUntilTheClusterHasGrownAndLowUntilItHasShrunk) {
+TEST(PlaygroundWave, TheLoadStaysHighUntilTheClusterHasGrownAndLowUntilItHasShrunk) {
     Wave wave(100, 600, 30, true, false);
     double now = 0;
     pass(wave, now, Part::high, between);
@@ -35,13 +35,13 @@ TEST(PlaygroundWave, StaysHighUntilTheClusterHasGrownAndLowUntilItHasShrunk) {
     EXPECT_EQ(wave.part(), Part::over);
 }
 
-TEST(PlaygroundWave, EndsEvenIfTheClusterDoesNotScale) {
+TEST(PlaygroundWave, TheLoadCycleEndsEvenIfTheClusterDoesNotScale) {
     Wave wave(100, 600, 30, true, false);
     double now = 50;
     EXPECT_EQ(pass(wave, now, Part::over, between), 600);
 }
 
-TEST(PlaygroundWave, RepeatsWithoutAutoscaling) {
+TEST(PlaygroundWave, WithoutAutoscalingTheLoadRisesAndFallsRepeatedly) {
     Wave wave(100, 600, 30, false, true);
     double now = 0;
     for (int i = 0; i < 3; ++i) {
@@ -52,7 +52,7 @@ TEST(PlaygroundWave, RepeatsWithoutAutoscaling) {
     }
 }
 
-TEST(PlaygroundWave, RepeatsWithAutoscalingAndWaitsForTheCluster) {
+TEST(PlaygroundWave, WithAutoscalingEachRepeatedLoadCycleWaitsForTheClusterToScale) {
     Wave wave(100, 600, 30, true, true);
     double now = 0;
     for (int i = 0; i < 3; ++i) {
@@ -63,7 +63,7 @@ TEST(PlaygroundWave, RepeatsWithAutoscalingAndWaitsForTheCluster) {
     }
 }
 
-TEST(PlaygroundLatencies, AreKnownToWithinThreePercent) {
+TEST(PlaygroundLatencies, PercentilesAreAccurateToWithinThreePercent) {
     bench::Latencies some, others;
     EXPECT_EQ(some.at_most(990), 0);
     for (int i = 1; i <= 500; ++i) some.add(i * 100);

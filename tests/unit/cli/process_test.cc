@@ -32,7 +32,7 @@ TEST(Process, SaysWhyAProgramCouldNotBeRun) {
     EXPECT_EQ(printed.error, std::strerror(ENOENT));
 }
 
-TEST(Process, ReplacesAndHidesVariables) {
+TEST(Process, CanOverrideAndHideEnvironmentVariablesForTheChild) {
     ::setenv("PROCESS_TEST_A", "ours", 1);
     EXPECT_EQ(exit_of_script("[ $PROCESS_TEST_A = ours ]", {}), 0);
     EXPECT_EQ(exit_of_script("[ $PROCESS_TEST_A = new ]", {.environment = {{"PROCESS_TEST_A", "new"}}}), 0);

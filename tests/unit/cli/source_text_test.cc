@@ -110,7 +110,7 @@ void expect_same(const std::string& name, const std::string& text, const Texts& 
     }
 }
 
-TEST(SourceText, ACsvFileIsTheSameHoweverItIsSaved) {
+TEST(SourceText, ACsvFileYieldsTheSameRecordsInEveryEncodingAndCompression) {
     const Texts expected{"{\"id\":\"1\",\"name\":\"Zürich\",\"note\":\"5\\\" nail\"}",
                          "{\"id\":\"2\",\"name\":\"\",\"note\":\"a, b; c\"}"};
     const Texts keyed{"1=" + expected[0], "2=" + expected[1]};
@@ -123,7 +123,7 @@ TEST(SourceText, ACsvFileIsTheSameHoweverItIsSaved) {
     }
 }
 
-TEST(SourceText, JsonAndControlFilesAreTheSameHoweverTheyAreSaved) {
+TEST(SourceText, JsonAndDebianControlFilesYieldTheSameRecordsHoweverTheyAreEncoded) {
     expect_same("a.jsonl", "{\"key\":\"a\",\"value\":\"Zürich\"}\n{\"key\":\"b\",\"value\":2.50}\n",
                 {"a=Zürich", "b=2.50"});
     expect_same("export", "[{\"key\":\"a\",\"value\":\"Zürich\"},\n{\"key\":\"b\",\"value\":2.50}]\n",
@@ -133,7 +133,7 @@ TEST(SourceText, JsonAndControlFilesAreTheSameHoweverTheyAreSaved) {
     EXPECT_EQ(records(folder / "list"), (Texts{"a=Package: a\nDescription: Zürich\n"}));
 }
 
-TEST(SourceText, ACodePageIsRefusedUntilItIsNamed) {
+TEST(SourceText, AFileInALegacyEncodingIsRejectedUnlessTheEncodingIsSpecified) {
     TestFolder folder;
     const std::string file = folder / "places.csv";
     for (const char* page : {"ISO-8859-1", "WINDOWS-1252", "CP850"}) {
@@ -155,7 +155,7 @@ TEST(SourceText, ACodePageIsRefusedUntilItIsNamed) {
               (Texts{"?--encoding klingon is not supported on this system: see iconv -l for the available encodings"}));
 }
 
-TEST(SourceText, ACodePageIsDetectedEvenLateInTheFile) {
+TEST(SourceText, ALegacyEncodingIsDetectedEvenLateInTheFile) {
     TestFolder folder;
     std::string rows = "id,name\n";
     for (int i = 0; i < 200'000; ++i) rows += std::to_string(i) + ",tea\n";
@@ -169,7 +169,7 @@ TEST(SourceText, ACodePageIsDetectedEvenLateInTheFile) {
     }
 }
 
-TEST(SourceText, AStreamFailsAtTheFirstCodePageCharacterForAnyReadSize) {
+TEST(SourceText, AStreamInALegacyEncodingFailsAtItsFirstNonAsciiByteForAnyReadSize) {
     const auto read = [](const std::string& text, std::size_t piece) {
         std::size_t at = 0;
         ByteSource source = until_code_page([&](char* into, std::size_t size) {

@@ -29,14 +29,14 @@ std::string printed_nodes(const thrift::StatusResponse& status, bool all = false
     return testing::internal::GetCapturedStdout();
 }
 
-TEST(StatusNodes, FiftyNodesAreListedAndMoreOnlyOnRequest) {
+TEST(StatusNodes, MoreThanFiftyHealthyNodesAreSummarisedUnlessAllAreRequested) {
     EXPECT_EQ(std::ranges::count(printed_nodes(healthy_cluster(50)), '\n'), 51);
     EXPECT_EQ(std::ranges::count(printed_nodes(healthy_cluster(51), true), '\n'), 52);
     EXPECT_EQ(printed_nodes(healthy_cluster(51)),
               "all 51 nodes are alive and healthy (ashlar status --all lists every node)\n");
 }
 
-TEST(StatusNodes, EveryKindOfTroubleIsListed) {
+TEST(StatusNodes, ALargeClusterListsEveryUnhealthyNodeAndSummarisesTheRest) {
     thrift::StatusResponse status = healthy_cluster(1000);
     status.nodes[0].state = "down";
     status.nodes[1].state = "slow";

@@ -21,7 +21,7 @@ thrift::TableDescription table() {
     return out;
 }
 
-TEST(TableSettings, EveryDifferenceIsNamedInBothDirections) {
+TEST(TableSettings, ComparingTwoTablesNamesEverySettingThatDiffers) {
     const thrift::TableDescription usual = table();
     EXPECT_EQ(differences(usual, json_settings(usual)), "");
     thrift::TableDescription strict = table();
@@ -60,7 +60,7 @@ TEST(TableSettings, ASettingOfTheWrongTypeIsRejected) {
     }
 }
 
-TEST(TableSettings, AnExportKeepsTheRestrictionButHasNoGrants) {
+TEST(TableSettings, AnExportRecordsThatATableIsRestrictedButOmitsItsGrants) {
     thrift::TableDescription closed = table();
     closed.settings = facts_of({{"named-only", "true"}, {"readers", "web"}, {"requests-a-second", "500"}});
     const json::object written = json_settings(closed);

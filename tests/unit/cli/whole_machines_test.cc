@@ -53,7 +53,7 @@ struct EastOfMachines {
     Seen seen{{}, {}, false, 1};
 };
 
-TEST(WholeMachines, NodesWithoutAMachineAreUnchanged) {
+TEST(WholeMachines, NodesWithoutAMachineNameAreNotGrouped) {
     East east(3);
     east.add("spare", false);
     const WholeMachines machines(east.seen);
@@ -114,7 +114,7 @@ TEST(WholeMachines, AMachineIsReplacedOnlyWhenAllItsNodesAreDown) {
     EXPECT_EQ(step.nodes, std::vector<std::string>{"east-4"});
 }
 
-TEST(MachineCores, ThreadsOfACoreAndCoresOfASocketStayTogether) {
+TEST(MachineCores, DividingCpusAmongNodesKeepsCoresAndSocketsTogether) {
     const TestFolder scratch;
     const std::string root = scratch / "root";
     // There are two sockets of two cores each. The cores' second threads are numbered after all first threads.

@@ -1,4 +1,4 @@
-// Tests the text form of settings. The agreed state stores these texts, so each value must have exactly one.
+// Tests the text form of settings. The cluster metadata stores these texts, so each value must have exactly one text.
 #include <gtest/gtest.h>
 
 #include "kit/revocation.h"
@@ -45,7 +45,7 @@ TEST(SettingText, EverySettingParsesTheTextOfItsDefault) {
     }
 }
 
-TEST(SettingText, ListsAreEditedByNameAndInvalidValuesAreExplained) {
+TEST(SettingText, PlusAndMinusEditAListAndInvalidValuesAreExplained) {
     TableSettings table;
     table.readers = {"ann", "bob"};
     EXPECT_EQ(after({{"readers", "+cid,-ann,-nobody,+bob"}}, table), "bob,cid");
@@ -68,7 +68,7 @@ TEST(Revocations, ASerialNumberMatchesInAnyNotationButOnlyForItsIssuer) {
         EXPECT_FALSE(Revocation::read(wrong)) << wrong;
 }
 
-TEST(GrantCommand, CanBePastedIntoAShell) {
+TEST(GrantCommand, QuotesTheUserNameForTheShell) {
     EXPECT_EQ(grant_command("Ann O'Neil", right::read | right::write, "carts"),
               R"(ashlar table grant carts 'Ann O'\''Neil' read,write)");
 }

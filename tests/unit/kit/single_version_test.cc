@@ -43,7 +43,7 @@ bool expect_agreement(const Bytes& bytes) {
     return true;
 }
 
-TEST(SingleVersion, AcceptsOnlyCanonicalEntriesWhicheverByteIsChanged) {
+TEST(SingleVersion, AgreesWithTheFullParserWhicheverByteOfAnEntryIsChanged) {
     std::vector<StoredVersion> versions(5, single_value(200));
     versions[1].request.bytes[15] = 1;
     versions[2].expires = WallTime{1};
@@ -64,7 +64,7 @@ TEST(SingleVersion, AcceptsOnlyCanonicalEntriesWhicheverByteIsChanged) {
     }
 }
 
-TEST(SingleVersion, SucceedsAnOlderEntryExactlyIfItEqualsTheirJoinAndHasANewDot) {
+TEST(SingleVersion, SupersedesAnOlderEntryExactlyIfItIsANewWriteAndEqualsTheirMerge) {
     std::vector<Bytes> all;
     for (std::uint64_t n = 0; n < 27; ++n) {
         const std::array bases{n % 3, n / 3 % 3, n / 9};

@@ -1,4 +1,4 @@
-// The sizes of the levels, and the slowdown of writes while compaction is behind.
+// Tests the sizes of the LSM tree's levels, and the slowdown of writes while compaction is behind.
 #include "lsm_stage.h"
 
 namespace ashlar::lsm {
@@ -12,7 +12,7 @@ protected:
     }
     void SetUp() override { ASSERT_TRUE(fine(open())); }
 
-    /// Writes the keys in a scattered order, and lets maintenance keep up.
+    /// Writes the keys in a scattered order, and runs flushes and compactions after every 500 keys.
     void write(std::uint64_t keys, char letter) {
         for (std::uint64_t from = 0; from < keys; from += 500) {
             fill(std::min<std::uint64_t>(500, keys - from), letter, from);
@@ -39,8 +39,8 @@ protected:
     }
 };
 
-TEST_F(Levels, TheUpperLevelsAreAFractionOfTheLastOneAtAnySize) {
-    // The last two sizes are just above the capacities of levels 1 and 2, where fixed sizes would double the space.
+TEST_F(Levels, TheUpperLevelsStayASmallFractionOfTheLastLevelAtAnyDataSize) {
+    // The last two key counts just overflow levels 1 and 2, where levels of fixed sizes would store the data twice.
     for (const std::uint64_t keys : {2'000u, 5'500u, 20'000u}) {
         for (const char letter : {'a', 'b', 'c'}) write(keys, letter);
         expect_proportional_levels();
@@ -49,7 +49,7 @@ TEST_F(Levels, TheUpperLevelsAreAFractionOfTheLastOneAtAnySize) {
     EXPECT_EQ(last_level(), 3u);
 }
 
-TEST_F(Levels, ATreeGrowsByALevelWithoutRewritingAnything) {
+TEST_F(Levels, AddingLevelsMovesSSTablesDownWithoutRewritingThem) {
     tuning.level_base_bytes = 64 << 20;
     ASSERT_TRUE(fine(open()));
     write(20'000, 'a');
@@ -67,11 +67,11 @@ TEST_F(Levels, ATreeGrowsByALevelWithoutRewritingAnything) {
     for (std::uint64_t n = 0; n < 20'000; n += 97) ASSERT_EQ(get(spread(n), kit::text("key-", n)), "a" + pad(n));
 }
 
-TEST_F(Levels, ATombstoneReachesItsValueAcrossEmptyLevels) {
+TEST_F(Levels, ATombstoneIsCompactedWithItsValueEvenIfTheLevelsBetweenAreEmpty) {
     write(20'000, 'a');
     ASSERT_TRUE(fine(open()));
     ASSERT_GE(last_level(), 3u);
-    // With a larger capacity, the levels above the last one are too small to be used.
+    // Raise the base size, so that compaction skips the upper levels and leaves them empty.
     tuning.level_base_bytes = 64 << 20;
     tuning.l0_compact_tables = 1;
     ASSERT_TRUE(fine(open()));
@@ -90,7 +90,7 @@ TEST_F(Levels, ATombstoneReachesItsValueAcrossEmptyLevels) {
     for (std::uint64_t n = 0; n < 20'000; n += 100) ASSERT_EQ(get(spread(n), kit::text("key-", n)), pad(n) + "a");
 }
 
-TEST_F(Levels, TheSlowdownRisesGraduallyBeforeAWriteIsRejected) {
+TEST_F(Levels, WritesAreSlowedGraduallyBeforeACompactionBacklogRejectsThem) {
     std::vector<std::uint32_t> steps{slowdown()};
     for (std::uint64_t n = 0; put(spread(n), kit::text("key-", n), "a"); ++n) {
         ASSERT_TRUE(fine(sync()));
