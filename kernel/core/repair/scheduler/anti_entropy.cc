@@ -110,7 +110,7 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     const bool moves = tools_.catalogue.topology().moves();
     const bool moved = moves || compared_moving_ || !ring::same_layout(*compared_, ring);
     compared_moving_ = moves;
-    epoch_ = ring.epoch;
+    const Epoch earlier = std::exchange(epoch_, ring.epoch);
     tables_ = compared_tables(tools_.catalogue);
     std::vector<TableId> tables;
     for (const ComparedTable& table : tables_) tables.push_back(table.id);
@@ -138,6 +138,8 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     std::erase_if(proofs_, [&](const auto& proofs) { return !std::ranges::binary_search(tables, proofs.first); });
     count_led();
     find_unproven_joint();
+    for (const GroupState& group : partitions_.groups())
+        if (group.of.is_joint && group.of.term > earlier) joint_at_ = turn.now.steady;
     prioritise_joint(turn);
     check_at_ = turn.now.steady;
     look_at_ = turn.now.steady;  // This node may have become a replica of ranges whose data it lacks.
