@@ -180,9 +180,10 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
 }
 
 void AntiEntropy::record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome) {
+    if (!running.allows_purge) return;
     // A repair job asks only the replicas, and any other member could still hold a deleted value.
     if (running.job && running.owners.size() < running.members) return;
-    if (running.allows_purge && !outcome.proven.empty())
+    if (!outcome.proven.empty())
         kit::invariant(outcome.members_without_hints >= running.members,
                        "a purge is proven only with the confirmation of every member");
     for (const auto& [piece, clock] : outcome.proven) prove(turn, {running.table, piece, clock});
