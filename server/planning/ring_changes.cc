@@ -323,6 +323,11 @@ void RingChanges::pump(const port::Turn& turn) {
     const bool is_moving = move.any() && !move.paused;
     if (std::exchange(estimated_plan_, move.plan) != move.plan || !is_moving) estimate_.reset();
     if (!is_moving) return;
+    // Nobody can say when a receiving node that is down will return.
+    for (const member::MemberStatus& seen : parts_.members.standings())
+        if (seen.state == PeerState::down && seen.entry->filling_milli + seen.entry->refilling_milli != 0 &&
+            std::ranges::count(agreed().ring.members, seen.entry->node, &Member::node) != 0)
+            return estimate_.reset();
     for (const Member& member : agreed().ring.members)
         if (const wire::RosterEntry* entry = parts_.members.entry(member.node))
             estimate_.observe(observed_at_, member.node, entry->filling_milli + entry->refilling_milli);

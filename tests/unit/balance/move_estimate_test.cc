@@ -22,5 +22,14 @@ TEST(MoveEstimate, TheRemainingTimeIsThatOfTheSlowestNodeOnceAllHaveMadeProgress
     EXPECT_EQ(estimate.seconds_left(at(121)), 0u) << "more data was added, so the rate is measured again";
 }
 
+TEST(MoveEstimate, ForgetsAFastStartOnceTheRateHasFallen) {
+    server::MoveEstimate estimate;
+    estimate.observe(Instant{0}, NodeId{1}, 1000);
+    // A tiny table arrives at once, and then a large one at 2 thousandths per second.
+    for (std::uint32_t second = 1; second <= 20; ++second)
+        estimate.observe(Instant{0} + seconds(second), NodeId{1}, 500 - 2 * second);
+    EXPECT_EQ(estimate.seconds_left(Instant{0} + seconds(20)), 240u);
+}
+
 }  // namespace
 }  // namespace ashlar::balance
