@@ -70,6 +70,8 @@ Result<void> StartingNode::open() {
     host::DataDirectory& directory = process.directory.emplace(std::move(*opened));
     directory.engine->tell_size(process.meter.metric("ashlar_disk_size_bytes",
                                                      "Size of the data disk, excluding the space reserved for root."));
+    directory.engine->report_direct_reads(
+        process.meter.metric("ashlar_disk_direct_reads", "1 while reads bypass the page cache, and 0 otherwise."));
     const std::string& direct_reads = process.setup.config.section("storage").text("direct_reads");
     directory.engine->set_direct_reads(direct_reads == "always"  ? host::DirectReads::always
                                        : direct_reads == "never" ? host::DirectReads::never

@@ -10,6 +10,8 @@ namespace {
 constexpr std::uint64_t samples_per_decision = 256;
 /// One request may ask for its block several times. A repetition within this many samples is therefore not counted.
 constexpr std::uint32_t repeat_samples = 8;
+/// More repetitions than this without any miss come from a small working set, and count as hits.
+constexpr std::uint64_t repeats_max = 16;
 constexpr std::uint32_t sample_mask = 0xfff;
 /// The bypass begins below the first hit rate and ends at the second.
 constexpr std::uint64_t bypass_below_percent = 20, bypass_until_percent = 30;
@@ -42,10 +44,13 @@ void PageCacheBypass::record_read(std::uint64_t file, std::uint64_t offset, std:
     const auto fingerprint = static_cast<std::uint32_t>(hash >> 32) & ~sample_mask;
     const auto number = static_cast<std::uint32_t>(samples_.load(std::memory_order_relaxed)) & sample_mask;
     const std::uint32_t before = slots_[hash % slot_count].exchange(fingerprint | number, std::memory_order_relaxed);
-    if ((before & ~sample_mask) == fingerprint) {
-        if (((number - before) & sample_mask) < repeat_samples) return;
-        hits_.fetch_add(1, std::memory_order_relaxed);
-    }
+    const bool is_hit = (before & ~sample_mask) == fingerprint;
+    if (!is_hit)
+        repeats_.store(0, std::memory_order_relaxed);
+    else if (((number - before) & sample_mask) < repeat_samples &&
+             repeats_.fetch_add(1, std::memory_order_relaxed) < repeats_max)
+        return;
+    if (is_hit) hits_.fetch_add(1, std::memory_order_relaxed);
     const std::uint64_t samples = samples_.fetch_add(1, std::memory_order_relaxed) + 1;
     if (samples % samples_per_decision != 0) return;
     const std::uint64_t percent = hits_.exchange(0, std::memory_order_relaxed) * 100 / samples_per_decision;

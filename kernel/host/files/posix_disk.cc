@@ -137,6 +137,7 @@ Result<void> PosixDisk::sync_directory(const std::string& path) noexcept {
 
 Result<std::uint64_t> PosixDisk::free_bytes() noexcept {
     if (auto there = place_->still_there(); !there) return there.error();
+    if (direct_reads_ != nullptr) direct_reads_->set(files_->bypass().is_active() ? 1 : 0);
     const std::int64_t now_us = steady_now().us;
     if (const std::uint64_t seen = ample_bytes_.load(); seen != 0 && now_us < ample_until_us_.load()) return seen;
     struct statvfs facts {};

@@ -34,6 +34,8 @@ public:
     /// Makes free_bytes() also store the size of the file system in the counter `size`, where storage engines read it.
     /// The size excludes the blocks that are reserved for root.
     void tell_size(Meter::Counter& size) { size_ = &size; }
+    /// Makes free_bytes() also set the gauge to 1 while reads use direct I/O, and to 0 otherwise.
+    void report_direct_reads(Meter::Counter& gauge) { direct_reads_ = &gauge; }
     /// Chooses when reads use direct I/O. Call it before any file is read. By default, all use the page cache.
     void set_direct_reads(DirectReads mode, std::uint64_t memory_bytes) {
         files_->bypass().configure(mode, memory_bytes);
@@ -50,6 +52,7 @@ private:
     std::shared_ptr<const OpenDirectory> place_;
     std::shared_ptr<OpenFiles> files_;
     Meter::Counter* size_ = nullptr;
+    Meter::Counter* direct_reads_ = nullptr;
     std::atomic<std::uint64_t> ample_bytes_{0};  ///< The cached result of free_bytes(), or 0 if space is low.
     std::atomic<std::int64_t> ample_until_us_{0};
 };

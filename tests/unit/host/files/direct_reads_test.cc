@@ -40,6 +40,14 @@ TEST_F(Bypass, IsActiveOnlyWhileTheWorkingSetFarExceedsMemory) {
     EXPECT_TRUE(bypass.is_active());
 }
 
+TEST_F(Bypass, EndsForATinyWorkingSet) {
+    bypass.add_file(10 * memory_bytes);
+    read(10 * memory_bytes);
+    ASSERT_TRUE(bypass.is_active());
+    read(32 * block_bytes);
+    EXPECT_FALSE(bypass.is_active());
+}
+
 TEST_F(Bypass, IsNotUsedWhileMostFilesFitIntoMemory) {
     bypass.add_file(10 * memory_bytes);
     read(10 * memory_bytes);
