@@ -4,7 +4,9 @@ import json
 import os
 import shutil
 import subprocess
+import tempfile
 import unittest
+from xml.etree import ElementTree
 
 import cluster  # noqa: F401 (the scripts use it, so a change to it must rerun these cases)
 from harness import BUILD, PATIENCE_S, ROOT
@@ -61,6 +63,25 @@ class Workloads(unittest.TestCase):
     def test_targets_runs_one_part(self):
         document = self.document("targets/targets.py", "--parts", "synced", "--keys", "300", "--seconds", "1")
         self.assertEqual([(row["part"], row["target"]) for row in document["targets"]], [("synced", 1.2)])
+
+    def in_a_cgroup(self, script, *options):
+        ran = run(script, "--json", "--keys", "300", "--seconds", "1", "--memory-mib", "4096", *options)
+        if "cannot create a cgroup" in ran.stderr:
+            self.skipTest("no cgroup with a memory limit can be created here")
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        return json.loads(ran.stdout)
+
+    def test_cold_measures_gets_and_overwrites_within_a_memory_limit(self):
+        store = self.in_a_cgroup("workloads/cold.py", "--stores", "ashlar")["stores"]["ashlar"]
+        self.assertGreater(store["gets"]["values_checked"], 0)
+        self.assertGreater(store["overwrites"]["requests"], 0)
+
+    def test_endurance_records_and_draws_each_minute(self):
+        with tempfile.NamedTemporaryFile(suffix=".svg") as chart:
+            document = self.in_a_cgroup("workloads/endurance.py", "--minutes", "2", "--rate", "1", "--chart", chart.name)
+            lines = ElementTree.parse(chart.name).findall(".//{*}polyline")
+        self.assertEqual([one["minute"] for one in document["minutes"]], [1, 2])
+        self.assertEqual([len(line.get("points").split()) for line in lines], [2] * 6)
 
     def test_the_comparison_with_an_earlier_build_is_rejected(self):
         ran = subprocess.run([os.path.join(ROOT, "tools", "bench"), "--earlier", BUILD], capture_output=True, text=True, timeout=PATIENCE_S)

@@ -2,6 +2,7 @@
 // begun.
 #include <gtest/gtest.h>
 
+#include "base/forwarding_engine.h"
 #include "kit/entry.h"
 #include "port/turn.h"
 #include "request/replica/local_replica.h"
@@ -143,6 +144,37 @@ TEST_F(ReplicaRoom, APauseDuringASyncDoesNotHoldBackTheNextForLong) {
     works.done(turn(), stage.run_oldest());
     syncs.pump(turn());
     EXPECT_EQ(syncs.due(), stage.now.steady + milliseconds(500));
+}
+
+TEST_F(ReplicaRoom, WritesWaitLongerAsTheEngineAsksForMoreSlowdown) {
+    struct BehindEngine final : base::ForwardingEngine {
+        using ForwardingEngine::ForwardingEngine;
+        void health(EngineHealth& out) const noexcept override { out.write_slowdown_percent = percent; }
+        std::uint32_t percent = 0;
+    } engine{*stage.engine};
+    tables::GroupCommit slowed{engine, works, limits};
+    LocalReplica writer{engine, works, slowed, keeper, *this};
+    // Returns how long a write without a sync takes, directly after a sync at this slowdown.
+    const auto delay_at = [&](std::uint32_t percent) {
+        engine.percent = percent;
+        stage.pass(seconds(10));
+        EXPECT_FALSE(writer.write(turn(), write_ask(1, Sync::always)));
+        slowed.pump(turn());
+        run_lanes();
+        if (writer.write(turn(), write_ask(2, Sync::never))) return Duration{0};
+        slowed.pump(turn());
+        const Duration delay = slowed.due() - stage.now.steady;
+        stage.pass(delay);
+        slowed.pump(turn());
+        run_lanes();
+        EXPECT_EQ(done.back(), 2u);
+        return delay;
+    };
+    EXPECT_EQ(delay_at(0), Duration{0});
+    EXPECT_EQ(delay_at(10), microseconds(200));
+    EXPECT_EQ(delay_at(50), milliseconds(25));
+    EXPECT_EQ(delay_at(1000), milliseconds(200));
+    EXPECT_EQ(delay_at(0), Duration{0});
 }
 
 TEST_F(ReplicaRoom, AHintIsKeptInTheSameBatchOrNothingIs) {

@@ -264,6 +264,20 @@ TEST(SerialTable, ALockTakenUnderAFastClockEndsAfterItsTtl) {
     EXPECT_TRUE(cluster.call(2, locking("bob")).stored);
 }
 
+TEST(SerialTable, AFractionalTtlThatWasWrittenUnderAFastClockStillEnds) {
+    TestCluster cluster(serial_cast());
+    port::Request brief = locking("ann");
+    brief.item.ttl = milliseconds(2'500);
+    shift_clocks(cluster, 1, seconds(2 * 86'400));
+    ASSERT_TRUE(cluster.call(1, brief).stored);
+    shift_clocks(cluster, 1, seconds(-2 * 86'400));
+    EXPECT_FALSE(cluster.call(2, locking("bob")).stored);
+    cluster.run(seconds(2));
+    EXPECT_FALSE(cluster.call(2, locking("bob")).stored);
+    cluster.run(seconds(1));
+    EXPECT_TRUE(cluster.call(2, locking("bob")).stored);
+}
+
 TEST(SerialTable, ARestoreKeepsAFencingTokenThatIsAheadOfTheClock) {
     TestCluster cluster(serial_cast());
     port::Request restored = TestNode::put_request("seat", "ann");

@@ -67,27 +67,97 @@ TEST_F(Levels, AddingLevelsMovesSSTablesDownWithoutRewritingThem) {
     for (std::uint64_t n = 0; n < 20'000; n += 97) ASSERT_EQ(get(spread(n), kit::text("key-", n)), "a" + pad(n));
 }
 
-TEST_F(Levels, ATombstoneIsCompactedWithItsValueEvenIfTheLevelsBetweenAreEmpty) {
-    write(20'000, 'a');
+/// A deep last level with nothing above it.
+class DrainedLevels : public Levels {
+protected:
+    static constexpr std::uint64_t keys = 20'000;
+
+    void SetUp() override {
+        Levels::SetUp();
+        write(keys, 'a');
+        // With a larger capacity, the levels above the last one are too small to be used.
+        tuning.level_base_bytes = 64 << 20;
+        tuning.l0_compact_tables = 1;
+        ASSERT_TRUE(fine(open()));
+        maintain();
+        ASSERT_GE(last_level(), 3u);
+        ASSERT_EQ(bytes(0) + bytes(1) + bytes(2), 0);
+        tuning.l0_compact_tables = 8;
+    }
+    /// Puts tombstones for every so many keys into one SSTable of level 0.
+    void remove_every(std::uint64_t step) {
+        for (std::uint64_t n = 0; n < keys; n += step) ASSERT_TRUE(fine(put(spread(n), kit::text("key-", n), "X")));
+        ASSERT_TRUE(fine(sync()));
+        ASSERT_TRUE(fine(open()));
+    }
+    /// Permits a purge and runs the maintenance. Returns the most bytes that one compaction wrote.
+    std::int64_t purge(WallTime now) {
+        Retirement permit;
+        permit.table = TableId{1};
+        permit.forget_before = now;
+        EXPECT_TRUE(fine(engine->retire(permit)));
+        std::int64_t largest = 0;
+        for (std::int64_t before = fact("compacted_bytes"); auto work = engine->maintain(64 << 10, now);) {
+            EXPECT_TRUE(fine(carry_out(std::move(work))));
+            largest = std::max(largest, fact("compacted_bytes") - before);
+            before = fact("compacted_bytes");
+        }
+        return largest;
+    }
+    void expect_purged(std::uint64_t step) {
+        for (std::uint64_t n = 0; n < keys; n += step) ASSERT_EQ(get(spread(n), kit::text("key-", n)), pad(n) + "a");
+    }
+};
+
+TEST_F(DrainedLevels, TombstonesReachTheirValuesInSmallCompactions) {
+    remove_every(50);
+    for (const std::int64_t now : {10, 20}) EXPECT_LT(purge(WallTime{now}), bytes(last_level()) / 4);
+    expect_purged(50);
+}
+
+TEST_F(DrainedLevels, AFewTombstonesWaitADayBeforeTheyCauseARewrite) {
+    remove_every(5'000);
+    for (const std::int64_t now : {10, 20}) EXPECT_LT(purge(WallTime{now}), 2'000);
+    purge(WallTime{0} + seconds(25 * 3600));
+    expect_purged(5'000);
+}
+
+TEST_F(Levels, ALevelThatOnlyWastesSpaceYieldsToLevel0BeforeWritesSlowDown) {
+    tuning.level_ratio = 2;
     ASSERT_TRUE(fine(open()));
-    ASSERT_GE(last_level(), 3u);
-    // Raise the base size, so that compaction skips the upper levels and leaves them empty.
+    for (const char letter : {'a', 'b'}) write(40'000, letter);
+    // With these settings, the upper levels are far above their targets.
     tuning.level_base_bytes = 64 << 20;
-    tuning.l0_compact_tables = 1;
+    tuning.level_ratio = 32;
+    tuning.l0_compact_tables = 4;
+    tuning.l0_stop_tables = 7;
+    ASSERT_TRUE(fine(open()));
+    std::uint64_t written = 0;
+    for (int flushes = 0; flushes < 10; ++flushes) {
+        while (fact("frozen_memtables") == 0) ASSERT_TRUE(fine(put(spread(++written), "new", "c")));
+        ASSERT_TRUE(fine(sync()));
+        // Maintenance has time for the flush and for one compaction.
+        for (const std::int64_t before = fact("compactions"); fact("compactions") == before;) {
+            auto work = engine->maintain(64 << 10, {});
+            if (work == nullptr) break;
+            ASSERT_TRUE(fine(carry_out(std::move(work))));
+        }
+        ASSERT_EQ(slowdown(), 0u);
+    }
+}
+
+TEST_F(Levels, ReshapingDoesNotBeginWithoutRoomForItsOutput) {
+    for (const char letter : {'a', 'b'}) write(20'000, letter);
+    tuning.l0_compact_tables = 8;
+    tuning.level_base_bytes = 64 << 20;
+    tuning.disk_reserve_bytes = *disk->free_bytes();
     ASSERT_TRUE(fine(open()));
     maintain();
-    ASSERT_EQ(bytes(0) + bytes(1) + bytes(2), 0);
-    tuning.l0_compact_tables = 8;
-
-    for (std::uint64_t n = 0; n < 20'000; n += 100) ASSERT_TRUE(fine(put(spread(n), kit::text("key-", n), "X")));
-    ASSERT_TRUE(fine(sync()));
+    EXPECT_EQ(fact("compacted_bytes"), 0);
+    tuning.disk_reserve_bytes = 0;
     ASSERT_TRUE(fine(open()));
-    Retirement permit;
-    permit.table = TableId{1};
-    permit.forget_before = WallTime{5};
-    ASSERT_TRUE(fine(engine->retire(permit)));
-    maintain(WallTime{10});
-    for (std::uint64_t n = 0; n < 20'000; n += 100) ASSERT_EQ(get(spread(n), kit::text("key-", n)), pad(n) + "a");
+    maintain();
+    EXPECT_GT(fact("compacted_bytes"), 0);
 }
 
 TEST_F(Levels, WritesAreSlowedGraduallyBeforeACompactionBacklogRejectsThem) {
