@@ -17,6 +17,7 @@
 #include "equal_partitions.h"
 #include "simple.h"
 #include "tables/catalogue.h"
+#include "server/planning/ring_cancel.h"
 
 namespace ashlar::balance {
 namespace {
@@ -90,7 +91,7 @@ public:
     }
     Result<void> cancel() {
         return change([&](ledger::Agreed& next) -> Result<void> {
-            auto back = plan_back(next, partitioner_, replicators_);
+            auto back = server::plan_back(next, partitioner_, replicators_);
             if (!back) return back.error();
             return begin_move(next, *back, true);
         });
