@@ -32,6 +32,7 @@ bool PageCacheBypass::is_active() const {
 }
 
 void PageCacheBypass::record_read(std::uint64_t file, std::uint64_t offset, std::uint64_t length) {
+    if (file_bytes_.load(std::memory_order_relaxed) / 2 <= memory_bytes_) return;
     if (mode_.load(std::memory_order_relaxed) != DirectReads::automatic) return;
     // The simulated cache has half of the memory. A block is sampled with a probability that is proportional to its
     // size, so that each slot stands for the same number of bytes.

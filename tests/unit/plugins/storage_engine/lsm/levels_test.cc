@@ -83,6 +83,7 @@ protected:
         ASSERT_GE(last_level(), 3u);
         ASSERT_EQ(bytes(0) + bytes(1) + bytes(2), 0);
         tuning.l0_compact_tables = 8;
+        tuning.level_base_bytes = 128 << 10;
     }
     /// Puts tombstones for every so many keys into one SSTable of level 0.
     void remove_every(std::uint64_t step) {
