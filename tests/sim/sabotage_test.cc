@@ -26,7 +26,7 @@ Plan plan_with(std::uint64_t seed, Sabotage sabotage) {
     plan.recipe.sabotage = sabotage;
     plan.ignores_invariants = sabotage != Sabotage::none;
     // These change the course of every run, and a search for new seeds takes an hour.
-    plan.without = {"saved_trees", "tree_lookups", "rebalance_rate"};
+    plan.without = {"saved_trees", "tree_lookups", "rebalance_rate", "patience"};
     return plan;
 }
 
@@ -134,7 +134,7 @@ class PlantedInSavedTrees : public testing::TestWithParam<Planted> {};
 Verdict run_with_saved_trees(std::uint64_t seed, Sabotage sabotage) {
     Plan plan = plan_with(seed, sabotage);
     plan.cluster = true;
-    plan.without.clear();
+    plan.without = {"patience"};
     return run(plan);
 }
 

@@ -250,7 +250,7 @@ const std::vector<std::string>& fault_kinds() {
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
         "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk",
         "tree_limits",  "doubling",   "silent_loss",
-        "feed",         "saved_trees", "tree_lookups", "rebalance_rate"};
+        "feed",         "saved_trees", "tree_lookups", "rebalance_rate", "patience"};
     return kinds;
 }
 
@@ -301,6 +301,7 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
     if (kind == "saved_trees") return swarm.saves_trees = false, true;
     if (kind == "tree_lookups") return swarm.limits.tree_lookups = 1, true;
     if (kind == "rebalance_rate") return swarm.limits.rebalance_bytes_per_second = 0, true;
+    if (kind == "patience") return swarm.limits.joint_patience = Duration{0}, true;
     if (kind == "haste") return swarm.hasty = false, true;
     if (kind == "older") return storm.older = 0, true;
     if (kind == "tables") return storm.tables = 0, true;

@@ -40,7 +40,10 @@ struct Limits {
     Duration verify_interval = seconds(3600);  ///< The minimum time for one pass that rereads all data.
     std::uint64_t verify_bytes_per_second = 1 << 20;
     std::uint64_t rebalance_bytes_per_second = 32 << 20;  ///< The rate that rebalancing keeps despite client load.
-    Duration tree_save_interval = seconds(2);             ///< How often the changed Merkle tree buckets are saved.
+    /// During a partition's handover, its first replica compares it. Another replica that has no result after this time
+    /// compares the partition itself, because the message with the result may have been lost. No setting changes it.
+    Duration joint_patience = seconds(3);
+    Duration tree_save_interval = seconds(2);  ///< How often the changed Merkle tree buckets are saved.
     std::uint32_t tree_lookups = 16;       ///< How many threads may look up written keys for the trees; not a setting.
     std::uint32_t keys_per_bucket = 1000;  ///< The approximate number of keys in a Merkle tree leaf.
     std::uint32_t tracked_keys_most = 32'768;  ///< Writes that may queue for the Merkle trees. Not a setting.

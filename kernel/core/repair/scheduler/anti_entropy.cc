@@ -18,9 +18,6 @@ constexpr Duration haste_span = seconds(20);
 /// The limits on concurrent comparisons. Two let one run while the other waits for a peer. Priority repairs may run
 /// more, unless client latency is high somewhere, because they share disk syncs and need little memory.
 constexpr std::size_t rounds_most = 2, priority_rounds_most = 16;
-/// During a partition's handover, its first replica compares it. Another replica that has no result after this time
-/// compares the partition itself, because the message with the result may have been lost.
-constexpr Duration joint_patience = seconds(3);
 /// At least this many comparisons may begin in half a repair interval, so that a difference is repaired soon even if
 /// the node is responsible for only a few groups of partitions.
 constexpr std::size_t led_least = 64;
@@ -179,7 +176,7 @@ void AntiEntropy::find_unproven_joint() {
 /// Gives priority to the partitions in handover, because their writes need a quorum of both the old and the new
 /// replicas until those are verified in sync. Normally the first replica compares them.
 void AntiEntropy::prioritise_joint(const port::Turn& turn) {
-    const bool waits_long = turn.now.steady - joint_at_ > joint_patience;
+    const bool waits_long = turn.now.steady - joint_at_ >= tools_.limits.joint_patience;
     const auto compare = [&](Comparison& state) {
         if (!state.prioritised && (waits_long || is_first(state, {})))
             PartitionSchedule::prioritise(state, turn.now.steady);
