@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// Each attempt gets at least 1/adminShares of the timeout, but not all of it, so that other nodes can be tried if one hangs.
+	// One attempt may take at least a third of the timeout, but never all of it, so that a node that hangs leaves time to try others.
 	adminShares         = 3
 	adminPort           = "7312"
 	madeWithin          = 10 * time.Second       // the default timeout, which is long because all members must agree on a new table

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// tlsOfEnvironment returns nil if no variable names any certificates.
+// tlsOfEnvironment builds the TLS configuration from the environment variables, or returns nil if they name no certificates.
 func tlsOfEnvironment() (*tls.Config, error) {
 	if bundle := os.Getenv("ASHLAR_TLS_BUNDLE"); strings.TrimSpace(bundle) != "" {
 		return tlsOfBundle(bundle)

@@ -87,7 +87,7 @@ type limit struct {
 	ctx   context.Context
 	end   time.Time
 	share time.Duration // the time for one attempt
-	// An urgent call avoids failed nodes even when they are due to be probed, because a probe may take as long as a whole attempt.
+	// Whether the call avoids all failed nodes. Other calls occasionally probe a failed node, which can cost them a whole attempt.
 	urgent bool
 	// If abort is set, heartbeats are sent to a node that is slow to respond, and abort is called if they show that the node hangs.
 	abort context.CancelFunc
@@ -126,8 +126,8 @@ type caller struct {
 	locks      lockQueues
 
 	budget atomic.Int64
-	// Set after a timeout at an address that has never responded. The client may be outside the cluster's network, and able to reach only the
-	// addresses that have responded.
+	// Whether an address that has never responded has timed out. This suggests that the client is outside the cluster's network, and cannot
+	// reach the addresses that the nodes advertise.
 	far      atomic.Bool
 	closing  context.Context // done when the store is closed
 	close    context.CancelFunc
@@ -185,8 +185,8 @@ func (c *caller) limit(ctx context.Context) (*limit, error) {
 	return &limit{ctx: ctx, end: end, share: c.share(end.Sub(now))}, nil
 }
 
-// newID returns a request ID. It begins with the current time, so that a serial table can tell a new write from the retry of a write that
-// it has forgotten.
+// newID returns a request ID. It begins with the current time, because a serial table remembers only recent IDs. From the time, the table
+// can tell whether an unknown ID is new or may have been forgotten.
 func newID() ([]byte, error) {
 	id := make([]byte, 16)
 	binary.BigEndian.PutUint64(id, uint64(time.Now().UnixMilli())<<16)

@@ -56,8 +56,8 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 	}
 	out, unsure, err := send()
 	if expiry.isOver(err) {
-		// In a serial table, the same error can mean that the request ID was too old, so the retry keeps the remaining TTL. If the value has
-		// really expired, the conditional write fails anyway.
+		// Retry with the shortest TTL, because the value has expired. A serial table returns the same error for a request ID that is too old, so
+		// there the retry keeps the remaining TTL.
 		left := int64(math.Ceil(time.Until(expiry.end.time()).Seconds()))
 		if expiry = lastSecond; t.isSerial() && left > 1 {
 			expiry = span{seconds: left}
@@ -71,7 +71,7 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 		if e.wrote(out.context, expiry); out.written != 0 {
 			e.Written = time.UnixMicro(out.written)
 		}
-	case unsure && !t.isSerial(): // Only a serial table would tell a retry whether the first attempt succeeded.
+	case unsure && !t.isSerial(): // The retry may have conflicted with its own first attempt. Only a serial table can tell.
 		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the response to the first attempt was lost, and the key has changed since"}
 	}
 	return out.yes, nil

@@ -23,8 +23,8 @@ type dedicated struct {
 	cancel context.CancelFunc
 	urgent bool // whether heartbeats are sent, so that a node that hangs is abandoned at once
 
-	// The node that answered the last request. Requests stay with it, because the mark from which a long poll continues is valid only at the
-	// node that issued it.
+	// The node that answered the last request. Later requests go there too, because a long poll resumes from a token (its mark) that only the
+	// issuing node understands.
 	node       *node
 	asked      []*node // the nodes that have failed since the last success
 	left       []*node // the nodes that moveOn has abandoned because they made no progress
@@ -223,7 +223,7 @@ func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
 		return made, nil
 	}
 	patience := l.share
-	if patience < openingMin { // Allow enough time, because no later attempt takes over a connection that is still being opened.
+	if patience < openingMin { // Unlike in the pool, a connection that opens too late is discarded, so allow enough time.
 		patience = openingMin
 	}
 	coming := make(chan opening)
@@ -248,7 +248,7 @@ func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
 	}
 }
 
-// backOff pauses for a random time, which grows while there is no success, but not beyond the time `until` unless that is zero.
+// backOff pauses for a random time that grows with each consecutive failure. If until is not zero, the pause ends by then.
 func (d *dedicated) backOff(ctx context.Context, until time.Time) error {
 	wait := time.Duration(random(int64(d.longest)))
 	if d.after > wait {

@@ -22,7 +22,7 @@ type Entry[T any] struct {
 	context    []byte
 	end        lifetime
 	latest     int    // the index of the sibling that was written last
-	unresolved []byte // The encoded zero value while siblings are unresolved. Save compares with it to detect that Value was never set.
+	unresolved []byte // The encoding of the zero Value, if siblings were left unmerged. Save uses it to notice that Value was never set.
 }
 
 // lifetime is an expiry time in microseconds since 1970, or one of the two constants below.

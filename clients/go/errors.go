@@ -140,7 +140,7 @@ func rejected(format string, values ...any) error {
 	return &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: fmt.Sprintf(format, values...)}
 }
 
-// isCrowded reports whether a write whose read found no value was rejected because others have since filled the key with siblings. The
+// isCrowded reports whether a write was rejected because the key has too many siblings, which others wrote after this client's read. The
 // write can succeed after a new read, whose causal context covers those siblings.
 func isCrowded(err error) bool {
 	known, is := err.(*Error)

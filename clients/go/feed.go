@@ -58,7 +58,7 @@ type Follower[T any] struct {
 	table    *Table[T]
 	feed     Feed   // its Since field is advanced to the position after the pending events
 	before   []byte // the position before the pending events
-	route    string // an arbitrary key, used only for routing, because requests with a key go to the client's own data centre first
+	route    string // a random routing key, which makes the requests prefer the nodes of the client's own data centre
 	pending  []pendingEvent
 	caughtUp bool
 	leaveAt  time.Time // when to try another node, if this one still cannot read all change logs
@@ -89,8 +89,8 @@ func (t *Table[T]) Changes(feed Feed) *Follower[T] {
 }
 
 // Next waits for the next event, and retries while nodes are unavailable. It returns false at the end, after Close, on an error, or when
-// the context ends. The feed can be continued with Next after the context has ended or a value could not be decoded or merged. In the
-// latter cases Event has the key and the position, and after ErrSiblings also the entry.
+// the context ends. Next can be called again after a context has ended, or after a value could not be decoded or merged. For such a value,
+// Event still has the key and the position, and after ErrSiblings also the entry.
 func (f *Follower[T]) Next(ctx context.Context) bool {
 	f.event = FeedEvent[T]{}
 	if (len(f.pending) == 0 || f.line.interruption(ctx) != nil) && !f.advance(ctx, f.fetch) {

@@ -36,8 +36,8 @@ func (h *heartbeat) patience() time.Duration {
 	return beatSlack + openingMin
 }
 
-// onHang calls listener soon after the node begins to hang, until the returned function is called. It does nothing if there is no other
-// node to use.
+// onHang registers listener to be called if heartbeats show that the node hangs, and returns a function that unregisters it. It does
+// nothing if the client has no other node to switch to.
 func (n *node) onHang(listener func()) (cancel func()) {
 	if ring := n.caller.ring.Load(); len(ring.nodes) < 2 || ring.epoch == 0 {
 		return func() {}
@@ -60,8 +60,8 @@ func (n *node) onHang(listener func()) (cancel func()) {
 	}
 }
 
-// beat sends heartbeats until the context ends. Only a timeout counts as a failure. A node that refuses or closes the heartbeat's
-// connection is either still running, or has also closed the connections of the long polls, which then fail by themselves.
+// beat sends heartbeats until the context ends. Only a timeout counts as a hang. Other errors are ignored, because if the node has died,
+// the long polls lose their own connections and notice without a heartbeat.
 func (n *node) beat(ctx context.Context) {
 	var made *connection
 	for n.caller.pause(&limit{ctx: ctx}, beatInterval) == nil {
@@ -91,7 +91,7 @@ func (h *heartbeat) alert() {
 	}
 }
 
-// hasFailingNode reports whether one of several nodes has failed and not responded since.
+// hasFailingNode reports whether any node has failed and not responded since. It is always false if there is only one node.
 func (c *caller) hasFailingNode() bool {
 	nodes := c.ring.Load().nodes
 	for _, one := range nodes {

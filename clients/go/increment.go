@@ -134,8 +134,8 @@ func (t *Table[T]) IncrementWithExpiry(ctx context.Context, key string, by int64
 	return in.result(out)
 }
 
-// settleUnsupported resolves an increment of which one attempt was lost and whose retry reached a node too old for increments. Such a node
-// can still report whether the first attempt was applied.
+// settleUnsupported finds out whether an increment was applied, after its first attempt got no response and its retry reached a node too
+// old for increments. Such a node still supports the settle call, which reports the outcome of the first attempt.
 func settleUnsupported(l *limit, unknown *Error) (Counted, error) {
 	ctx, stop := context.WithDeadline(l.ctx, l.end)
 	defer stop()

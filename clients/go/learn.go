@@ -14,7 +14,7 @@ const (
 // learner keeps the ring up to date. If many calls notice a new epoch at once, only one of them fetches the ring.
 type learner struct {
 	ring    atomic.Pointer[ring]
-	current atomic.Int64 // Lets calls skip the mutex: an epoch up to this one needs no new ring. It is -1 if the fields below must be checked.
+	current atomic.Int64 // The highest epoch that needs no fetch of the ring, readable without the mutex. -1 forces a check under the mutex.
 
 	mutex sync.Mutex
 	asked int64         // the newest epoch for which the ring was fetched
@@ -23,8 +23,8 @@ type learner struct {
 	busy  chan struct{} // non-nil while a call fetches the ring, and closed when it has finished
 }
 
-// outdated reports whether the calling request should wait for learn to fetch the ring. All calls wait until the ring has been fetched for
-// the first time. After that, only one call waits for each refresh.
+// outdated reports whether a request that has seen this epoch must call learn to fetch the ring. While a fetch is in progress, other
+// requests continue with the old ring, and wait only if there is no ring yet.
 func (c *learner) outdated(epoch int64) bool {
 	if epoch <= c.current.Load() && c.ring.Load().epoch > 0 {
 		return false
@@ -151,7 +151,8 @@ func (c *caller) adoptRing(now ring, teller string) bool {
 			one.close(false)
 		}
 	}
-	// Forget only serial tables that the old ring listed. Those known only from a read may be newer than the new ring.
+	// Forget the serial tables that were in the old ring but not in the new one. A table known only from a read may be too new to be in
+	// either.
 	for name, table := range before.tables {
 		if table.serial && !now.tables[name].serial {
 			c.serial.Delete(name)

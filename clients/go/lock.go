@@ -102,8 +102,8 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 				stopped = waiting.backOff(ctx)
 			}
 			if stopped == nil {
-				// Skip the read before the next attempt if the key's leader may be hanging. Every request is slow until the cluster notices that, so
-				// the read would double the delay.
+				// Normally the next attempt reads the key first. Skip that read if the key's leader may be hanging, because every request is then slow
+				// and the read would double the delay.
 				looks = unknown != nil || !((wasSlow || !waiting.queue.isSubscribed) && t.caller.hasFailingNode())
 				continue
 			} else if errors.Is(stopped, ErrRejected) {

@@ -4,13 +4,13 @@ import "time"
 
 const (
 	storeBytes = 17 // the number of leading bytes of a lock's value that identify the holder's client
-	// After this many lost races for the lock, a waiter that polls watches the key once. Otherwise it could be starved by new waiters and
-	// older libraries, which watch the key and so learn of a release first.
+	// A polling waiter watches the key once after every watchEvery lost races for the lock. Watchers learn of a release first, so a waiter
+	// that only polled could starve.
 	watchEvery = 10
 )
 
-// crowdPauses has the longest pause after the first lost race for the lock, and after later ones. Both are short enough that a node that
-// hangs is still noticed within a second.
+// crowdPauses has the maximum polling pause after a waiter's first lost race for the lock, and after each later one. Both are short, so
+// that a node that hangs is still noticed within a second.
 var crowdPauses = [...]time.Duration{80 * time.Millisecond, 600 * time.Millisecond}
 
 // crowd keeps the number of requests low when many clients wait for the same lock. A release wakes every client that watches the key, but
@@ -23,11 +23,11 @@ type crowd struct {
 	hasPaused bool // whether the waiter paused before its present attempt
 }
 
-// pauseAfter returns how long to pause after an attempt that found the lock taken, or 0 to watch the key. The holder is the value that
-// the attempt has read, or empty if its write was refused.
+// pauseAfter returns how long to pause after a failed attempt to acquire the lock, or 0 to watch the key instead. holder is the lock's
+// value if the attempt read one, and hasRead says whether the attempt began with a read.
 func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 	if hasRead {
-		c.races++ // If the lock is held only briefly, a waiter may always find it free and never see a holder.
+		c.races++ // Count attempts that read the lock as free and still lost it. Seeing a holder resets the count below.
 	}
 	hasLost := c.hasPaused || c.races > 1
 	if len(holder) > storeBytes {
@@ -40,8 +40,8 @@ func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 		return 0
 	}
 	if c.losses++; c.losses%watchEvery == 0 {
-		// Forget the last holder. The next watch returns at once, because the lock changed hands during the pauses, and the new holder must not
-		// count as another lost race.
+		// Forget the last holder before watching again. The lock has changed hands during the pauses, and that change must not count as another
+		// lost race.
 		c.rival = ""
 		return 0
 	}

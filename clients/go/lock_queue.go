@@ -71,9 +71,8 @@ func (w *lockWaiter) awaitTurn(ctx context.Context) {
 	}
 }
 
-// awaitChange blocks until the lock may have become free, at most until the holder's lease expires. The long poll runs in the background
-// and is shared by the queue, because it can take half a second to set up while another node hangs, and the caller must be able to retry
-// meanwhile.
+// awaitChange blocks until the lock may have become free, at most until the holder's lease expires. The queue's long poll runs in the
+// background, so that the caller can still retry the lock if a node that hangs delays the start of the poll.
 func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time, holder string, hasRead bool) error {
 	q := w.queue
 	if w.caller.memory == nil { // The in-memory store never pauses, because its requests cost nothing.

@@ -128,7 +128,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			}
 		}
 		if len(again) < len(open) {
-			// Some items are done, so the others may have failed only because the response was full. They are retried with a fresh timeout.
+			// Some items are done, so the rest may just not have fitted into the response. Retry the rest with a fresh timeout.
 			if pause = firstPause; len(again) > 0 {
 				if l, err = t.caller.limit(l.ctx); err != nil {
 					return out, nil // The errors of the remaining items are already in failed.
@@ -282,8 +282,8 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, expiry span) (map[s
 	return failed, nil
 }
 
-// prepared returns the items with their causal contexts, and the errors of those whose read failed. The items overwrite instead if the
-// client has no read permission, or if the table is serial, where a context would make the write conditional.
+// prepared reads the causal context of each item, and returns the items that are ready to write and the errors of the failed reads. It
+// reads nothing without read permission, or in a serial table, where a context would make the write conditional. The items then overwrite.
 func (t *Table[T]) prepared(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
 	if len(items) > 0 && !t.caller.mayNotRead(t.name) && !t.isSerial() {
 		ready, unread, err = t.withContexts(ctx, items)

@@ -25,8 +25,8 @@ func (v *memoryVersion) numbers() (all []uint64) {
 	return all
 }
 
-// memoryCell is one key of the in-memory store. As on a node, tombstones and expired values stay until a write replaces them. A causal
-// context consists of the number of the last change, followed by the numbers of the earlier changes that the client has not seen.
+// memoryCell is one key of the in-memory store. As on a node, tombstones and expired values stay until a write replaces them. The key's
+// changes are numbered. A causal context holds the latest number, followed by any earlier numbers that the client has not seen.
 type memoryCell struct {
 	last     uint64
 	versions []*memoryVersion

@@ -9,7 +9,7 @@ import (
 
 // This file has the key groups and the scans of the in-memory store.
 
-const pageMark = "\xa5page" // the prefix of a scan's page token, which continues with the last key returned
+const pageMark = "\xa5page" // a scan's page token is this prefix followed by the last key returned
 
 func separatorOf(groupBy string) (string, error) {
 	if data, err := hex.DecodeString(strings.TrimPrefix(groupBy, "0x")); err == nil && len(data) == 1 && len(groupBy) == 4 {

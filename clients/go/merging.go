@@ -310,7 +310,7 @@ func (m *Map) Clear(ctx context.Context, field string) error {
 	return inner.change(ctx, step{inner.path, clearField, nil})
 }
 
-// Together sends all the changes that change makes to the map as one operation.
+// Together calls change, collects the changes that it makes to the map, and sends them as one operation.
 func (m *Map) Together(ctx context.Context, change func(m *Map)) error {
 	var steps []step
 	inner := *m

@@ -25,8 +25,8 @@ const (
 	openingMin = 2 * time.Second        // the time allowed for opening a connection, however short the calls' timeouts are
 	slice      = 250 * time.Millisecond // the interval at which a call that waits for a connection considers another node
 
-	// The time that a call waits to connect to an address that has never responded, after one such address has timed out. It is short because
-	// the others are probably unreachable too. The connection attempt continues in the background.
+	// The shortened wait for a connection to an address that has never responded. It applies once one such address has timed out, because the
+	// others are then probably unreachable too. Connecting continues in the background.
 	farOpening = 100 * time.Millisecond
 
 	noAnswer     = "timed out waiting for a response"
@@ -119,8 +119,8 @@ func (n *node) answered() (back bool) {
 	return back
 }
 
-// unanswered records a call that ended without a response, but too soon to show that the node hangs. It returns true once a series of such
-// calls has lasted long enough to show it, so that an application with short timeouts still detects a hang.
+// unanswered records a call that gave up after a very short wait, which alone does not prove that the node hangs. It returns true once the
+// node has been silent for tryMin since the first such call, so that an application with short timeouts still detects a hang.
 func (n *node) unanswered() bool {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()

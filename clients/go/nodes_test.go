@@ -15,7 +15,7 @@ import (
 
 // The tests in this file need the nodes in ASHLAR_TEST_NODES, with the tables of tests/process/cases_node_and_go.py, which runs them.
 
-const clockSlack = 500 * time.Millisecond // The tolerance for expiry times. It is less than rounding a TTL up to a second would add.
+const clockSlack = 500 * time.Millisecond // The tolerance for expiry times, small enough to notice a TTL rounded up to whole seconds.
 
 func nodesOfTest(t *testing.T) string {
 	nodes := os.Getenv("ASHLAR_TEST_NODES")

@@ -31,8 +31,8 @@ func (r *ring) has(n *node) bool {
 	return false
 }
 
-// findRemote records which members are in other data centres. It must run before clean drops the members without an address, because such a
-// member may still be reached as a seed.
+// findRemote records which members are in other data centres. Call it before clean, which drops the members that have no address: such a
+// member may still be reached through a seed address, and must be recognised as remote.
 func (r *ring) findRemote() {
 	r.remote = map[string]bool{}
 	for _, one := range r.members {
@@ -118,8 +118,8 @@ func reachedAt(address string, reached map[string]string) string {
 	return net.JoinHostPort(strings.Trim(other, "[]"), port)
 }
 
-// clean drops the members without a valid address and the invalid token ranges (claims). Until the ring is fetched again, their keys go to
-// the previous member on the ring.
+// clean drops the members that have no valid address, together with their token ranges, and any range whose member is unknown. Keys in a
+// dropped range are routed to the preceding range's member until the ring is fetched again.
 func (r *ring) clean(reached map[string]string) {
 	told, claims := r.members, r.claims
 	r.members, r.claims = nil, nil
@@ -293,8 +293,8 @@ func (r *ring) place(key string) (int, bool) {
 	return (at + len(r.claims) - 1) % len(r.claims), true
 }
 
-// walk visits the nodes in ring order from a token range, those of the client's data centre first, and returns the first for which ask is
-// true. A node may be visited several times. In a serial table the first replica is the leader, so it comes first in any data centre.
+// walk goes round the ring from the token range at place, and returns the first node that ask accepts. It may offer a node several times.
+// Nodes in the client's data centre come first, except in a serial table, where plain ring order puts the key's leader first.
 func (r *ring) walk(place int, serial bool, ask func(*node) bool) *node {
 	for _, near := range [2]bool{true, false} {
 		for at := range r.claims {

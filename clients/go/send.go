@@ -206,8 +206,8 @@ func (s *sending) plan(n *node, bad *setback) {
 	}
 }
 
-// stays reports whether to retry at the same node after it has asked for a delay. A call does so for a quarter of its remaining time,
-// because a table's rate limit would also apply at any other node.
+// stays reports whether to retry at an overloaded node that has asked for a delay. Other nodes would apply the same rate limit, so a call
+// stays for a quarter of its remaining time before it tries another.
 func (s *sending) stays() bool {
 	if s.stayUntil.IsZero() {
 		s.stayUntil = time.Now().Add(s.l.left() / 4)
@@ -236,7 +236,7 @@ func (s *sending) await(bad *setback) string {
 	if s.l.left() <= bad.wait {
 		return "the call timed out"
 	}
-	if !bad.throttled { // Retries after a rate limit are free, or one throttled table would use up the whole retry budget.
+	if !bad.throttled { // Rate-limited retries are not charged to the retry budget, or one throttled table would exhaust it.
 		if s.budget.Load() < retryCost {
 			return "retries are suspended because too many calls are failing"
 		}
@@ -251,8 +251,8 @@ func (s *sending) await(bad *setback) string {
 }
 
 func (s *sending) failure(why string, last *setback) error {
-	// This write skipped its read for lack of the read permission, and was denied too. The client may be granted both permissions later, so
-	// its next write should try the read again.
+	// A client that may not read skips the read before its writes. This write was denied too, so stop skipping: the client may later be
+	// granted read and write permission together.
 	if s.q.overwrites && last.code == CodeNotAuthorized {
 		s.unread.Delete(s.q.table)
 	}

@@ -127,7 +127,8 @@ func (t *Table[T]) find(l *limit, q *request) (found, error) {
 	return out, err
 }
 
-// ready ensures that the table has been read once before a write, because only a read reveals whether it is a last_write_wins table.
+// ready reads the key unless the client already knows whether the table is last_write_wins. That decides whether a write is safe to retry,
+// and only a read reveals it.
 func (t *Table[T]) ready(l *limit, key string) error {
 	if _, known := t.caller.wins.Load(t.name); known {
 		return nil

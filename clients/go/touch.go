@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// A touch (a read that extends the TTL) sets this multiple of the requested TTL. The library uses the nodes' factor when it emulates a
-	// touch for older nodes.
+	// A touch (a read that extends the TTL) sets 1.25 times the requested TTL. Nodes use this factor, and so does the library when it emulates
+	// a touch for older nodes.
 	spare      = 1.25
 	touches    = 3 // the number of attempts to extend a TTL by a conditional write, for nodes that ignore touches
 	touchSince = 7 // the first API version in which a read can extend the TTL (a touch)
@@ -38,7 +38,7 @@ func (t *Table[T]) Touch(ctx context.Context, key string, ttl time.Duration) (e 
 		return nil, err
 	}
 	for try := 1; ; try++ {
-		// The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
+		// The touch has worked if the value expires no earlier than this. The margin allows for clock skew.
 		wanted := time.Now().UnixMicro() + asked.ms()*1000 - int64(math.Min(float64(asked.ms())*100, 1e6))
 		q := t.request("get", key, getRequestOptions, nil)
 		q.after = func(w *writer) {
@@ -52,8 +52,8 @@ func (t *Table[T]) Touch(ctx context.Context, key string, ttl time.Duration) (e 
 		if e, err = t.entry(key, out); err != nil || e.end <= 0 || int64(e.end) >= wanted || !t.caller.mayIgnoreTouches() {
 			return e, err
 		}
-		// A cluster with a node of release 0.6 ignores a read's request to extend the TTL, so the library extends it with a conditional write. It
-		// never does so in a newer cluster, even if the TTL was not extended, because the write would survive a concurrent remove.
+		// A cluster with a node of release 0.6 has ignored the touch, so extend the TTL with a conditional write. This is only a fallback for
+		// such clusters, because the write could undo a concurrent remove.
 		data := out.versions[0].value
 		if len(e.Siblings) > 1 {
 			if data, err = t.dataOf(e); err != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// turns is a semaphore that limits how many calls have a connection to a node. Waiting calls are ordered by deadline, so a put that has
-// finished its read goes before newer calls.
+// turns is a semaphore that limits how many calls use a node's connections at once. The waiting call with the earliest deadline goes first,
+// so the write of a put that has already made its read does not queue behind newer calls.
 type turns struct {
 	mutex sync.Mutex
 	free  int

@@ -59,9 +59,8 @@ func (k *waiter) request(due time.Time) *request {
 	return q
 }
 
-// expiryOf returns the time at which to read a key again because one of its versions expires, or zero. Expiry is not a write, so it does
-// not end a long poll. In case this machine's clock is wrong, the delay is capped at the version's TTL, and a version that should have
-// expired already is polled.
+// expiryOf returns when to read a key again because one of its versions expires, or the zero time if none does. A long poll does not report
+// expiry. The local clock may be wrong, so the delay never exceeds the version's TTL, and a version that seems overdue is polled.
 func expiryOf(key found) (due time.Time) {
 	for _, one := range key.versions {
 		if one.expires == 0 {

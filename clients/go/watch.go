@@ -82,7 +82,7 @@ func (w *watch) next(ctx context.Context) (differing []found, ok bool) {
 				})
 			}
 			if err != nil {
-				w.waiter.mark = nil // Forget the long poll's mark, so that the next wait returns at once and the failed read is repeated.
+				w.waiter.mark = nil // Reset the long poll, so that the next wait returns at once and the failed read is repeated.
 				return err
 			}
 			if differing = w.compare(keys); len(differing) > 0 || !w.started {
@@ -168,8 +168,8 @@ func (t *Table[T]) Watch(key string) *Watcher[T] {
 }
 
 // Next waits for the next state, and retries while nodes are unavailable. It returns false after Close, on an error, or when the context
-// ends. The watch can be continued with Next after the context has ended or the value could not be decoded or merged. After ErrSiblings,
-// Entry is valid as well.
+// ends. Next can be called again after a context has ended, or after a value could not be decoded or merged. After ErrSiblings, Entry is
+// still valid.
 func (w *Watcher[T]) Next(ctx context.Context) bool {
 	w.entry = nil
 	differing, ok := w.next(ctx)

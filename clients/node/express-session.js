@@ -21,11 +21,11 @@ const { connect } = require('./lib/store.js')
 const DAY_MS = 86_400_000
 /** How much longer than the session its end marker lives, so that it also outlasts the write of a request that is in progress. */
 const MARGIN_MS = 120_000
-/** Below this lifetime, a TTL in whole seconds is too coarse. The record then holds its exact expiry time, and each request rewrites it. */
+/** A session with a shorter lifetime stores its exact expiry time and is rewritten by each request, because TTL seconds are too coarse. */
 const EXACT_BELOW_MS = 4000
 /** The tolerance when comparing originalMaxAge, which drifts because express-session recomputes it from the clock at each request. */
 const DRIFT_MS = 50
-/** If a login is sent twice, the second request waits about a second for the first to save the new session. */
+/** How often, and at what interval, a duplicate login request polls for the new session that the first request is about to save. */
 const [SUCCESSOR_READS, SUCCESSOR_PAUSE_MS] = [20, 50]
 
 /** The number of sessions that clear() ends with one request. */
@@ -91,16 +91,16 @@ function sessionStore(session, options = {}) {
     const entry = await table.get(id, { touchMs })
     /** @type {SessionRecord[]} */
     const siblings = entry.siblings
-    // Write back the merge of siblings that have different TTLs, or the changes in the shorter-lived ones would be lost when they expire.
-    // If this fails, the next read tries again.
+    // If the siblings have different TTLs, save their merge now, or the changes in the shorter-lived ones would be lost when those expire.
+    // If the save fails, the next read tries again.
     if (siblings.length > 1 && entry.value.ended) await table.save(entry).catch(unlessOurs)
     else if (siblings.some(one => one.life !== siblings[0].life) && isLive(entry)) await write(entry, new Map(), []).catch(unlessOurs)
     return entry
   }
 
   /**
-   * Stores the changes. If the nodes reject the record as too large, it is tried without the tombstones of removed keys, and then
-   * compressed. The lifetime is taken from the stored cookie, which another request may have changed.
+   * Saves changes to a session's keys. If the record is too large, this retries without the tombstones of removed keys, and then with
+   * compression. The TTL follows from the stored cookie, which another request may have changed.
    * @param {any} entry
    * @param {Map<string, any>} written
    * @param {string[]} removed
@@ -169,7 +169,7 @@ function sessionStore(session, options = {}) {
     if (was && !newCookie && !differs.length && !missing(was.parts.keys()).length && was.life >= EXACT_BELOW_MS && was.life === lifeOf(was.cookie)) {
       if (was.until - Date.now() >= was.life) return
       entry = await read(id, was.life)
-      // If another request has just shortened the lifetime, the write below must undo the read's extension of the TTL.
+      // The read has extended the TTL, which is enough unless another request has shortened the lifetime. Then rewrite the session below.
       if (!(entry.value?.life < was.life)) return
     }
     entry ??= await read(id)
@@ -183,13 +183,13 @@ function sessionStore(session, options = {}) {
     await write(entry, written, missing(was?.parts.keys() ?? Object.keys(current)))
     if (!isLive(entry)) return
     if (withKeys || was) loaded.set(data, { ...now, ...was && !withKeys && { parts: was.parts }, until: untilOf(entry), life: entry.value.life })
-    // The TTL has changed, so read() merges any concurrent sibling or marker that has the old TTL. The write is valid even if that fails.
+    // The TTL has changed, so read again to merge any concurrent sibling that still has the old TTL. A failure here is harmless.
     if (lifeBefore !== undefined && lifeBefore !== entry.value.life) await read(id).catch(unlessOurs)
   }
 
   /**
-   * Returns the keys of the session that regenerate() has created in place of an ended one. The result is empty if the new session has
-   * ended too, or was never saved, as when regenerate() is used to log out.
+   * Returns the data of the session with this ID, which regenerate() has created to replace an older one. It waits briefly for the session
+   * to be saved. The result is empty if the session has ended or is never saved, as when regenerate() is used to log out.
    * @param {string} id
    */
   async function successorOf(id) {
@@ -212,7 +212,7 @@ function sessionStore(session, options = {}) {
     try {
       await save(id, data, true)
     } catch (why) {
-      // The old ID has already ended, so if the new session is too large, keep at least the keys that it copied from the old one.
+      // The old session has already ended. If the new one is too large, save at least the keys that it took over from the old one.
       const kept = why instanceof Rejected && predecessor.storedPartOf(data)
       if (kept) await save(id, kept, true).catch(unlessOurs)
       throw why

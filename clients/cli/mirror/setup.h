@@ -7,7 +7,7 @@
 
 namespace ashlar::cli::mirror {
 
-/// The real clusters behind a link.
+/// Access to the mirror's source and target clusters: their tables, the change feed and the mirror records.
 struct Remotes {
     Remotes(const follow::Options& wanted, Session& at_source, Session& at_target);
 
@@ -18,9 +18,9 @@ struct Remotes {
     bool may_read_source_records = true;
 };
 
-/// Identifies both tables, which must exist, and changes nothing.
+/// Looks up the source and target tables for a comparison. Both must exist, and nothing is changed.
 Result<Done> set_up_comparison(Remotes& remotes, Link& link);
-/// Identifies the tables, and returns the record of this mirror without a holder or any progress.
+/// Checks and prepares both tables, and returns a new record for this mirror, with no lock holder or progress yet.
 Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link);
 /// Returns the tables of which the source is a mirror, directly or through others. Fails if the target is one of them.
 Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link);

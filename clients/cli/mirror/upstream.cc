@@ -3,7 +3,7 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// How often to look for mirrors into the source. Even an ordinary table may have one, if it is of version 0.11.0.
+/// How often to check for mirrors into the source. Ordinary tables are checked too, as 0.11.0 did not mark targets.
 constexpr std::chrono::seconds chain_look_pause(1), origin_look_pause(30);
 
 }  // namespace
@@ -51,7 +51,7 @@ Result<Done> Upstream::apply_records(const Result<std::vector<Entry>>& entries) 
 }
 
 std::optional<Time> Upstream::point_in(std::vector<Record> records) {
-    // Add the time for which each record has been unchanged, so that a dead mirror's lag grows whatever the clock does.
+    // A mirror that has died stops updating its record, so add the time since each record last changed to its lag.
     const auto earlier = std::exchange(first_seen_, {});
     for (Record& record : records) {
         const auto known = earlier.find(record.context);
@@ -76,7 +76,7 @@ void Upstream::set_synced(Time time) {
     const bool was_origin = !progress.upstream_term && !progress.is_upstream_unknown && progress.upstream_lag_us == 0;
     const bool applies = is_current() && (time >= seen_ || (is_origin() && was_origin));
     if (applies && is_origin()) progress.upstream_term.reset();
-    // A demoted source without a mirror misses the writes to the promoted table, so the recovery point must stop.
+    // Until a demoted source has a mirror, it misses the promoted table's writes, so freeze the recovery point.
     const bool is_closed = is_current() && is_origin() && state_.is_target;
     const bool stays_closed = is_closed && progress.closed_term == state_.term && lock_.recovery_point();
     progress.closed_term = stays_closed || (is_closed && time >= seen_) ? std::optional(state_.term) : std::nullopt;

@@ -17,7 +17,7 @@ public:
     Result<Done> start();
     /// Like start(), but makes a single attempt, and only if a new reading is due. Call this before a page is fetched.
     Result<Done> look_if_due();
-    /// Records that the target has all that the source had at `time`. The source's state must have been read since.
+    /// Records that the target has caught up with the source as of `time`. Refresh the source's state before this call.
     void set_synced(Time time);
 
 private:

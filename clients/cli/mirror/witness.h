@@ -14,7 +14,7 @@ struct Witness {
     std::int64_t expires_us = 0;  ///< 0 if the value does not expire.
 };
 
-/// Updates the witnesses with a page of the feed. In a snapshot, only the write times tell which changes are recent.
+/// Adds the most recent changes of a feed page to `witnesses`, and drops the oldest witnesses to make room.
 void note_witnesses(std::vector<Witness>& witnesses, std::span<const Entry> changes, bool is_in_snapshot,
                     std::int64_t clock_us);
 /// Whether the key's present state at the source is older than the state that the witness recorded.

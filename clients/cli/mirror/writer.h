@@ -9,9 +9,9 @@
 
 namespace ashlar::cli::mirror {
 
-/// Writes entries, and retries transient failures with the same request ID. Otherwise a write could surface later, from
-/// a replica that the next read has missed, as a sibling of its own retry. Returns for each entry whether it was
-/// acknowledged, or else why it must be read again. Fails with ERROR_NO_SPACE if the table is full.
+/// Writes entries, and retries transient failures. A retry keeps its request ID, so that a delayed first attempt cannot
+/// become a sibling of the retry. Returns for each entry whether it was acknowledged, or else why it must be read
+/// again. Fails with ERROR_NO_SPACE if the table is full.
 Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries);
 
 class Writer {

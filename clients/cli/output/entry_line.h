@@ -9,8 +9,8 @@
 
 namespace ashlar::cli {
 
-/// `settings` is given for the first line of a file. A value without a kind is written as a plain value. An entry
-/// without values, which only a change feed has, is marked as removed.
+/// Formats one entry. Pass the table's `settings` for the first line of a file only. An entry without values, which
+/// only a change feed has, is marked as removed. A value that names no kind is written as a plain value.
 std::string entry_line(const thrift::ScanEntry& entry, const boost::json::object* settings = nullptr);
 
 }  // namespace ashlar::cli

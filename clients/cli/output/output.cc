@@ -80,8 +80,8 @@ int write_all(int descriptor, std::string_view bytes) {
 void hold_standard_descriptors() {
     for (int number = STDIN_FILENO; number <= STDERR_FILENO; ++number) {
         if (::fcntl(number, F_GETFD) >= 0) continue;
-        // Fill the closed descriptor, as open() returns the lowest free one. Unlike /dev/null, an O_PATH descriptor
-        // makes writes fail, as they would on a closed one.
+        // Occupy the closed descriptor, so that no other file gets its number; open() returns the lowest free one.
+        // Writes to an O_PATH descriptor still fail, whereas /dev/null would accept them.
         (void)::open("/", O_PATH);
     }
 }

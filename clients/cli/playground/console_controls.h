@@ -28,8 +28,8 @@ public:
     static Result<std::unique_ptr<ConsoleControls>> open(const Layout& layout, Daemons& daemons);
 
     std::string link() const { return server_->link(); }
-    /// Carries out the pending requests. Returns the rate that the user has set, or nothing if the load follows the
-    /// wave.
+    /// Carries out the console's pending requests. Returns the request rate that the user has set, or nothing if the
+    /// load rises and falls automatically.
     std::optional<double> look(double rate);
     void publish(double now, const Figures& figures);
     /// Adds a message to the page's event list.

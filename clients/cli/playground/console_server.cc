@@ -108,7 +108,7 @@ private:
     std::vector<std::function<void()>> posted_;
     std::vector<ConsoleOrder> orders_;
     std::size_t asked_ = 0;                       ///< The node that answered last.
-    std::map<std::size_t, std::string> tickets_;  ///< The console tickets, by node.
+    std::map<std::size_t, std::string> tickets_;  ///< Each node's bearer token for the console API.
     /// Declared late, so that it is destroyed before the members that it uses.
     asio::thread_pool relays_{relay_threads};
     std::thread thread_;
@@ -196,7 +196,7 @@ server::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool i
         first = asked_;
     }
     for (std::size_t i = 0; i <= layout_.nodes.size(); ++i) {
-        // Try the node that answered last, and then all nodes in order. Spare nodes come last, as they know less.
+        // Try the node that answered last, and then all nodes in order, which puts members before spare nodes.
         const std::size_t node = i == 0 ? first : i - 1;
         const Endpoint& at = layout_.nodes[node].http;
         http::request<http::string_body> request(is_post ? http::verb::post : http::verb::get, target, 11);
@@ -210,7 +210,7 @@ server::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool i
             request.set(http::field::authorization, "Bearer " + ticket);
             const auto found = ask(at, request);
             if (!found) break;
-            // The node has restarted, so a new ticket is needed.
+            // The node has restarted and forgotten the token, so retry with a new one.
             if (found->result() == http::status::forbidden && !is_new) continue;
             const std::lock_guard lock(lock_);
             asked_ = node;

@@ -7,7 +7,7 @@
 namespace ashlar::cli {
 
 std::optional<Failure> finish_playground(const TypedPlayground& typed, Playground& out) {
-    // --open without --waiting also demonstrates autoscaling, as far as the node limit allows.
+    // With --open but no --waiting, add spare nodes by default, so that the console can show autoscaling.
     const bool shows_all = typed.open && !typed.waiting && typed.addresses.empty() && typed.datacentres > 0;
     if (typed.machines != 0 && (typed.nodes < typed.machines || typed.nodes % typed.machines != 0))
         return misused("--machines " + std::to_string(typed.machines) + " does not divide " +

@@ -13,9 +13,9 @@ namespace ashlar::cli {
 struct Playground {
     int nodes = 3;             ///< Per data centre.
     int waiting = 0;           ///< Spare nodes per data centre, which wait to be added.
-    bool any_waiting = false;  ///< Accepts the number of spare nodes that an existing --keep directory has.
+    bool any_waiting = false;  ///< Reuse a --keep directory with any number of spare nodes.
     int datacentres = 1;
-    int machines = 0;  ///< The machines per data centre, which share its `nodes`. If 0, each node is a machine.
+    int machines = 0;  ///< Machines per data centre, among which `nodes` are divided. 0 means one for each node.
     std::string keep;  ///< The directory to use and keep. If empty, a temporary one is used.
     std::vector<std::string> addresses;  ///< One for each node. If empty, free loopback ports are used.
     std::vector<std::pair<std::string, std::string>> settings;  ///< Applied to every node.

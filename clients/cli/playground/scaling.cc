@@ -77,7 +77,7 @@ void Scaling::run() {
     }
 }
 
-/// Updates the news from the cluster's current state. The caller must hold lock_.
+/// Records the cluster's size and any new capacity advice in news_. The caller must hold lock_.
 void Scaling::note(const autoscale::Seen& seen) {
     std::size_t members = news_.nodes = 0;
     for (const thrift::NodeStanding& node : seen.nodes) {

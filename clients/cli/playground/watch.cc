@@ -22,7 +22,7 @@ constexpr double print_every_s = 5, count_every_s = 1;
 constexpr double check_patience_s = 10;
 /// The load rises for this long per spare node, so that the cluster grows step by step.
 constexpr double rise_each_s = 12;
-/// This many nodes can join and leave again within three minutes
+/// With at most this many spare nodes, the demo tells the user that it ends within three minutes
 /// (docs/internals/decisions/040-autoscale-keeps-no-state.md).
 constexpr int soon_shown_nodes = 3;
 
@@ -44,8 +44,8 @@ double rate_each(const Layout& layout) {
     return 2.0 * requests_each / static_cast<double>(replicas + replicas / 2 + 1);
 }
 
-/// The number of nodes that the lowest load needs. The cluster shrinks only if the remaining nodes would be at most 80%
-/// loaded, and on a slow machine speculative reads add up to a third to the requests that the replicas serve.
+/// Returns the lowest load, in units of one node's capacity. It is well below the capacity of the initial nodes,
+/// because the cluster shrinks only if they would be at most 80% loaded, and speculative reads can add a third.
 double least_needed(const Layout& layout) {
     return static_cast<double>(layout.founders()) * (layout.founders() == layout.nodes.size() ? 0.3 : 0.5);
 }

@@ -133,7 +133,7 @@ private:
                 const thrift::CheckedMember* now = member_named(checked.members, was.name);
                 const bool restarted = now != nullptr && has_restarted(was, *now);
                 if (member_named(step.nodes, was.name) == nullptr) {
-                    // Only healthy members count, because a node that has just started may have no data on the others.
+                    // Note restarts outside this step, but only of healthy members; data on others may be missing.
                     if (restarted && was.trouble.empty() && now->trouble.empty()) unexpected = was.name;
                 } else if (now == nullptr) {
                     missing = was.name + " is no longer a member";
@@ -195,7 +195,7 @@ private:
     const Route& admin_;
     const RollingOptions& options_;
     const Say& say_;
-    std::string down_before_;  ///< In a dry run, the first step that would have started a node that is down.
+    std::string down_before_;  ///< In a dry run, the name of the first step that includes a node that is down.
 };
 
 }  // namespace

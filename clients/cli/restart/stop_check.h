@@ -19,8 +19,8 @@ Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::C
 /// Describes what a response still lacks, or returns an empty string to end the wait.
 using Awaited = std::function<std::string(const thrift::CheckStopResponse&)>;
 
-/// Repeats the check until `awaited` is satisfied, the deadline has passed or the command is interrupted, and returns
-/// the last result. It also ends at an error that a restart of the answering node does not explain.
+/// Repeats check_stop() until `awaited` returns an empty string, the deadline passes or the user interrupts, and
+/// returns the last result. Errors that a node's restart can cause are retried; any other error ends the wait.
 Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::CheckStopRequest& request,
                                               Clock::time_point deadline, const Awaited& awaited, const Say& say);
 

@@ -11,8 +11,8 @@ namespace json = boost::json;
 
 constexpr View rights_of_tables[] = {"readers", "writers", "named-only"};
 
-/// Rejects unknown members, because a misspelt one could leave open a table that the author believes to be restricted.
-/// Also rejects list items such as null, "a,b" or "+a", which would be parsed as other names.
+/// Fails if `given` has a field that `known` lacks, because a misspelt permission could leave a table unrestricted.
+/// Also fails on list items that are not valid names, such as null, "a,b" or "+a".
 Result<Done> only_members_of(const json::object& known, const json::object& given) {
     for (const auto& [name, value] : given) {
         if (!known.contains(name)) return failed("unknown permission or setting " + escape(name));

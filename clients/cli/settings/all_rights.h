@@ -18,8 +18,8 @@ struct AllRights {
 Result<AllRights> ask_rights(Session& session);
 /// Returns a document of the form {"cluster": {...}, "tables": {"carts": {...}}}.
 boost::json::object rights_json(const AllRights& rights);
-/// Applies the document in one step, skipping tables that do not exist with a remark. Revocations are only added, so
-/// that an old file cannot readmit a stolen certificate. `force` skips the lock-out check.
+/// Applies a document from rights_json() in one step, and warns about tables that do not exist. It never removes a
+/// revocation, so an old file cannot readmit a stolen certificate. `force` allows a change that locks the user out.
 Result<thrift::Confirmation> apply_rights(Session& session, const boost::json::object& document, bool force);
 
 }  // namespace ashlar::cli

@@ -8,7 +8,7 @@
 
 namespace ashlar::cli {
 
-/// Adds all members of one setting, even those with default values.
+/// Adds the JSON fields of one setting to `into`, even if the setting has its default value.
 template <class Owner>
 void add_setting(boost::json::object& into, const kit::Setting<Owner>& row, const std::type_identity_t<Owner>& owner) {
     kit::json_of(row, owner,

@@ -21,7 +21,7 @@ json::object exported(const kit::TableSettings& table) {
     return out;
 }
 
-/// Returns the default values that an export omits, so that earlier releases can create the table too.
+/// Returns the newer settings with their defaults. An export omits these, so that older releases can import it.
 json::object unwritten() {
     json::object out{{"per_datacentre", json::object()}};
     for (const auto& row : kit::table_settings)

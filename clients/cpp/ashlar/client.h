@@ -77,7 +77,7 @@ struct TableOptions {
     /// The limit for a whole call including its retries, or for one page or batch.
     std::chrono::milliseconds timeout{2000};
     Level consistency = Level::table_default;
-    /// Combines siblings into one value, which expires with the last of them.
+    /// Combines siblings into one value. That value expires when the longest-lived sibling would have.
     std::function<std::string(const std::vector<Version>&)> merge = {};
     bool take_latest = false;  ///< Without `merge`, uses the most recent sibling instead of throwing Siblings.
 };
@@ -146,7 +146,7 @@ struct Change {
 
 struct ChangesOptions {
     std::optional<std::string> since = {};  ///< Without a position, the feed begins with a snapshot.
-    int share = 1, shares = 1;              ///< Follows one of `shares` equal parts of the table, counting from 1.
+    int share = 1, shares = 1;              ///< Splits the keys into `shares` parts, and follows part `share` (from 1).
     bool from_now = false;                  ///< Without a position, skips the first snapshot.
     bool follow = true;                     ///< If false, the feed ends once it has caught up.
     std::stop_token stop = {};              ///< Ends the feed, also while it waits.
@@ -194,7 +194,7 @@ private:
     };
 
     std::shared_ptr<Position> at_;
-    bool delivers_ = false;  ///< This copy came from begin(), so its items count as delivered.
+    bool delivers_ = false;  ///< Set on copies from begin(). Dereferencing such a copy sets `is_delivered`.
 };
 
 using Scan = Stream<Entry>;
@@ -230,7 +230,7 @@ public:
     /// Siblings that the table cannot merge are not thrown: such an entry has `exists` and `versions`, but no `value`.
     /// A watch yields the present state of the key, and then each state that differs, until a stop is requested.
     Stream<Entry> watch(const std::string& key, std::stop_token stop = {}) const;
-    /// Yields all keys of a key group that have this prefix, and then those that differ, including removed ones.
+    /// Watches the keys with this prefix in one key group. Yields them all first, and then those changed or removed.
     Stream<std::vector<Entry>> watch_group(const std::string& prefix, std::stop_token stop = {}) const;
     /// Follows the table's change feed, which `ashlar table alter TABLE --changes 24h` switches on.
     Stream<Change> changes(const ChangesOptions& options = {}) const;

@@ -12,8 +12,8 @@ class Batch {
 public:
     Batch(Call& call, const std::vector<std::string>& keys) : call_(call), keys_(keys), is_done_(keys.size()) {}
 
-    /// Calls `work` for each run of keys that fits into one request, and stops if a whole request fails. Unless all
-    /// keys are done then, it throws an Error that names the others.
+    /// Splits the keys into parts that each fit into one request, and calls `work` for each part until a request fails.
+    /// If any key has not succeeded by then, it throws an Error that lists those keys.
     void in_parts(const std::function<std::size_t(std::size_t)>& value_bytes,
                   const std::function<void(Indexes)>& work) {
         try {
@@ -197,8 +197,8 @@ void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) c
 }
 
 std::size_t Table::remove_many(const std::vector<std::string>& keys) const {
-    // The protocol has no batch of removes, but their reads can be batched. Unlike a single read, a batch also
-    // transfers the values.
+    // The API has no batch remove, but the read before each remove can be batched. That is done only for `read_min`
+    // keys or more, because a batch read also transfers the values.
     constexpr std::ptrdiff_t read_min = 10, read_max = 100;
     std::map<std::string, Entry> read;
     std::size_t removed = 0;

@@ -105,9 +105,9 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
                      [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {
-        // An error reply must not move other calls to another node, because every node may reject this request.
+        // Every node might reject this request, so an error reply does not change the node that later calls try first.
         if (!fault.is_unanswered()) moves_store_ = false;
-        // If the write is denied too, try reading again next time, as the user may be granted both permissions at once.
+        // After a denied write, stop skipping reads: the user may be granted read and write permission together.
         if (!is_read && fault.refusal.error_code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, {}});
         raise(fault, retries.doubt.has_value(), options.request_id);
     }
@@ -116,7 +116,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
 }
 
 bool Call::go_on(const Fault& fault, Retries& retries) {
-    // Every node enforces the same rate limit, so the call first retries on this node, at no cost to the retry budget.
+    // A rate limit applies on every node, so a limited call retries here first, and does not use up the retry budget.
     const bool is_limited = fault.refusal.error_code == api.ERROR_OVERLOADED && fault.refusal.retry_after_ms > 0;
     if (!is_limited && pool.budget < 10) backoff.attempts = 0;
     if (!retries.go_on(fault, backoff)) return false;

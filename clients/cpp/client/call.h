@@ -19,7 +19,7 @@ class Pool {
 public:
     struct TableFacts {
         TableKind kind = TableKind::unknown;
-        Clock::time_point unreadable_until;  ///< After a denied read, writes skip their read until this time.
+        Clock::time_point unreadable_until;  ///< Until then, writes do not read first, as a read was denied.
     };
     /// The part that a forked child replaces, because another thread of the parent may have been using it.
     struct State {
@@ -38,7 +38,7 @@ public:
     const std::string id = new_request_id();
     Channel prototype;
     std::size_t connections_max = 0;
-    std::atomic<int> batch_max = 0, frame_bytes_max = 0;  ///< 0 until a node has been greeted
+    std::atomic<int> batch_max = 0, frame_bytes_max = 0;  ///< a node's limits; 0 before the first handshake
     /// Limits the retries when all calls fail. A retry costs ten units, and a success earns one.
     static constexpr int budget_max = 10'000;
     std::atomic<int> budget = budget_max;
@@ -49,7 +49,7 @@ private:
 
 /// Sets the value of an entry from its versions, or throws Siblings.
 void merge_siblings(const TableOptions& options, Entry& entry, bool or_take_latest = false);
-/// Builds an entry without setting its value from siblings, which merge_siblings() does.
+/// Builds an entry from a response. If there are siblings, the value stays unset until merge_siblings() is called.
 Entry make_entry(std::string origin, std::string key, std::vector<thrift::VersionValue>& values, std::string context);
 /// Throws the Error for a request that ended with this fault and wrote nothing.
 [[noreturn]] void raise_unapplied(const Fault& fault);
@@ -59,7 +59,7 @@ public:
     explicit Call(const Table& handle);
     ~Call();
 
-    /// Runs `attempt` until it succeeds, or throws the Error that describes the outcome. It fills in the options.
+    /// Fills in `retries.options`, and runs `attempt` until it succeeds. Throws an Error if the call gives up.
     void run(Retries& retries, const std::function<std::int32_t(thrift::AshlarClient&)>& attempt);
     /// Calls run() for a single request, and returns the response.
     template <class Request, class Response>
@@ -77,14 +77,14 @@ public:
     }
     /// Throws the Error for a request that ended with this fault.
     [[noreturn]] void raise(const Fault& fault, bool may_have_landed, const std::string& request_id = {}) const;
-    /// Returns the connection to the store, until the next request borrows one again. This must precede any code of the
-    /// application, which may take long, and would wait in vain for a connection if it used the store itself.
+    /// Hands the connection back to the pool; the next request borrows one again. Call this before running an
+    /// application's callback, which may be slow or may need a connection from the same pool.
     void release();
     /// Gives the call its whole timeout again.
     void restart();
 
     Entry read(const std::string& key, bool without_values, Ttl touch = {});
-    /// Runs a read that makes a write safe to retry. Returns false if the user has no permission to read the table.
+    /// Runs `work`, which reads a causal context for a write. Returns false if the user may not read the table.
     bool read_if_allowed(const std::function<void()>& work);
     /// Returns the table's kind. Unless the store knows it already, this reads the given key to find out.
     TableKind kind(const std::string& key);

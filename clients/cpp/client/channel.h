@@ -36,18 +36,18 @@ public:
     void ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on = {});
     /// Makes this node the next to be tried, and closes a connection to any other.
     void turn_to(const Place& place);
-    /// Turns to the next node, if there is another.
+    /// Switches to the next node, if there is more than one.
     void move_on();
     void close() { wire_.reset(); }
     const Place& at() const { return at_; }
     const Endpoint& where() const;
-    /// The nodes that the channel has left, each with the reason.
+    /// The nodes that the channel has given up on, each with the reason.
     const std::map<std::string, std::string>& passed_over() const { return passed_over_; }
 
     std::vector<Endpoint> endpoints;
     std::shared_ptr<const TlsKeys> keys;  ///< null for plaintext
-    /// If set, this is the first call on each connection, so that no write goes to a process that hangs. It returns
-    /// false for a node that has not joined a cluster, which is then used only if no other node has.
+    /// An optional handshake on each new connection, which ensures that no write is sent to a node that hangs. It
+    /// returns false if the node has not joined a cluster; such a node is used only as a last resort.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
     bool greets_only_node = true;  ///< Whether `greet` is called even if there is only one node.
     Socket::Timeout timeout;       ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting

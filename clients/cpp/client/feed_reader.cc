@@ -22,7 +22,7 @@ FeedReader::FeedReader(PatientChannel channel, const std::string& table, const C
 
 std::optional<thrift::ChangesResponse> FeedReader::next(std::int32_t wait_ms) {
     if (is_stalled_) channel_.pause(50);
-    // Do not wait until there is a position. If such a call were retried, the feed would start later and skip changes.
+    // Never long-poll without a position: a retry of that call would start later in the feed and miss changes.
     request_.wait_ms = request_.__isset.position ? wait_ms : 0;
     std::optional<thrift::ChangesResponse> page;
     try {

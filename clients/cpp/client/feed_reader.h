@@ -13,7 +13,7 @@ public:
                const thrift::RequestOptions& options);
 
     /// Returns the next page, which may be empty, after waiting up to `wait_ms` for a change. Returns nothing once
-    /// cancelled, and throws a permanent Fault.
+    /// cancelled. Transient faults are retried, and any other Fault is thrown.
     std::optional<thrift::ChangesResponse> next(std::int32_t wait_ms);
 
 private:

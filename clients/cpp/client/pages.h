@@ -41,7 +41,7 @@ public:
 private:
     std::int32_t page_limit() const { return static_cast<std::int32_t>(std::min<std::uint64_t>(left_, 1000)); }
 
-    std::uint64_t left_;  ///< 0 if there is no limit
+    std::uint64_t left_;  ///< the number of entries still wanted, or 0 if there is no limit
     bool has_more_ = true;
 };
 

@@ -1,4 +1,4 @@
-// The connection of a watch or a follower. Its calls may wait at the node, and are retried without limit.
+// A connection for the long polls of a watch or a change feed. It retries transient failures without limit.
 #pragma once
 
 #include "Ashlar.h"
@@ -6,7 +6,7 @@
 
 namespace ashlar::client {
 
-/// How long one call waits at a node. Together with the timeout, this is how long a node that hangs goes unnoticed.
+/// The duration of one long poll. A node that hangs is noticed only after this time plus the request timeout.
 inline constexpr std::int32_t usual_wait_ms = 10'000;
 
 class PatientChannel {

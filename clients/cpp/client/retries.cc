@@ -31,7 +31,7 @@ std::string new_request_id() {
 
 bool Backoff::wait(std::int64_t not_before_ms) {
     using std::chrono::milliseconds;
-    // A long wait that a node asks for, as at a low rate limit, does not count as an attempt.
+    // Use up one attempt, unless the node has asked for a long delay, as it does under a low rate limit.
     if (not_before_ms <= pause_max_ms && --attempts <= 0) return false;
     const auto now = Clock::now();
     const auto jittered = milliseconds(pause_ms * static_cast<std::int64_t>(50 + random_number() % 101) / 100);
@@ -60,7 +60,7 @@ bool Retries::go_on(const Fault& fault, Backoff& backoff) {
         if (doubt && !kind) kind = look_up();
     } while (doubt && !kind);
     if (doubt) options.__set_repeated(true);
-    // A serial table rejects old request IDs on a busy key, so a write that was certainly not applied gets a new ID.
+    // If no attempt was applied, use a new request ID, because a serial table rejects old IDs for a busy key.
     if (!doubt && kind == TableKind::serial && options.__isset.request_id) options.request_id = new_request_id();
     return !doubt || may_resend();
 }

@@ -40,7 +40,7 @@ Response send_entry(Call& call, void (Client::*method)(Response&, const Request&
         try {
             return call.send(method, request, Resend::unless_latest_wins);
         } catch (const Rejected& error) {
-            // A node rejects an expiry that has passed by its own clock. The value then gets the remaining TTL.
+            // The expiry time may have passed by the node's clock, so resend with only the relative TTL.
             if (error.code != api.ERROR_INVALID_REQUEST) throw;
             request.__isset.expires_us = false;
         }
@@ -63,7 +63,7 @@ bool put_if_unchanged(Call& call, Entry& entry, Ttl ttl) {
     if (is_serial) request.__set_only_serial(true);
     const auto answer = send_entry(call, &Client::put_if, request, entry, ttl);
     if (answer.stored) mark_saved(entry, answer.context, ttl);
-    // Outside serial tables, a retry may fail only because the first attempt succeeded, so the outcome is unknown.
+    // A retry may have conflicted with its own first attempt. Only a serial table can tell, so report it as unknown.
     if (!answer.stored && call.was_resent && !is_serial)
         call.raise(Fault(Fault::Kind::lost, "the first response was lost, and the key has changed since"), true);
     return answer.stored;

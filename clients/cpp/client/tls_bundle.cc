@@ -51,7 +51,7 @@ std::string pem_block(const std::string& label, std::string_view body) {
     return out + std::string(pem_end) + label + "-----\n";
 }
 
-/// Ignores the text between blocks, and blocks of other kinds, such as the parameters of an elliptic curve.
+/// Extracts the private key and the certificates from PEM text, and ignores everything else in it.
 Result<BundleParts> bundle_parts(std::string_view text) {
     BundleParts out;
     for (std::size_t at = text.find(pem_begin); at != std::string_view::npos; at = text.find(pem_begin)) {

@@ -78,7 +78,7 @@ bool Watcher::wait() {
     }
 }
 
-/// Returns the time until a watched value expires, if that is within the usual wait. An expiry does not end a wait.
+/// Returns the time until a watched value expires, if within one long poll. Nodes do not report expiry as a write.
 std::optional<std::int32_t> Watcher::ms_until_expiry() const {
     if (!known_) return std::nullopt;
     const auto now = std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
@@ -86,8 +86,8 @@ std::optional<std::int32_t> Watcher::ms_until_expiry() const {
     for (const auto& known : *known_) {
         for (const thrift::VersionValue& version : known.second.values) {
             if (!version.__isset.expires_us) continue;
-            // If the local clock is behind the node's, counting from the write time limits the wait to the TTL. If it
-            // is ahead, the value seems overdue, and polling slows down to once a second.
+            // The local clock may be wrong. If it is slow, counting from the write time limits the wait to the TTL. If
+            // it is fast, the value seems overdue, and is polled at intervals that grow to one second.
             const std::int64_t from_ms = std::max(now.time_since_epoch().count(), version.written_us / 1000);
             const std::int64_t left_ms = version.expires_us / 1000 + 1 - from_ms;
             least_ms = std::min(least_ms, left_ms > 0 ? left_ms : std::clamp<std::int64_t>(-left_ms, 20, 1000));
@@ -105,8 +105,8 @@ std::optional<thrift::GetResponse> Watcher::get(const std::string& key) {
     return channel_.ask(&thrift::AshlarClient::get, request);
 }
 
-/// A scan of a serial table may show a write or a removal that is not committed, so each key that differs is read
-/// through its leader. The first of these reads shows whether the table is serial.
+/// Replaces each changed key of a scan with the result of a get, because a scan of a serial table may show uncommitted
+/// writes. If the first get shows that the table is not serial, the scan is returned as it is.
 std::optional<Watcher::State> Watcher::committed(State scanned) {
     for (const thrift::ScanEntry& differing : differences(scanned)) {
         const auto answer = get(differing.key);

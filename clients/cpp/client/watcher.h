@@ -16,19 +16,19 @@ public:
 
     Watcher(PatientChannel channel, Subject subject);
 
-    /// Returns the present state on the first call. Later calls block until keys differ, and return those in key order;
-    /// an entry without values no longer exists. Returns nothing once cancelled, and throws a permanent Fault.
+    /// Returns all watched entries on the first call. Later calls block until keys change, and return those in key
+    /// order; a removed key has no values. Returns nothing once cancelled, and throws any Fault that is not transient.
     std::optional<std::vector<thrift::ScanEntry>> next();
 
 private:
     using State = std::map<std::string, thrift::ScanEntry>;
 
-    /// Returns when a read may find something new. Returns false if it was cancelled.
+    /// Blocks until the watched keys may have changed. Returns false if the watch was cancelled.
     bool wait();
     std::optional<State> read();
     std::optional<thrift::GetResponse> get(const std::string& key);
     std::optional<State> committed(State scanned);
-    /// Compares with the known state. The result is in key order, and has an entry without values for each lost key.
+    /// Returns the entries that differ from the last reported state, in key order. A removed key has no values.
     std::vector<thrift::ScanEntry> differences(const State& found) const;
     std::optional<std::int32_t> ms_until_expiry() const;
 

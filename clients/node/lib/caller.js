@@ -17,19 +17,19 @@ const { Tables } = require('./tables.js')
 const { noteTiming } = require('./timing.js')
 const { refusalOf, unknownCall, Writer } = require('./wire.js')
 
-// The number of retries that all calls of a store may make until successes replenish this budget. It is large enough that losing a node
-// with this many calls in flight causes no error.
+// The retry budget, which all calls of a store share and successful calls refill. It is large enough that all calls can be retried when a
+// node dies with 1,000 of them in flight.
 const BUDGET = 1000
 const BUDGET_BACK = 0.1 // the number of retries that each successful call adds back to the budget
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const TOUCH_SINCE = 7 // the first API version in which a read can extend the TTL (a touch)
 const WAITS_SINCE = 9 // the first API version with wait_for_write and changes
-// The minimum time for opening the connection of a long poll. It is generous, because unlike in the pool, no later attempt takes over a
-// connection that is still being opened.
+// The minimum time allowed for opening a long poll's connection. It is generous because, unlike in the pool, a connection that opens too
+// late is discarded.
 const DEDICATED_OPENING_MS = 2000
-// The time that a call waits to connect to an address that has never responded, after one such address has timed out. It is short because
-// the others are probably unreachable too. The connection attempt continues in the background.
+// The shortened wait for a connection to an address that has never responded. It applies once one such address has timed out, because the
+// others are then probably unreachable too. Connecting continues in the background.
 const FAR_OPENING_MS = 100
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -98,8 +98,8 @@ class Caller {
   dedicated = new Set()
   #learner
   /**
-   * Set after a timeout at an address that has never responded. The client may be outside the cluster's network, and able to reach only the
-   * addresses that have responded.
+   * Whether an address that has never responded has timed out. This suggests that the client is outside the cluster's network, and cannot
+   * reach the addresses that the nodes advertise.
    */
   #far = false
   /** @type {string | undefined} */
@@ -214,7 +214,7 @@ class Caller {
           }
           found = pool.pick()
         }
-        const connection = found // Nothing may be awaited before the request is sent, so that the next call sees this connection's new load.
+        const connection = found // Do not await between here and the send, or other calls would see too low a load on this connection.
         const hello = /** @type {Fields} */ (connection.hello)
         node.handshakeMs = Math.min(node.handshakeMs, connection.handshakeMs)
         node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
@@ -290,8 +290,8 @@ class Caller {
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
         else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
         else {
-          // This write skipped its read for lack of the read permission, and was denied too. The client may be granted both permissions
-          // later, so its next write should try the read again.
+          // A client that may not read skips the read before its writes. This write was denied too, so stop skipping: the client may later
+          // be granted read and write permission together.
           if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.tables.unread.delete(request.table)
           throw fail('')
         }
@@ -327,7 +327,7 @@ class Caller {
       if (limit.left <= 0) throw fail('the call timed out')
       // No attempt was applied, so retry with a new request ID, because a serial table rejects old IDs for a key that is written often.
       if (!unsure && settles()) id = newId()
-      if (throttled) continue // A retry after a rate limit is free, or one throttled table would use up the whole retry budget.
+      if (throttled) continue // Rate-limited retries are not charged to the retry budget, or one throttled table would exhaust it.
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }
@@ -384,8 +384,8 @@ class Caller {
   }
 
   /**
-   * Calls `listener` soon after the node begins to hang, until the returned function is called. It does nothing if there is no other node
-   * to use.
+   * Registers `listener` to be called if heartbeats show that the node hangs, and returns a function that unregisters it. Does nothing if
+   * the client has no other node to switch to.
    * @param {Node} node
    * @param {() => void} listener
    */

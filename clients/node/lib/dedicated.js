@@ -28,8 +28,8 @@ class Dedicated {
    */
   #left = new Set()
   /**
-   * The node that answered the last request. Requests stay with it, because the mark from which a long poll continues is valid only at the
-   * node that issued it.
+   * The node that answered the last request. Later requests go there too, because a long poll resumes from a token (its mark) that only the
+   * issuing node understands.
    * @type {Node | undefined}
    */
   node

@@ -72,7 +72,7 @@ class Entry {
         (b[WRITTEN] ?? 0n) > (a[WRITTEN] ?? 0n) || (b[WRITTEN] === a[WRITTEN] && Buffer.compare(b[VALUE], a[VALUE]) > 0) ? b : a)
       this.#inside.last = this.#inside.found.findIndex(one => one.equals(last[VALUE]))
       this.#inside.written = latest(versions.map(one => one[WRITTEN]))
-      // A merged value lives as long as the longest of its siblings, but with 'latest' the value that wins keeps its own expiry.
+      // A merged value expires with its longest-lived sibling. With merge: 'latest', the winning sibling keeps its own expiry instead.
       const counted = kind.merge === 'latest' ? [last] : versions
       this.#inside.expires = counted.some(one => one[EXPIRES] === undefined) ? NEVER : latest(counted.map(one => one[EXPIRES]))
     }

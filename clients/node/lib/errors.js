@@ -118,8 +118,8 @@ class SiblingsError extends AshlarError {
 }
 
 /**
- * Whether a write that had read nothing was refused because others have since filled the key with siblings. The write can succeed after a
- * new read, whose causal context covers those siblings.
+ * Whether a write was rejected because the key has too many siblings, which others wrote after this client's read. The write can succeed
+ * after a new read, whose causal context covers those siblings.
  * @param {number} code
  * @param {string} message
  */

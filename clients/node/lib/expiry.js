@@ -4,8 +4,8 @@
 const OF_THE_TABLE = undefined
 const NEVER = 0n
 /**
- * A touch (a read that extends the TTL) sets this multiple of the requested TTL. The library uses the nodes' factor when it emulates a
- * touch for older nodes.
+ * A touch (a read that extends the TTL) sets 1.25 times the requested TTL. Nodes use this factor, and so does the library when it emulates
+ * a touch for older nodes.
  */
 const SPARE = 1.25
 

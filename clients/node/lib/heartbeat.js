@@ -43,8 +43,8 @@ class Heartbeat {
   }
 
   /**
-   * Sends one heartbeat. Only a timeout counts as a failure. A node that refuses or closes the heartbeat's connection is either still
-   * running, or has also closed the connections of the long polls, which then fail by themselves.
+   * Sends one heartbeat. Only a timeout counts as a hang. Other errors are ignored, because if the node has died, the long polls lose their
+   * own connections and notice without a heartbeat.
    */
   #beat() {
     const { address, options, handshakeMs } = this.#node

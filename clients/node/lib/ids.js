@@ -6,8 +6,8 @@ const { check } = require('./options.js')
 const { crypto } = require('./system.js')
 
 /**
- * Returns a request ID. It begins with the current time, so that a serial table can tell a new write from the retry of a write that it has
- * forgotten.
+ * Returns a request ID. It begins with the current time, because a serial table remembers only recent IDs. From the time, the table can
+ * tell whether an unknown ID is new or may have been forgotten.
  */
 function newId() {
   const id = crypto.randomBytes(16)

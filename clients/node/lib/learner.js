@@ -36,8 +36,8 @@ class Learner {
   }
 
   /**
-   * Whether the caller should wait for renew(). All calls wait until the ring has been fetched for the first time. After that, only one
-   * call waits for each refresh.
+   * Whether a call must wait for renew() to fetch the ring. While a fetch is in progress, other calls continue with the old ring, and wait
+   * only if there is no ring yet.
    * @param {bigint} epoch the epoch that a node has reported
    */
   outdated(epoch) {

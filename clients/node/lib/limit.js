@@ -36,13 +36,13 @@ class Limit {
   /** @type {NodeJS.Timeout | undefined} */
   timer
   until = 0
-  /** If set, the call avoids failed nodes even when they are due to be probed, because a probe may take a quarter of its timeout. */
+  /** Whether the call avoids all failed nodes. Other calls occasionally probe a failed node, which can cost a quarter of their timeout. */
   urgent = false
   /** If set, the call ends as soon as heartbeats show that its node hangs. No heartbeat is sent if the node responds promptly. */
   endsAtHang = false
   /**
-   * If set, a pause without a wake-up function only yields to the event loop. The in-memory store needs no backoff, and a test's mocked
-   * timers may never fire.
+   * If set, pause() skips its timer and only yields to the event loop, unless it is given `withWake`. The in-memory store sets this,
+   * because it needs no backoff and a test's mocked timers may never fire.
    */
   skipsPauses = false
 

@@ -6,13 +6,13 @@
 /** The number of leading bytes of a lock's value that identify the holder's client. */
 const STORE_BYTES = 17
 /**
- * The longest pause after the first lost race for the lock, and after later ones. Both are short enough that a node that hangs is still
- * noticed within a second.
+ * The maximum polling pause after a waiter's first lost race for the lock, and after each later one. Both are short, so that a node that
+ * hangs is still noticed within a second.
  */
 const PAUSES_MS = [80, 600]
 /**
- * After this many lost races for the lock, a waiter that polls watches the key once. Otherwise it could be starved by new waiters and older
- * libraries, which watch the key and so learn of a release first.
+ * A polling waiter watches the key once after every WATCH_EVERY lost races for the lock. Watchers learn of a release first, so a waiter
+ * that only polled could starve.
  */
 const WATCH_EVERY = 10
 
@@ -32,13 +32,13 @@ class Crowd {
    */
   pauseAfter(holder, hasRead) {
     const rival = holder?.toString('latin1', 0, STORE_BYTES)
-    // If the lock is held only briefly, a waiter may always find it free and never see a holder.
+    // Count attempts that read the lock as free and still lost it. If it is held only briefly, these are the only sign of competition.
     this.#races = rival === undefined ? this.#races + Number(hasRead) : 0
     const hasLost = rival === undefined ? this.hasPaused || this.#races > 1 : this.#rival !== undefined && rival !== this.#rival
     this.#rival = rival ?? this.#rival
     this.hasPaused = hasLost && ++this.#losses % WATCH_EVERY !== 0
-    // Forget the last holder. The next watch returns at once, because the lock changed hands during the pauses, and the new holder must not
-    // count as another lost race.
+    // Forget the last holder before watching again. The lock has changed hands during the pauses, and that change must not count as another
+    // lost race.
     if (hasLost && !this.hasPaused) this.#rival = undefined
     return this.hasPaused ? PAUSES_MS[Math.min(this.#losses, PAUSES_MS.length) - 1] * (2 + Math.random()) / 3 : 0
   }

@@ -34,8 +34,8 @@ class LockQueue {
   }
 
   /**
-   * Starts a long poll that wakes the first caller in the queue, unless one is in progress. It runs in the background, because it can take
-   * half a second to set up while another node hangs, and the caller must be able to retry meanwhile.
+   * Starts a long poll that wakes the first caller in the queue, unless one is in progress. It runs in the background, so that the caller
+   * can still retry the lock if a node that hangs delays the start of the poll.
    * @param {number} due
    */
   watch(due) {

@@ -87,8 +87,8 @@ class Lock {
   }
 
   /**
-   * Even a caller whose time runs out in the queue tries once to acquire the lock, so that its error can say whether the lock is held or
-   * the nodes are unavailable.
+   * Tries to acquire the lock until the wait is over. A caller whose time ran out in the queue still makes one attempt, so that its error
+   * can say whether the lock is held or the nodes are unavailable.
    * @param {LockOptions} options
    * @param {number} waitMs
    * @param {LockWaiter | undefined} waiter
@@ -112,8 +112,8 @@ class Lock {
       }
       const wasSlow = performance.now() - began > SLOW_MS
       await (failure ? waiter.backOff() : waiter.awaitChange(this.#expiry, this.#other, looks))
-      // Skip the read before the next attempt if the key's leader may be hanging. Every request is slow until the cluster notices that, so
-      // the read would double the delay.
+      // Normally the next attempt reads the key first. Skip that read if the key's leader may be hanging, because every request is then
+      // slow and the read would double the delay.
       looks = this.#unknown !== undefined || !((wasSlow || !waiter.isSubscribed) && requests.caller.hasFailingNode)
     }
   }

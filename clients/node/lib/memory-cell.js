@@ -24,8 +24,8 @@ const sawNothing = context => !context?.length || String(context) === '0'
 const numbersOf = version => version.leaves ? [...version.leaves.values()].map(leaf => leaf.number) : [version.number]
 
 /**
- * The versions of a key. As on a node, tombstones and expired values stay until a write replaces them. A causal context consists of the
- * number of the last change, followed by the numbers of the earlier changes that the client has not seen.
+ * The versions of a key. As on a node, tombstones and expired values stay until a write replaces them. The key's changes are numbered. A
+ * causal context holds the latest number, followed by any earlier numbers that the client has not seen.
  */
 class Cell {
   last = 0n

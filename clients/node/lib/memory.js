@@ -18,7 +18,7 @@ const { Reader, Writer } = require('./wire.js')
 const ADDRESS = 'memory://'
 const RESOLVERS = ['dotted_version_vector', 'vector_clock', 'last_write_wins', 'crdt', 'serial']
 const ONE_VALUE = ['last_write_wins', 'serial']
-const PAGE = '\xa5page' // the prefix of a scan's page token, which continues with the last key returned
+const PAGE = '\xa5page' // a scan's page token is this prefix followed by the last key returned
 
 // The default limits of a node.
 const [ENTRY_BYTES, ENTRY_BYTES_MIN, ENTRY_BYTES_MAX] = [10 * 1024, 64, 4 << 20]
@@ -412,8 +412,8 @@ class MemoryCaller extends Caller {
         const left = began + waitMs - performance.now()
         if (left <= 0 || hasNews(call, good)) return { good, unsure: false }
         if (await this.#sleep(this.#place.table(wanted).feed, left, limit)) continue
-        // The timer has fired. A test may have advanced mocked timers and dates but not performance.now(), so report a change, which makes
-        // a watcher read again and find values that have expired.
+        // The long poll has timed out, perhaps because a test advanced its mocked timers. Report a change anyway, so that a watcher reads
+        // again and notices values that have expired by the mocked date.
         return { good: call === 'changes' ? good : { ...good, [api.WaitResponse.changed]: true }, unsure: false }
       }
     } catch (why) {
