@@ -93,8 +93,8 @@ def link_again(build: pathlib.Path, name: str, out: pathlib.Path, note: pathlib.
 
 
 def forbid_code_on_stack(file: pathlib.Path) -> None:
-    """Restores the PT_GNU_STACK program header, without which the stack would be executable, by overwriting the header of the spare note
-    section. BOLT is told to reuse the original header for its new code, because if BOLT adds a header instead, strip breaks the file."""
+    """Makes the stack non-executable again, by writing a PT_GNU_STACK program header over the header of the spare note section.
+    BOLT has reused the original PT_GNU_STACK header for its new code. If BOLT added a header instead, strip would break the file."""
     with open(file, "r+b") as elf:
         head = elf.read(64)
         (first,), (count,) = struct.unpack_from("<Q", head, 32), struct.unpack_from("<H", head, 56)

@@ -23,7 +23,7 @@ struct Taken {
     Result<void> verdict{};
     Bytes reply{};  ///< A complete reply frame.
     std::optional<port::AdminCall> for_node{};
-    Duration time{0};  ///< The timeout of the call for the node.
+    Duration time{0};  ///< How long the node may take to answer `for_node`.
 };
 
 class AdminMethod : public host::AnswerEncoder {

@@ -1,4 +1,4 @@
-// Fills in the confirmation that the responses to table and permission changes have in common.
+// Fills in the part of a table or permission change's response that says which members have confirmed the change.
 #pragma once
 
 #include "ashlar_admin_types.h"

@@ -6,7 +6,7 @@
 namespace ashlar::server {
 namespace {
 
-/// The rest of a node is skipped after this many consecutive errors, because its engine seems stuck at the damage.
+/// After this many consecutive read errors, a node's remaining data is skipped: its cursor is probably stuck.
 constexpr int errors_in_a_row_max = 100'000;
 
 }  // namespace

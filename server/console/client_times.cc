@@ -7,7 +7,7 @@
 namespace ashlar::server {
 namespace {
 
-constexpr double steps = 8;  ///< Encoding steps per doubling of the count.
+constexpr double steps = 8;  ///< A count n is encoded as round(steps * log2(1 + n)).
 constexpr Duration normal = seconds(10);
 
 }  // namespace

@@ -29,7 +29,7 @@ public:
 
     /// Handles a request. Returns false if the path does not belong to the console.
     bool serve(const HttpRequest& request, const HttpServer::Answer& answer);
-    /// Call this in each turn in which requests were answered, before they are added to the metrics.
+    /// Updates the traffic history. Call it in each turn that answered requests, before the metrics count them.
     void note_traffic(Instant now) { traffic_.note(now, calls_.requests()); }
     const wire::ClientTimes& client_times(Instant now) { return traffic_.since_last(now, calls_.requests()); }
     /// Creates a ticket that authenticates as `user` for 12 hours when sent as `Authorization: Bearer`.
@@ -43,7 +43,7 @@ private:
     struct Ticket {
         port::User user;
         Instant until;
-        /// How often a trusted CA had been removed when the ticket was created. Another removal invalidates it.
+        /// PortSecurity::authorities_removed() when the ticket was created. If that changes, the ticket is invalid.
         std::uint32_t authorities_removed = 0;
     };
     /// Returns the user of the request's ticket, with the request's current address, or nothing if there is no valid

@@ -27,11 +27,11 @@ const ConsoleFile* console_file(View path) {
 
 }  // namespace ashlar::server
 """
-PIECE = 12_000  # compilers need not take longer literals than 64 KiB
+PIECE = 12_000  # Long files are split, because compilers need not accept literals above 64 KiB.
 
 
 def literal(text: str) -> str:
-    """As raw strings, which stand beside each other as one."""
+    """Returns the text as adjacent C++ raw string literals, which the compiler concatenates."""
     pieces = [text[at:at + PIECE] for at in range(0, len(text), PIECE)] or [""]
     return "\n".join('R"___(%s)___"' % piece for piece in pieces)
 

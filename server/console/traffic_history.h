@@ -29,7 +29,7 @@ public:
     static constexpr Duration step = seconds(2);
     static constexpr std::size_t points = 150;
 
-    /// Call this in each turn in which requests were answered, before they are added to the metrics.
+    /// Takes a snapshot if one is due. Call it in each turn that answered requests, before the metrics count them.
     void note(Instant now, const host::RequestMetrics& requests) {
         if (now.us / step.us != latest_) keep(now.us / step.us, requests);
     }

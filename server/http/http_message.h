@@ -12,8 +12,8 @@ struct User;
 
 namespace ashlar::server {
 
-/// The limit on a request's header. It is large because browsers send the cookies of all programs on `localhost` to
-/// every port, which can be dozens of up to 4 KB each. Boost.Beast cannot handle a single field of 64 KiB.
+/// The size limit of a request's header. It is large because browsers send all cookies for `localhost` to every port,
+/// and there can be dozens of up to 4 KB each. It cannot be larger, because Boost.Beast limits a field to 64 KiB.
 inline constexpr std::size_t http_header_bytes = 65'536;
 
 /// The members are views into the connection's buffers, and are valid until the request is answered.

@@ -1,4 +1,4 @@
-// The messages of `ashlar key explain` and `ashlar node safe-to-stop`. They use the peer link.
+// The messages that nodes exchange on the request transport for `ashlar key explain` and `ashlar node safe-to-stop`.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace ashlar::server {
 
-/// Asks a node, whatever its ring epoch, for its entry of a key and for which of the replicas `owners` it has a hint.
+/// Asks a node for its entry of a key, and for its hints of that key for `owners`. The ring epochs need not match.
 struct ExplainRequest {
     wire::Ref ref;
     EntryKey key;
@@ -43,7 +43,7 @@ struct ConditionResponse {
     bool is_volatile = false;           ///< The node's storage engine loses all data when it stops.
     std::vector<NodeId> behind = {};    ///< The nodes that the sender knows to have missed writes.
     std::vector<NodeId> suspects = {};  ///< The members that the sender considers suspect or down.
-    bool disk_hangs = false;            ///< The sync for this check has not completed. Since protocol 15.
+    bool disk_hangs = false;            ///< The node's test sync did not finish in time. Since protocol 15.
     static const wire::MessageType type;
 };
 

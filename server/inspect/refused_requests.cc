@@ -70,7 +70,7 @@ private:
         quorum_.init(needs, walk.owners, placement.ring().epoch, true);
         for (const tables::Target& target : targets_) {
             const View datacentre = placement.datacentre_of(target.node);
-            // While a partition moves, only writes need a quorum in both rings.
+            // While a partition moves, a write needs a quorum of both its old and its new replicas. A read does not.
             if (writes_)
                 quorum_.ask(datacentre, !target.owner(),
                             placement.sides(token, target.owner() ? target.node : target.absent));

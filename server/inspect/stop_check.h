@@ -26,8 +26,8 @@ public:
           hints_(controls.hints),
           block_repair_(controls.block_repair) {}
 
-    /// A function that returns whether the disk has completed a sync that began at the given moment or later, and that
-    /// starts a sync otherwise.
+    /// Returns whether a disk sync that began at or after the given time has completed. If none has, the function
+    /// starts one.
     using DiskTest = std::function<bool(Instant)>;
     void test_disk_with(DiskTest test) { disk_confirms_ = std::move(test); }
 

@@ -80,7 +80,7 @@ bool has_local_levels(const tables::ServedTable& served) {
 struct Shortfall {
     Need need;
     std::uint32_t remaining = 0;
-    std::vector<std::string> troubles;  ///< The problems of the unreliable replicas that are to keep running.
+    std::vector<std::string> troubles;  ///< Why the replicas that would keep running cannot be relied on.
 };
 
 /// The first shortfall that would persist, and the first that would end once the other replicas recover.
@@ -197,7 +197,7 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
     for (const auto& [reason, tables] : passing) add_passing_reason(sentence(reason, tables), report);
 }
 
-/// Whether the hints of a node to be stopped survive a restart, and are all for down nodes in other data centres.
+/// Whether `target` keeps its hints on disk, and all of them are for nodes that are down in other data centres.
 bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& index) {
     const auto is_remote_and_down = [&](NodeId node) {
         const SurveyedMember* member = index.find(node);
@@ -209,8 +209,8 @@ bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& i
            std::ranges::all_of(condition.behind, is_remote_and_down);
 }
 
-/// Adds the reasons against stopping `target` that lie in its own state. `reads_are_local` means that no table promises
-/// that reads see the writes of other data centres.
+/// Reports why `target` itself is unsafe to stop, such as undelivered hints. `reads_are_local` is true if no table
+/// promises that reads see writes from other data centres.
 void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, bool reads_are_local,
                         StopReport& report) {
     const std::string& name = target.about.name;
@@ -232,7 +232,7 @@ void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, 
         add_passing_reason(name + " has a corrupt block that it cannot repair: its status says what to do", report);
 }
 
-/// Adds the reasons against stopping a node that keeps no data on disk, whose rebuild needs all its other replicas.
+/// An in-memory node loses its data when it stops. Reports the unhealthy replicas that would block its rebuild.
 void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const MemberIndex& index,
                          tables::Catalogue& catalogue, const std::vector<std::string>& ignored, StopReport& report) {
     const auto loses_data = [](const SurveyedMember& one) { return one.is_target && one.condition.is_volatile; };

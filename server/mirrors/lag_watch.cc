@@ -14,7 +14,7 @@ constexpr Duration lag_round_pause = seconds(2), lag_read_timeout = seconds(5);
 constexpr std::uint32_t listed_records_most = 1000;
 constexpr std::size_t watched_records_most = 100'000;
 
-/// Returns the end of the field `target` in the progress records for `table`: a colon and the table's ID in hex.
+/// Returns ":" and the table's ID in hex. The field `target` of the table's progress records ends with this text.
 std::string record_id_of(const port::Table& table) {
     Bytes id;
     kit::Writer(id).u32(table.id.value);

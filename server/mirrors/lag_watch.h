@@ -1,5 +1,5 @@
-// A mirror copies a table from another cluster, and stores its progress in records in this one. This module reads those
-// records, so that the lag is available as a metric even when the mirror has died.
+// Reports how far mirrored tables lag behind their source clusters. A mirror stores its progress as records in this
+// cluster, and this module reads them, so that the lag is available as a metric even when the mirror has died.
 //
 // Only the first few members that are not down do this, because listing the records involves every node. A record that
 // cannot be read keeps its last state, so its lag grows. Use the class only on the event loop.

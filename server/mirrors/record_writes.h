@@ -1,5 +1,5 @@
-// Intercepts the writes to a mirror's progress record that turn a table into a mirror target or back into an ordinary
-// table. Each such write is held back until the cluster metadata has been changed.
+// Changes a table's mirror status when a mirror's progress record for the table is stored or removed. The write of the
+// record is held back until the cluster metadata has been changed.
 //
 // Storing a record makes its table a mirror target, so a mirror needs neither the admin port nor an admin permission.
 // Removing a record promotes the table, which opens it to ordinary writes, because that is how version 0.11.0 fails

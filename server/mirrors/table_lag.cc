@@ -56,7 +56,7 @@ std::optional<ShareProgress> parse_progress(View record) {
 }
 
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady) {
-    // The fixed-point value of all keys. It is large enough to tell apart fractions with denominators up to 2^16.
+    // `whole` stands for 100% of the keys. It is large enough to keep the bounds of up to 2^16 shares distinct.
     constexpr std::int64_t whole = std::int64_t{1} << 40;
     std::map<std::int64_t, std::vector<std::size_t>> borders{{0, {}}};
     for (std::size_t i = 0; i < shares.size(); ++i)

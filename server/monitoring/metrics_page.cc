@@ -22,8 +22,8 @@ constexpr std::array<View, host::RequestMetrics::results> result_names{
 /// The names are in the order of PeerState.
 constexpr std::array<View, 4> state_names{"alive", "slow", "suspect", "down"};
 
-/// Whether a series is exported. The common results are exported even at zero, so that their first occurrence shows as
-/// an increase.
+/// Whether to export the request counter for this level and result. Common combinations are exported even at zero, so
+/// that Prometheus sees their first occurrence as an increase.
 bool is_reported(Level level, host::RequestResult result, std::uint64_t count) {
     return count != 0 || (level == Level::table_default && result != host::result_of(Code::not_authorized) &&
                           result != host::result_of(Code::unsupported));

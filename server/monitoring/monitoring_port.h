@@ -27,7 +27,7 @@ public:
     Result<void> open(std::function<std::string()> progress);
     /// Moves the port to the event loop and serves all pages. See NodePages for `node` and `stopping`.
     Result<void> serve(const NodeInfo& node, host::PendingCalls& calls, std::function<bool()> stopping);
-    /// Call this in each turn in which requests were answered, before they are added to the metrics.
+    /// Updates the console's charts. Call it in each turn that answered requests, before the metrics count them.
     void note_traffic(Instant now) {
         if (console_) console_->note_traffic(now);
     }

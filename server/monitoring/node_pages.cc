@@ -70,8 +70,8 @@ HttpResponse NodePages::page(View path) {
     return fixed_page(path);
 }
 
-/// Serves /caught-up, which succeeds once the node is ready and has received its hints. Later waits for hints are
-/// ignored, because they follow a network partition and would take all cut-off nodes out of service at once.
+/// Serves /caught-up, which succeeds once the node is ready and has received its hints. Hints that pile up later do not
+/// fail it again, because after a network partition that would take all cut-off nodes out of service at once.
 HttpResponse NodePages::caught_up() {
     HttpResponse out = page("/ready");
     if (out.status != 200 || has_caught_up_) return out;

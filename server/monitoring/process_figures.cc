@@ -38,7 +38,7 @@ std::uint64_t DescriptorCount::now() {
     return counted();
 }
 
-/// Listing 10,000 descriptors takes 10 ms, so a thread does it and the next call returns the result.
+/// Returns the previous count and recounts on another thread, because listing 10,000 descriptors takes 10 ms.
 std::uint64_t DescriptorCount::counted() {
     if (last_ == 0) return last_ = listed_descriptors();
     if (!is_counting_.exchange(true)) {

@@ -175,8 +175,8 @@ Result<std::unique_ptr<Cursor>> BackupReader::scan(OpenNode& node) const {
     return node.snapshot->scan(range);
 }
 
-/// Whether `partitioner` could have produced the entry's token. The entry's table may have key groups, whose token is
-/// that of a prefix of the key, so every prefix is tried.
+/// Whether `partitioner` could have produced the entry's token. Every prefix of the key is tried, because in a table
+/// with key groups the token is computed from a prefix.
 bool may_have_placed(const Partitioner& partitioner, const EntryKey& at) {
     for (View part = at.key; !part.empty(); part.remove_suffix(1))
         if (partitioner.token(part) == at.token) return true;

@@ -32,9 +32,9 @@ constexpr Duration progress_interval = seconds(2);
 /// The progress report reads the clock only once per this many entries.
 constexpr std::uint64_t entries_per_clock_reading = 256;
 
-/// Merges entries for the engines, but keeps compaction from changing their bytes. A resolver's settle() may re-encode
-/// an entry even if nothing has expired, which would fail the byte-wise verification. The conversion passes time 0 to
-/// the engines' maintenance, and at that time entries are left as they are.
+/// A Joiner that stops compaction from re-encoding entries, which would fail the conversion's byte-for-byte comparison.
+/// The conversion runs the engines' maintenance with the time 0, and for that time settle() returns the entry unchanged
+/// instead of calling the resolver.
 class VerbatimJoiner final : public Joiner {
 public:
     VerbatimJoiner(const std::map<std::string, ConflictResolver*>& resolvers, node::DroppedTables dropped)
@@ -78,7 +78,7 @@ private:
     Instant next_report_;
 };
 
-/// A configuration reports the disk reserve only of its selected engine, so each engine gets its own configuration.
+/// Reads the configuration once per engine, because only the selected engine's disk reserve is reported.
 void InstalledEngines::read_settings() {
     for (const std::string& engine : setup_.registry.names(PluginKind::storage_engine)) {
         host::Flags flags = flags_;
@@ -177,8 +177,8 @@ Result<void> become_owner(const std::string& data) {
                                                 ": run the command as root or as that user"));
 }
 
-/// A node takes the latest modification time of its files as a lower bound for its clock. The old files will be
-/// deleted, so the lock file inherits their time in case the clock has been set back.
+/// Copies the data's modification time to the lock file if that time is in the future. A node uses its newest file time
+/// to detect a clock that was set back, and the conversion is about to delete the old files.
 void keep_modification_time(const std::string& data, WallTime written) {
     if (written <= host::wall_now()) return;
     const timespec times[] = {{0, UTIME_OMIT}, {written.us / 1'000'000, written.us % 1'000'000 * 1000}};

@@ -1,5 +1,5 @@
-// The counters that every port has. In /metrics, a label identifies the port. In `ashlar status --counters`, a prefix
-// of the counter's name does.
+// The counters that every listening port has. /metrics shows the port as a label, whereas `ashlar status --counters`
+// shows it as a prefix of the counter's name.
 #pragma once
 
 #include <string>

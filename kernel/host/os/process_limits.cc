@@ -36,8 +36,8 @@ std::size_t raise_descriptor_limit() {
 void forbid_core_dumps() {
     rlimit limit{};
     ::getrlimit(RLIMIT_CORE, &limit);
-    // One byte is too small for any dump. The limit is not 0 because Linux ignores that value when dumps are piped to a
-    // program, whereas it honours 1.
+    // Limit dumps to 1 byte, which is too small for any dump. A limit of 0 would not work, because Linux ignores it
+    // when dumps are piped to a program.
     limit.rlim_cur = std::min<rlim_t>(1, limit.rlim_max);
     ::setrlimit(RLIMIT_CORE, &limit);
 }

@@ -37,8 +37,8 @@ constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 constexpr Duration no_room_rest = seconds(1);
 /// After a failed dial, ZeroMQ's Unix socket is held open this long, because ZeroMQ reconnects as soon as it closes.
 constexpr Duration failed_rest = seconds(1);
-/// The send buffer of a Unix socket towards ZeroMQ. It is small because ZeroMQ still reads the buffered bytes after a
-/// peer has been disconnected for sending too much, and may use 32 bytes of memory for each.
+/// The send buffer size of a Unix socket towards ZeroMQ. It is small because ZeroMQ still reads what is buffered after
+/// a flooding peer has been disconnected, and each byte that it reads can cost 32 bytes of memory.
 constexpr int inward_buffer_bytes = 8 * 1024;
 /// How long ZeroMQ's side of an ended connection stays open, so that ZeroMQ's thread can read the remaining bytes.
 constexpr Duration linger = seconds(1);

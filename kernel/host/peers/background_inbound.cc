@@ -9,8 +9,8 @@ namespace {
 constexpr const char* reports_at = "inproc://visitors";
 constexpr int reports_at_once = 256;
 constexpr Duration between_looks = milliseconds(50);
-/// The length of ZeroMQ's header for a message of more than 255 bytes. Smaller messages have a header of 2 bytes, and
-/// look() corrects the resulting overcount.
+/// The header size that is assumed for every ZeroMQ message. A message of up to 255 bytes has a header of only 2 bytes,
+/// so look() caps the bytes counted as handled at the bytes actually received.
 constexpr std::uint64_t head_bytes = 9;
 /// How many checks of the memory limits may be skipped in a row while complete messages wait to be handled.
 constexpr int unjudged_max = 4;
@@ -126,8 +126,8 @@ BackgroundInbound::Origin BackgroundInbound::heard(int descriptor, std::size_t b
     if (found == connections_.end()) return {"an unknown address", {}};
     Connection& connection = found->second;
     connection.handled += bytes + head_bytes;
-    // If no message was waiting at the last check, all bytes received by then belong to this message or to earlier
-    // ones, and so count as handled. This also covers the bytes of ZeroMQ's heartbeats.
+    // If the last check left no complete message waiting, the bytes received until then ended within this message. All
+    // of those bytes are therefore handled now, including any ZeroMQ heartbeats among them.
     if (heard_all_since_ == looks_) connection.handled = std::max(connection.handled, connection.received);
     return connection.from;
 }
@@ -136,7 +136,7 @@ void BackgroundInbound::look() {
     ++looks_;
     for (auto& [descriptor, connection] : connections_) {
         if (connection.relay) connection.received = connection.relay->handed_over();
-        // ZeroMQ may have reused the descriptor: do not credit it with messages of the earlier connection.
+        // Cap the count, which may include messages from an earlier connection that had the same descriptor.
         connection.handled = std::min(connection.handled, connection.received);
     }
     drain_();

@@ -47,7 +47,7 @@ public:
 
 private:
     struct Connection {
-        std::shared_ptr<BackgroundRelay> relay;  ///< Null if it closed before ZeroMQ's report of it was read.
+        std::shared_ptr<BackgroundRelay> relay;  ///< Null if the connection had closed when ZeroMQ reported it.
         Origin from;
         std::uint64_t received = 0;  ///< The bytes received as of the last check.
         std::uint64_t handled = 0;   ///< The bytes of the complete messages handled so far.
@@ -86,7 +86,7 @@ private:
     std::size_t counted_connections_ = 0;
     std::uint64_t left_ = 0;  ///< The bytes of incomplete messages on all connections at the last check.
     std::uint64_t looks_ = 0;
-    std::uint64_t heard_all_since_ = 0;  ///< The number of the last check after which no complete message was waiting.
+    std::uint64_t heard_all_since_ = 0;  ///< The value of looks_ when all_heard() was last called.
     int unjudged_ = 0;  ///< Consecutive checks that were skipped because complete messages were waiting.
 };
 

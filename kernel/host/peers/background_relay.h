@@ -23,9 +23,9 @@ public:
     using Socket = boost::asio::generic::stream_protocol::socket;
     using Ended = std::function<void(const std::string& why)>;
 
-    /// `session` is null without TLS. `ended` is called once when the connection ends, unless close() was called first.
-    /// ZeroMQ's side then stays open until close(), so that its descriptor is not reused while messages from this
-    /// connection are waiting. If `ended` is empty, both sides close together.
+    /// `session` is null without TLS. `ended` is called once when the connection ends, but not after close(). If
+    /// `ended` is set, the `zeromq` socket stays open until close(), so that its descriptor is not reused while
+    /// messages from this connection are still waiting. Otherwise both sockets close together.
     BackgroundRelay(Socket node, std::unique_ptr<TlsSession> session, Socket zeromq, Ended ended);
 
     void start();

@@ -21,7 +21,7 @@ wire::FrameWriter writer_of(const PeerSelf& self) {
     return {self.sender, wire::cluster_mark(self.greeting.cluster), self.greeting.protocol_min};
 }
 
-/// An address as given: an IP address with its port, or a host name and a port.
+/// A destination address. Either `number` holds an IP address with its port, or `name` and `port` are set.
 struct ParsedAddress {
     std::string number;
     std::string name;
@@ -173,7 +173,7 @@ void BackgroundSenders::greet(Sender& sender) {
     sender.waiting_since = now();
 }
 
-/// Closes the least recently used socket, unless even that socket may still have something to send.
+/// Closes the least recently used idle socket. Does nothing if every socket may still have something to send.
 void BackgroundSenders::make_room() {
     if (now() < no_idle_until_) return;
     const auto rank = [](const auto& one) { return std::pair(one.second->waiting() != 0, one.second->used); };
@@ -224,15 +224,15 @@ void BackgroundSenders::drop_stale(const std::string& address, Sender& sender) {
     if ((!sender.frame.empty() && !sender.greets) || !sender.next.empty())
         notes_.tell(LogLevel::info, address, PeerProblem::dropped, sender.socket ? "cannot be reached" : sender.why,
                     now());
-    // Messages that were queued in the meantime get a full timeout of their own, since they may have been sent because
-    // the peer has just come back.
+    // Drop the finished frames, but keep the messages that were queued after them, with a fresh timeout. Those may have
+    // been sent because the peer has just come back.
     Bytes().swap(sender.next);
     if (!sender.writer.empty()) sender.writer.take(sender.next);
     greet(sender);
     if (sender.name.empty()) return;
     sender.is_doubted = true;
     if (sender.socket) names_.report_failure(sender.name, now());
-    // Try the next address of the host name, or its first one if it had none.
+    // Try the host name's next IP address, or its first one if the name had not been resolved before.
     if (!reach(sender)) notes_.tell(LogLevel::warn, address, PeerProblem::dial_failed, sender.why, now());
 }
 

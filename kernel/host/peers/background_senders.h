@@ -59,7 +59,7 @@ private:
         std::shared_ptr<ZmqSocket> socket;  ///< Null while the host name has not been resolved.
         wire::FrameWriter writer;
         Bytes frame;  ///< A complete frame that ZeroMQ has not accepted yet.
-        Bytes next;   ///< A second frame, completed early because `frame` was dropped or the protocol changed.
+        Bytes next;   ///< A finished frame that is sent after `frame`. It is usually empty.
         QueueBudget::Charge queued;
         Instant used;
         Instant waiting_since;
@@ -94,7 +94,7 @@ private:
     zmq::context_t& context_;
     BackgroundGateway& gateway_;
     QueueBudget& budget_;
-    std::size_t addresses_kept_;  ///< Beyond this number, a new socket replaces an idle one.
+    std::size_t addresses_kept_;  ///< With this many sockets open, an idle one is closed for each new one.
     Duration stale_;
     DnsResolver names_;
     std::map<std::string, std::unique_ptr<Sender>, std::less<>> senders_;  ///< Indexed by the address as given.

@@ -17,7 +17,7 @@ public:
 
     PeerCounters& counters() { return counters_; }
     void tell(LogLevel level, const std::string& address, PeerProblem problem, View sentence, Instant now);
-    /// Logs an event that is not an error, with the same rate limit for each value of `about`.
+    /// Logs an event that is not an error. Events with the same `about` are rate-limited like errors of one address.
     void mention(LogLevel level, const std::string& about, View sentence, Instant now);
     /// Describes the latest rejection of a node because of a different cluster, protocol or set of plugins, or because
     /// of an invalid certificate. The text is empty if there was no such rejection.

@@ -30,7 +30,7 @@ std::shared_ptr<const ProbeFiles> open_probe_files(const std::string& data_direc
     return files;
 }
 
-/// Writes and syncs the file. Only an I/O error is a failure, because a full disk responds and is reported elsewhere.
+/// Writes and syncs the file. Only EIO counts as a failure: a full disk is not hung, and is reported elsewhere.
 bool sync_probe_file(const FileDescriptor& file) {
     static constexpr std::array<char, 4096> block{};
     if (::pwrite(file.get(), block.data(), block.size(), 0) < 0 && errno == EIO) return false;

@@ -18,8 +18,8 @@ public:
     DiskProbe(Reactor& reactor, const std::string& data_directory, const SyncTimes& commit_log);
     ~DiskProbe();
 
-    /// Returns whether the disks are known to have worked at `moment` or later. That requires a successful probe that
-    /// began no earlier, and no older commit log sync that is still running. Starts a probe if one is needed.
+    /// Returns true if a probe that began at or after `moment` has succeeded, and no commit log sync from before
+    /// `moment` is still running. If there has been no such probe yet, it starts one and returns false.
     bool confirms(Instant moment);
 
 private:

@@ -9,7 +9,7 @@
 namespace ashlar::host {
 namespace {
 
-/// With one check a second, a hung disk is detected within seven seconds, and gossip can spread that within ten.
+/// Checks run once a second, so a hung disk is detected within 2 + 5 seconds.
 constexpr int checks_between_probes = 2, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
 

@@ -28,7 +28,7 @@ private:
     const std::array<const Meter::Counter*, 3> refusals_;
     Timer timer_;
     // Time is measured by counting the checks, so that a pause of the whole process is not mistaken for a hung disk.
-    Instant probed_at_;  ///< The time that the disk probe has been asked to confirm.
+    Instant probed_at_;  ///< When the latest disk probe was requested.
     int checks_since_probe_ = 0;
     std::int64_t refusals_seen_ = 0;
     int checks_until_refusal_expires_ = 0;

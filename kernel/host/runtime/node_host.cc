@@ -12,8 +12,8 @@
 namespace ashlar::host {
 namespace {
 
-/// Returns the client addresses of the ring's members, in the ring's order. For a member whose address is not known
-/// yet, this node's own address is given, so that it receives those requests.
+/// Returns the client addresses of the ring's members, in the ring's order. If a member's address is not known yet,
+/// this node's address takes its place, so that clients send that member's requests here.
 std::vector<std::string> reachable_addresses(const node::Node& node, NodeId self) {
     std::vector<std::string> out;
     for (const Member& member : node.ring().members) {
@@ -139,7 +139,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     node::Parts parts;
     if (keeps == node::EngineKeeps::all) {
         parts.watermarks = &watermarks_;
-        // A duplicate of a running node begins no incarnation, so its last shutdown stays marked as clean.
+        // If another process already runs as this node, record no new run, so the last shutdown stays marked clean.
         if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now(), *past);
     }
     parts.past = std::move(*past);

@@ -72,7 +72,7 @@ private:
     // The order of the following members matters. They are destroyed in reverse order, and those that act at the end of
     // a turn do so in the order in which they were constructed.
 
-    /// Declared first, because the handler adds calls and the loop answers them, so the calls must outlive both.
+    /// Declared first, so that it outlives handler_, which adds calls, and loop_, which answers them.
     PendingCalls calls_;
     repair::TreeFile trees_{*directory_.own};
     feed::LogFiles feed_files_{*directory_.own};

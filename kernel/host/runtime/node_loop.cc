@@ -31,8 +31,8 @@ NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threa
     reactor_.on_wake([this] { take_finished(); });
     reactor_.on_alarm([this] {
         wakes_at_ = not_armed;
-        // The event Woken already polls all timers, so it must not cause a TurnEnded. The node would mistake that for a
-        // busy turn, postpone its timers and ask to be woken again soon, and so would never become idle.
+        // Restore stepped_, so that a timer wakeup alone causes no TurnEnded event. After a TurnEnded, the node
+        // postpones its timers and asks to be woken again soon, so it would never become idle.
         const bool had_events = stepped_;
         step(port::Woken{});
         stepped_ = had_events;

@@ -131,7 +131,7 @@ Result<void> Credentials::use_in(SSL_CTX& context) const {
 }
 
 std::vector<Certificate> signing_cas(const STACK_OF(X509) * verified, const SSL_CTX& context) {
-    constexpr std::size_t depth_max = 16;  // Two CAs may have signed each other's certificates.
+    constexpr std::size_t depth_max = 16;  // Ends the loop if two CAs have signed each other's certificates.
     std::vector<Certificate> out;
     const int count = sk_X509_num(verified);
     if (count <= 0) return out;

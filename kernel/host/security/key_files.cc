@@ -125,8 +125,8 @@ std::string shortcoming(const TlsKeys& keys, const std::string& node) {
                      ": have your CA issue a corrected certificate");
 }
 
-/// Whether the node is configured to start a cluster by itself. Such a node may never have had a peer, so it must keep
-/// starting even with a certificate that other nodes would reject.
+/// Whether the node is configured to form a one-node cluster. Such a node may never have had a peer, so a certificate
+/// that other nodes would reject must not prevent it from starting.
 bool began_alone(const Config& config) {
     const Settings& cluster = config.section("cluster");
     return cluster.integer("initial_size") == 1 && cluster.text("join") == "no";

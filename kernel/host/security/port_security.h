@@ -78,8 +78,8 @@ public:
     std::optional<Error> revoked(const TlsSession& session);
     /// Like revoked(), but for another node, whose certificate is still accepted for `accepted_late` after it expires.
     std::optional<Error> revoked_node(const TlsSession& session);
-    /// Returns true if, since the last call, a connected node's expired certificate may have reached the end of its
-    /// grace period. The caller must then check all connections of nodes with revoked_node().
+    /// Returns true if the grace period of a connected node's expired certificate may have ended since the last call.
+    /// The caller must then check every connection to another node with revoked_node().
     bool take_node_expiry();
     /// Returns the current identity of the peer. A peer whose certificate has expired or is no longer trusted is
     /// anonymous, as it would be on a new connection.
@@ -90,11 +90,11 @@ public:
     /// map.
     const std::map<std::string, kit::CertificateId>& nodes() const { return nodes_; }
     std::uint32_t nodes_changed() const { return nodes_changed_; }
-    /// Returns how often new credentials have removed a trusted CA.
+    /// Returns the number of times that new credentials have removed a trusted CA.
     std::uint32_t authorities_removed() const { return authorities_removed_; }
     /// Replaces the list of revocations. Returns false if the list has not changed.
     bool use_revocations(kit::Revocations revocations);
-    /// Returns how often the list of revocations has changed.
+    /// Returns the number of times that the list of revocations has changed.
     std::uint32_t revocations_changed() const { return revocations_changed_; }
     /// Sets a callback that is called for every client that authenticates from now on.
     void on_user(std::function<void(const port::User&)> connected) { connected_ = std::move(connected); }

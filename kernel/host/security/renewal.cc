@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration day = seconds(24 * 3600);
 constexpr Duration most_before{30 * day.us};
-/// How long before the expiry an operator who renews by hand gets a reminder, which does not count as a problem.
+/// If certificates are renewed by hand, a reminder is shown from this long before the expiry.
 constexpr Duration noted_before{20 * day.us};
 
 /// Quotes `text`, if necessary, so that a shell reads it as one word.

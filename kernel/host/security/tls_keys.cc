@@ -11,8 +11,8 @@ namespace {
 
 constexpr int security_level = 2;
 
-/// Returns the certificate of the verified chain that expires first. If several expire within an hour, the one nearest
-/// to the root wins, because `ashlar cert` cannot renew a certificate beyond the expiry of its CA.
+/// Returns the certificate of the verified chain that expires first. A CA that expires less than an hour later is
+/// returned instead, because renewing the certificate below it would not help: that cannot outlast the CA.
 Certificate first_to_end_of(X509_STORE_CTX& checked) {
     constexpr Duration at_once = seconds(3600);
     Certificate out;
@@ -63,7 +63,7 @@ SSL_CTX* new_context() {
                               "rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:"
                               "rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
                               "rsa_pkcs1_sha256:rsa_pkcs1_sha384:rsa_pkcs1_sha512");
-    // The list includes the curves of certificates, which TLS 1.2 rejects otherwise. FIPS mode has no X25519.
+    // TLS 1.2 rejects a certificate whose curve is not listed here. The second list is for FIPS, which lacks X25519.
     if (SSL_CTX_set1_groups_list(out, "X25519:P-256:P-384:P-521") != 1)
         SSL_CTX_set1_groups_list(out, "P-256:P-384:P-521");
     // Resumed sessions would skip the checks of certificates.

@@ -76,7 +76,7 @@ struct TlsSession::Pipe {
     }
 };
 
-/// The peer's certificates. They are referenced separately from the session, which another thread may be using.
+/// Holds separate references to the peer's certificates, so they can be read while another thread uses the session.
 struct TlsSession::Shown {
     explicit Shown(SSL* session) : certificate(SSL_get1_peer_certificate(session)) {
         if (auto* more = SSL_get_peer_cert_chain(session)) chain = X509_chain_up_ref(more);

@@ -46,8 +46,8 @@ public:
 
     /// Continues the handshake and appends the bytes to be sent to `out`. Send them even if the handshake failed.
     Shake shake(View received, Bytes& out);
-    /// How many more bytes read() may return than it is given. The extra bytes come from a record that was partly
-    /// received earlier, or arrived together with the end of the handshake.
+    /// The extra space that read() needs in its output buffer. The output can exceed the input because the session may
+    /// still hold part of an earlier record, or bytes that arrived with the end of the handshake.
     static constexpr std::size_t more_room = 64 * 1024;
     /// Decrypts `received` into `into`, which must be larger by `more_room`. Call it once after the handshake even if
     /// no new bytes have arrived.

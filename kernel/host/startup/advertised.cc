@@ -11,7 +11,7 @@
 namespace ashlar::host {
 namespace {
 
-/// Retry for 20 seconds. Health checks are answered meanwhile, so the node is not considered failed.
+/// The search for this node's address is retried for 20 seconds, during which health checks are still answered.
 constexpr int tries = 40;
 constexpr std::chrono::milliseconds between_tries{500};
 

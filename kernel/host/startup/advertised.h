@@ -18,7 +18,7 @@ void find_own_address(Setup& setup, Log& log);
 /// address with any wildcard replaced.
 std::string advertised(const Setup& setup, const char* setting, const std::string& bound);
 
-/// Returns the address `bound`, with a wildcard replaced by the host of another advertised address.
+/// Returns the address `bound`. If its host is a wildcard, that is replaced by the host of `advertised`.
 std::string on_host_of(const std::string& advertised, const std::string& bound);
 
 }  // namespace ashlar::host

@@ -32,7 +32,7 @@ Result<std::string> name_of(const Config& config, const ledger::Ledger& ledger) 
     return std::string(machine);
 }
 
-/// Returns a message prefix that names the setting that most likely determines the number of partitions.
+/// Returns a message prefix that names the setting in `section` whose value is `parts`, or else the section itself.
 std::string blamed(const Config& config, const std::string& section, std::size_t parts) {
     for (const Config::Entry& entry : config.entries())
         if (entry.name.starts_with(section + ".") && entry.text == kit::text(parts))
@@ -84,7 +84,7 @@ std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger
     if (!keeps_first) request.current = &ring;
     const auto planned = partitioner.plan(request);
     if (!planned || planned->claims.size() == ring.claims.size()) return {};
-    // After `ashlar cluster plan --partitions`, the setting only records how the cluster began.
+    // Do not warn if `ashlar cluster plan --partitions` has added partitions: the setting is only the initial count.
     if (keeps_first && planned->claims.size() < ring.claims.size() && kit::has_equal_partitions(ring)) return {};
     return kit::text(blamed(setup.config, "partitioner." + used, planned->claims.size()), "the ring has ",
                      ring.claims.size(), " partitions, but these settings specify ", planned->claims.size(),
@@ -116,7 +116,7 @@ Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKe
 }
 
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
-    // A node reserves write counters only while its engine is open, so `counter_lease` shows whether it has used one.
+    // A `counter_lease` of 0 means that the node has never opened an engine, so an empty directory is expected.
     if (keeps != node::EngineKeeps::all || !ledger.has_state() || ledger.state().counter_lease == 0) return {};
     const auto files = engine.list("");
     if (!files || !is_empty(*files)) return {};

@@ -11,8 +11,8 @@ namespace {
 /// monitoring connections, and files that worker threads open briefly.
 constexpr std::size_t own = 80;
 constexpr std::size_t files_wanted = 4096;
-/// Descriptors for each of limits.peer_connections: one on the request transport, and on the background port one
-/// connection in its handshake, one established connection and both ends of that connection's Unix socket to ZeroMQ.
+/// Descriptors for each node that connects to this one: one on the request transport, and four on the background port
+/// (a connection in its handshake, an established one, and both ends of the Unix socket to ZeroMQ).
 constexpr std::size_t for_accepted = 5;
 /// Descriptors for each node that this node sends to: one on the request transport, and on the background transport the
 /// TCP connection, ZeroMQ's mailbox, the gateway's listening Unix socket and both ends of the connection to it.

@@ -15,8 +15,8 @@
 namespace ashlar::host {
 namespace {
 
-/// The settings from each source. all() merges them in order of increasing precedence and adds those of the
-/// environment, whose names depend on the schema.
+/// The settings from the files and the command line. all() adds those from the environment, and returns them all in
+/// order of increasing precedence.
 struct Written {
     ConfigSources sources;
     std::vector<WrittenSetting> files;

@@ -61,7 +61,7 @@ struct UserFacts {
 struct HelloFacts {
     std::string server_version;
     std::string cluster;
-    std::uint64_t origin = 0;  ///< Identifies this instance of the cluster, or is 0 if there is no ring yet.
+    std::uint64_t origin = 0;  ///< A random ID that tells clusters of the same name apart. 0 without a ring.
     std::string node;
     Epoch epoch;
     std::uint32_t entry_bytes_max = 0;

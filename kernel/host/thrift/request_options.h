@@ -23,7 +23,7 @@ struct RequestOptions {
     bool repeated = false;
     std::optional<std::int64_t> ttl_s, ttl_ms;
     std::int64_t touch_s = 0, touch_ms = 0;
-    bool strict = false;  ///< The former name of owners_only, which could only turn it on.
+    bool strict = false;  ///< The former name of owners_only. It is ignored if owners_only is set.
     std::optional<bool> owners_only;
     View traceparent;
     port::Mirroring mirroring;

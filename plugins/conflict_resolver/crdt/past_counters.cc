@@ -9,8 +9,8 @@
 namespace ashlar::crdt {
 namespace {
 
-/// Returns the dot of a sum, with the node ID 0, which no real node has. It includes the facet, because the counters in
-/// a map are summed separately from a counter that is the whole value.
+/// Returns the dot of the version that holds the summed amounts. It has the node ID 0, which no real node has. It also
+/// encodes the kind of value (`facet`), because a plain counter and the counters in a map have separate sums.
 Dot dot_of_sum(Facet facet, std::uint64_t epoch) {
     return Dot{Actor{NodeId{0}, static_cast<std::uint32_t>(facet), static_cast<std::uint32_t>(epoch - 1)}, 1};
 }

@@ -16,8 +16,8 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 }  // namespace
 
-// The plugin is not cluster_affecting, because nodes of 0.6.0 accept only peers with the same set of such plugins. No
-// table can use this resolver until all members have it.
+// The flag cluster_affecting is omitted, because nodes of 0.6.0 would then reject any peer that has this plugin.
+// Instead, a table cannot use this resolver until all members have it.
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "serial", "1.0.0",
               "Makes a table linearizable and supports compare-and-set. Requires a majority of the replicas.",
               ashlar::deterministic | ashlar::ordered_by_leader, settings, make)

@@ -29,8 +29,8 @@ Result<Bytes> Serial::join(View a, View b) const noexcept {
     if (!right) return refuse(b);
     if (kit::is_earlier(*left, *right)) return Bytes(b);
     if (kit::is_earlier(*right, *left)) return Bytes(a);
-    // A leader creates only one entry for each step. If a faulty peer sends another, all replicas still choose the same
-    // one.
+    // Two entries that tie in the leader's order are identical, unless a peer is faulty. Comparing the bytes makes all
+    // replicas keep the same entry even then.
     return Bytes(std::max(a, b));
 }
 

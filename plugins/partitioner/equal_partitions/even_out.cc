@@ -81,7 +81,7 @@ private:
         return true;
     }
 
-    /// Looks for a nearby partition to swap owners with. In a small cluster, only such swaps keep replicas apart.
+    /// Looks for a nearby partition to swap with `claim`. In a small cluster, other moves would crowd replicas.
     void find_exchange(std::size_t claim, Step& best) {
         const std::size_t most = std::min<std::size_t>(exchange_reach, (owners_.size() - 1) / 2);
         for (std::size_t d = 1; d <= most; ++d) {
@@ -114,8 +114,8 @@ private:
     struct Fit {
         std::uint64_t misfit = 0;
         std::uint64_t crowded = 0;  ///< The number of neighbours owned by other nodes of the same rack.
-        /// An upper bound on the load of the partitions whose preference lists would meet this owner twice. That load
-        /// goes to another node instead.
+        /// An upper bound on the load that shifts to other nodes because this owner also has a nearby partition, which
+        /// preference lists skip.
         std::uint64_t shared = 0;
         Fit operator+(const Fit& other) const {
             return {misfit + other.misfit, crowded + other.crowded, shared + other.shared};

@@ -32,7 +32,7 @@ Holdings::Replicas Holdings::replicas_of(std::size_t partition, const Handover& 
     return out;
 }
 
-/// Turns the replicas of a partition into those of the preceding partition, which belongs to `owner`.
+/// Given the replica list of one partition, computes that of the previous partition, which is assigned to `owner`.
 void Holdings::step_back(Replicas& replicas, std::uint32_t owner) const {
     if (!replicas.empty() && replicas.front() == owner) return;
     std::erase(replicas, owner);
@@ -52,7 +52,7 @@ void Holdings::count_in(Effect& effect, const Replicas& replicas, std::int64_t p
     }
 }
 
-/// Only partitions up to the handover are affected, so this walks backwards from its end until no replica changes.
+/// Walks the ring backwards from the handover's last partition, until the old and the new replica lists agree.
 Effect Holdings::effect_of(const Handover& handover) const {
     Effect out;
     Replicas before = replicas_of(handover.end, {}), after = replicas_of(handover.end, handover);

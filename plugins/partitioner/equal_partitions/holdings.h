@@ -21,7 +21,7 @@ struct Handover {
 struct Effect {
     /// Pairs of a member and the number of replicas that it gains.
     std::vector<std::pair<std::uint32_t, std::int64_t>> changes;
-    /// How many more pairs of replicas share a rack, and how many more share a data centre.
+    /// The change in the number of replica pairs that share a rack, and that share a data centre.
     std::int64_t same_rack = 0, same_datacentre = 0;
 
     std::int64_t gain_of(std::uint32_t member) const;

@@ -1,9 +1,9 @@
 // Spreads the replicas of each partition over racks if the number of racks does not divide the number of partitions.
 //
-// Replicas are on the next distinct nodes clockwise. If three racks take turns in a ring of 1,024 partitions, two
-// neighbouring partitions end up in the same rack. If they belong to two nodes, the loss of that rack takes two of
-// three replicas. If they belong to one node, the following replicas are in the other racks. Nodes of the same rack
-// therefore exchange partitions at that place.
+// Replicas are on the next distinct nodes clockwise. If three racks alternate in a ring of 1,024 partitions, then two
+// neighbouring partitions must be in the same rack. If those belong to different nodes, that rack holds two of three
+// replicas. The fix is to give both partitions to the same node, which a preference list counts only once. This code
+// does so by exchanging partitions between nodes of that rack.
 //
 // The code is pure.
 #pragma once

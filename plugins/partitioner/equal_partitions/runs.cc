@@ -14,9 +14,9 @@ namespace {
 
 /// Fair shares are counted in sixteenths of a replica.
 constexpr std::int64_t fraction = 16;
-/// A growing node draws 256 random partitions, and considers taking the runs of the 32 with the fullest owners.
+/// A growing node samples 256 partitions, and tries to take the runs around the 32 whose owners are most overloaded.
 constexpr std::size_t partitions_drawn = 256, runs_considered = 32;
-/// A run that must move is offered to this many of the emptiest nodes, and to as many in the rack of its owner.
+/// A run that must move is offered to the 8 least loaded nodes overall, and the 8 least loaded in its owner's rack.
 constexpr std::size_t takers_considered = 8;
 
 /// Returns the members of the next ring, followed by the departing members with a capacity of 0.
@@ -81,7 +81,7 @@ private:
     std::int64_t fullness(std::uint32_t member, std::int64_t gain = 0) const {
         return (holdings_.held(member) + gain) * fraction * 1000 / fair_[member];
     }
-    /// Returns how much an effect adds to the squared deviations from the fair shares.
+    /// Returns the change in imbalance, which is the weighted sum of squared deviations from the fair shares.
     std::int64_t imbalance(const Effect& effect) const {
         std::int64_t sum = 0;
         for (const auto& [member, gain] : effect.changes)
@@ -89,9 +89,9 @@ private:
         return sum;
     }
 
-    /// Returns for each member whether its capacity has grown (1) or shrunk (-1) relative to that of most others. Only
-    /// such members take or give more than they must, so that a plan does not undo an earlier one that balanced the
-    /// load.
+    /// Returns 1 for each member that is new or whose capacity has grown relative to the others, -1 if its capacity has
+    /// shrunk, and otherwise 0. Only members with 1 or -1 trade partitions voluntarily, so that this plan does not undo
+    /// an earlier one that balanced the load.
     std::vector<int> trends() const {
         std::vector<std::uint64_t> ratio(members_.size()), known;
         for (const std::uint32_t i : able_) {
@@ -140,8 +140,8 @@ private:
         holdings_.apply(run);
     }
 
-    /// Returns partitions whose runs `taker` should consider taking: those of the fullest owners, and some that
-    /// directly follow its own partitions, where it can grow by as little as one replica.
+    /// Returns candidate partitions for `taker`: random ones, mostly from overloaded owners, and some that directly
+    /// follow the ranges that it has just taken. The latter let it grow by as little as one replica.
     std::vector<std::size_t> draw_partitions(std::uint32_t taker) {
         std::vector<std::pair<std::int64_t, std::size_t>> drawn;
         for (std::size_t i = 0; i < partitions_drawn; ++i) {
@@ -150,7 +150,7 @@ private:
         }
         std::ranges::sort(drawn);
         std::vector<std::size_t> out;
-        // Every eighth of the others is included, because the fullest owners may all be in the wrong rack.
+        // Also keep every eighth remaining sample, because the most overloaded owners may all be in the wrong rack.
         for (std::size_t i = 0; i < drawn.size(); ++i)
             if (i < runs_considered || i % 8 == 0) out.push_back(drawn[i].second & 0xffff'ffff);
         const std::vector<std::size_t>& ends = ends_[taker];
@@ -163,7 +163,7 @@ private:
 
     /// Lets a node take the run, or the part of one, that improves the balance most. Returns false if there is none.
     bool take_more(std::uint32_t taker) {
-        // Growing nodes can take the same partitions from each other again and again, so their turns are limited.
+        // Stop at 99.5% of the fair share. Also cap the moves, since two nodes could trade partitions for ever.
         if (fullness(taker) >= 995 || ends_[taker].size() >= owners().size()) return false;
         const auto lacking = static_cast<std::size_t>(fair_[taker] / fraction - holdings_.held(taker));
         std::optional<std::pair<bool, std::int64_t>> best;

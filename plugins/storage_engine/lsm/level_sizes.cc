@@ -5,8 +5,8 @@
 namespace ashlar::lsm {
 
 LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
-    // A level that merely wastes space yields to level 0 well before writes slow down. Far too large levels are normal
-    // after a large deletion, and in data that was written with other settings.
+    // Cap the score of a level that exceeds only its target, so that compacting level 0 takes priority well before
+    // writes slow down. Levels can far exceed their targets after a large deletion or a change of settings.
     const double stop = static_cast<double>(tuning.l0_stop_tables) / static_cast<double>(tuning.l0_compact_tables);
     wasteful_score_max_ = std::clamp(1 + (stop - 1) / 4, 1.0, 2.0);
     const auto ratio = static_cast<double>(tuning.level_ratio);
@@ -19,7 +19,7 @@ LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
     double target = largest_;
     for (std::uint32_t level = last_ - 1; level != 0; --level) {
         target /= ratio;
-        // A tiny level would only cost another rewrite. Its target stays 0, so SSTables just move through it.
+        // Leave the target of a tiny level at 0, so that SSTables move on at once instead of being rewritten there.
         if (target * ratio >= capacity_[1]) target_[level] = target;
     }
 }

@@ -17,12 +17,12 @@ class LevelSizes {
 public:
     LevelSizes(const Version& version, const Tuning& tuning);
 
-    /// The deepest level that has an SSTable, or 1.
+    /// The deepest level that has an SSTable, but at least level 1.
     std::uint32_t last() const { return last_; }
     /// The size of a level as a multiple of its capacity. The deepest possible level has no limit.
     double load(std::uint32_t level) const { return level + 1 < level_count ? bytes_[level] / capacity_[level] : 0; }
     enum class Limit : std::uint8_t { target, capacity };
-    /// How urgently a level above the last one needs a compaction to stay within a limit. From 1 on it needs one.
+    /// How urgently a level above the last one needs compaction to meet `limit`. It is due at a score of 1 or more.
     double score(std::uint32_t level, Limit limit) const;
     /// The bytes by which the levels above the last one exceed their targets.
     double surplus_bytes() const;

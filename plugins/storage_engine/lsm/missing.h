@@ -1,5 +1,5 @@
-// Files that a start would need and that somebody has removed while the engine runs. Nothing of them is lost yet: what
-// they hold is in memory or still open, and is written anew like what a scrub finds (maintenance_wear.cc).
+// Detects files that the next start needs but that were deleted while the engine runs. Their contents are still in
+// memory or in an open file, so the engine can write them again (see maintenance_wear.cc).
 #pragma once
 
 #include <string>
@@ -10,14 +10,14 @@
 
 namespace ashlar::lsm {
 
-/// What must be there; taken on the loop.
+/// The files that must exist. The list is built on the event loop.
 struct ExpectedFiles {
-    std::vector<std::string> names;  ///< beside tables
+    std::vector<std::string> names;  ///< The commit log files, the manifest and CURRENT.
     VersionPtr version;
-    std::uint64_t manifest = 0;  ///< in force
+    std::uint64_t manifest = 0;  ///< The number of the current manifest.
 };
 
-/// Lane; nothing that is expected may be removed meanwhile. Tables that are missing are marked as worn.
+/// Returns the missing files, and marks missing SSTables for rewriting. No maintenance may delete files meanwhile.
 std::vector<BadBlock> missing_files(Disk& disk, const ExpectedFiles& expected);
 
 }  // namespace ashlar::lsm

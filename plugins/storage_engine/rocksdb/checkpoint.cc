@@ -64,7 +64,7 @@ Result<void> write_checkpoint(Database& database, const std::string& directory) 
     (void)enable_file_deletions(database.db());
     if (!copied) return copied;
     if (auto synced = database.disk().sync_directory(directory); !synced) return synced;
-    // Sync through the engine's own disk, so that a failure stops the engine: its own file names are then in doubt too.
+    // Sync via metadata(), so that a failure stops the engine, whose own files are listed in the same directory.
     return database.files().metadata().sync_directory("");
 }
 

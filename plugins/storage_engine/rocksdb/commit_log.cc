@@ -56,8 +56,8 @@ std::uint64_t CommitLog::bytes() const {
 Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
     const std::lock_guard file_lock(file_mutex_);
     if (!failure_) return failure_.error();
-    // Write the postponed manifest changes first, because they may be the only record of the flush that has replaced a
-    // dropped log file.
+    // Write the postponed manifest changes first. They may record a flush whose log file was dropped before it reached
+    // the disk, and later writes must not become durable before that flush.
     if (auto caught_up = metadata_.catch_up(); !caught_up) return caught_up.error();
     std::vector<std::shared_ptr<Segment>> segments;
     {

@@ -93,7 +93,7 @@ void Database::configure(Host& host, const Tuning& tuning) {
     rocksdb::BlockBasedTableOptions table;
     table.block_cache = cache_;
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-    // ReadScope relies on this format, and on blocks being read one at a time. The operating system reads ahead.
+    // ReadScope verifies checksums itself, which needs this format and one block per read. The OS still reads ahead.
     table.format_version = 5;
     table.checksum = rocksdb::kXXH3;
     table.max_auto_readahead_size = 0;
@@ -240,7 +240,7 @@ Result<void> Database::compact_file(const std::string& name) {
 }
 
 Result<void> Database::delete_files_in(const KeyRange& range) {
-    // A file that contains the range deletion must stay, because it also covers parts of files that are not deleted.
+    // Skip the range if one of its files holds a range tombstone, which may also cover keys in other files.
     std::vector<rocksdb::LiveFileMetaData> live;
     db_->GetLiveFilesMetaData(&live);
     const auto known = summary();

@@ -1,4 +1,4 @@
-// An open RocksDB database with everything that it depends on. The engine, its snapshots and its Work share it.
+// An open RocksDB database and its helper objects, shared by the engine, its snapshots and its background tasks.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -53,7 +53,7 @@ public:
     void note_damage(const std::string& file);
     std::uint64_t damaged_files() const;
 
-    // Only the Work that maintain() returns calls these methods, and one such Work runs at a time.
+    // The following methods are called only by maintenance tasks, which run one at a time.
 
     Result<void> run_job(JobQueue::Priority priority);
     /// Compacts a file into the next level that is in use, or rewrites it if it is in the last level.

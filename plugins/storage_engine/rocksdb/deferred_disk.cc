@@ -111,7 +111,7 @@ Result<void> DeferredDisk::apply_changes() {
         if (!file) continue;
         std::shared_ptr<ReadFile> input;
         if (file->is_read) {
-            // When a backup is read, the disk discards new files, so the copy in memory must then be kept.
+            // Keep the copy in memory if the file is not on disk, as when a backup is opened and writes are discarded.
             auto opened = disk_.open(name);
             if (!opened || (*opened)->size() != file->size) continue;
             input = std::move(*opened);
@@ -166,8 +166,8 @@ Result<void> DeferredDisk::remove(const std::string& path) noexcept {
     });
 }
 
-/// If `from` is already on the disk, `to` can be listed but not read until the disk has caught up. That happens only to
-/// seals, which are empty, and to a CURRENT file that is not read again before the next start.
+/// If `from` is already on the disk, `to` cannot be read until the rename has been applied. That is harmless, because
+/// such files are either seals (seals.h), which are empty, or CURRENT, which is read only at startup.
 Result<void> DeferredDisk::rename(const std::string& from, const std::string& to) noexcept {
     const std::lock_guard lock(mutex_);
     std::shared_ptr<File> file = std::exchange(names_[from], nullptr);

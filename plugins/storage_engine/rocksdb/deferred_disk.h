@@ -21,7 +21,7 @@ namespace ashlar::rocks {
 
 class DeferredDisk final : public Disk {
 public:
-    /// All changes are postponed until the first call of catch_up(), so that new files can be read back in any case.
+    /// Until the first catch_up(), all changes stay in memory, so new files are readable even if `disk` drops them.
     explicit DeferredDisk(Disk& disk) : disk_(disk) {}
 
     /// Applies the postponed changes. It fails with no_space if it may be retried, and otherwise with io.

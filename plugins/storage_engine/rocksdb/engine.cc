@@ -169,7 +169,7 @@ private:
     Writer writer_;
     Maintenance maintenance_;
     Sequence synced_ = 0;
-    /// Writer::changes() at the latest sync of each depth. Empty until the recovery at startup has become durable.
+    /// Writer::changes() at the last log write and the last sync. Empty if the startup sync failed, to force a retry.
     std::optional<std::uint64_t> written_changes_ = 0, synced_changes_ = 0;
     std::uint64_t syncs_ = 0;
     bool is_overloaded_ = false;

@@ -1,4 +1,4 @@
-// A Work that consists of two functions.
+// Builds a background task (Work) from two functions: one for a worker thread, and one for the event loop afterwards.
 #pragma once
 
 #include <memory>

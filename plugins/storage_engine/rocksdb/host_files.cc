@@ -160,7 +160,7 @@ private:
 
 }  // namespace
 
-/// RocksDB reads logs and manifests only at a start, and only those that it still needs.
+/// Opens a log or manifest after verifying its seals (seals.h). RocksDB reads these files only at startup.
 IOStatus HostFiles::NewSequentialFile(Path path, Options, std::unique_ptr<rocksdb::FSSequentialFile>* out, Debug) {
     const std::string name = file_name(path);
     if (is_options_file(name)) {

@@ -15,7 +15,7 @@ namespace ashlar::rocks {
 inline constexpr char entry_tag = 'e';
 inline constexpr std::size_t key_prefix_bytes = 13;
 
-/// The key of the only record that is not an entry. It counts the engine's internal writes, which use sequence numbers.
+/// The key that stores how many RocksDB sequence numbers went to the engine's internal writes rather than to apply().
 inline constexpr View own_writes_key = "#own writes";
 
 inline bool is_entry_key(View stored) {

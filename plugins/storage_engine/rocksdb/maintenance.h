@@ -11,7 +11,7 @@
 
 namespace ashlar::rocks {
 
-/// Writes the commit log and the postponed changes, and measures the free space. Runs on a worker thread.
+/// Writes the commit log and DeferredDisk's postponed changes, and measures the free space. Runs on a worker thread.
 DiskReport write_log(Database& database, SyncDepth depth);
 
 class Maintenance {
@@ -29,7 +29,7 @@ private:
     using Job = std::function<Result<void>(Database&)>;
     using Then = std::function<void(const Result<void>&)>;
 
-    /// Runs a job unless earlier changes still cannot be stored, and then updates the state of the disk.
+    /// Returns a Work that runs `job` and checks the free space. While the disk is blocked, it skips the job.
     std::unique_ptr<Work> start(WallTime now, Job job, Then then);
     std::unique_ptr<Work> reclaim_deleted_ranges(WallTime now);
     std::unique_ptr<Work> flush(WallTime now);

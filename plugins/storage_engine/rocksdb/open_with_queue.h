@@ -11,9 +11,9 @@
 
 namespace ashlar::rocks {
 
-/// Runs the queued jobs when an open fails. RocksDB schedules the deletion of obsolete files early in an open, and
-/// after a later failure waits for that job within the same call. Just before, it releases its handles without holding
-/// its mutex, and that callback is the last opportunity to run the job on this thread.
+/// Runs the queued jobs when opening the database fails, to avoid a deadlock. DB::Open() queues a job that deletes
+/// obsolete files, and waits for that job if it fails later. Just before waiting, it releases its column family handles
+/// without holding its mutex, so this listener runs the job from that callback.
 class DrainBeforeClose final : public rocksdb::EventListener {
 public:
     explicit DrainBeforeClose(JobQueue& jobs) : jobs_(jobs) {}

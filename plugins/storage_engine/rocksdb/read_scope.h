@@ -14,7 +14,7 @@ namespace ashlar::rocks {
 
 class ReadScope {
 public:
-    /// With `reads_left`, blocks are read only from the page cache, and each one uses up a read.
+    /// If `reads_left` is set, it limits the number of block reads, and blocks come only from the page cache.
     explicit ReadScope(int* reads_left) : reads_left_(reads_left) { current_ = this; }
     ~ReadScope() { current_ = nullptr; }
     ReadScope(const ReadScope&) = delete;

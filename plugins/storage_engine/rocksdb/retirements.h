@@ -31,12 +31,12 @@ public:
     struct Deletion {
         TableId table;
         TokenRange tokens;
-        std::uint64_t era = 0;  ///< The last era whose snapshots can see the deleted entries.
-        /// Set if the range has new entries, so that its files must not be removed without being read.
+        std::uint64_t era = 0;  ///< Snapshots up to this era (see era()) can still see the deleted entries.
+        /// Set if keys were written to the range after its deletion, so its SSTables cannot simply be deleted.
         bool is_rewritten = false;
     };
 
-    /// Returns a token for the current era, the time since the last add(). Each snapshot holds such a token.
+    /// Returns a handle on the current era, the period since the last add(). Snapshots hold it until they are released.
     std::shared_ptr<const void> era() const { return era_; }
 
     /// Queues a range deletion or a purge permit, which must name a single table.

@@ -10,7 +10,7 @@ namespace ashlar::rocks {
 
 class Database;
 
-/// Finds the damage that RocksDB's own checksums cannot: in the logs, the manifest, and CURRENT, which names it.
+/// Verifies the commit logs, the manifest and the file CURRENT, whose damage RocksDB's own checks would miss.
 Result<std::vector<BadBlock>> verify_sealed_files(Disk& disk, std::uint64_t& bytes_read);
 
 /// The scrub reports whole SSTables, because RocksDB does not say which keys a damaged block contained.

@@ -9,7 +9,7 @@ namespace ashlar::rocks {
 
 /// The state of the disk at the end of a Work.
 struct DiskReport {
-    Result<void> outcome;  ///< The result of writing the commit log and the postponed changes.
+    Result<void> outcome;  ///< The result of writing the commit log and DeferredDisk's postponed changes.
     Result<std::uint64_t> free_bytes = std::uint64_t{0};
 };
 

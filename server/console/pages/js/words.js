@@ -138,8 +138,8 @@ export const fit = (name, most = 18) => (name.length <= most ? name : `${name.sl
 export const standing = node =>
   node.state !== 'alive' ? node.state : node.accused_by_count ? 'doubted' : node.filling_milli ? 'joining' : 'alive';
 /**
- * Describes which nodes cannot reach `node`: those that have reported it, and possibly `here`, the node that serves the page. `up` is the
- * number of other nodes that are up.
+ * Describes which nodes cannot reach `node`. `here` is the node that serves the page, and is included if it considers `node` suspect or
+ * down. `up` is the number of other nodes that are up.
  * @type {(node: RingNode, here: string, up: number) => {isAll: boolean, text: string}}
  */
 export function missedBy(node, here, up) {

@@ -244,7 +244,7 @@ export const changes = {
               {
                 name: 'action',
                 init: action,
-                live: action, // Until the user chooses, the default depends on whether a node is waiting.
+                live: action, // Keeps the selection current, because the default action changes when a node starts waiting to join.
                 onchange: (/** @type {any} */ event) => {
                   state.action = event.target.value;
                   state.plan = state.command = null;
