@@ -21,7 +21,7 @@ class OtherReplicator(ChangingCluster):
     settings = {"partitioner__equal_partitions__partitions": "64", "replicator__use": "simple", **QUICK}
 
     def setUp(self):
-        """Starts two nodes in each of two data centres, which the replicator `simple` ignores."""
+        """Starts two nodes in each of two data centres. The cluster begins with the replicator `simple`, which ignores data centres."""
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
         self.cluster = Cluster(self.workspace, 2, name="centres", dcs=2, **self.settings)
@@ -32,7 +32,7 @@ class OtherReplicator(ChangingCluster):
             return {share.name: share.held_ppm for share in operator.ownership(admin.OwnershipRequest()).shares}
 
     def wait_local(self, node, serves):
-        """Waits until a node serves LOCAL_QUORUM requests if `serves` is true, or else rejects them as invalid."""
+        """Waits until the node accepts a LOCAL_QUORUM put or, if `serves` is false, until it rejects that put as invalid."""
         def is_so():
             with self.cluster.store(node) as store:
                 try:
@@ -43,7 +43,7 @@ class OtherReplicator(ChangingCluster):
         wait_until("n%d %s local requests" % (node + 1, "to serve" if serves else "to refuse"), is_so)
 
     def planned(self, *words):
-        """Returns the plan. Retries if a node did not report in time whether it has the new replicator plugin."""
+        """Runs `ashlar cluster plan` and returns its JSON output. Retries while any node has not reported whether it has the new plugin."""
         def answer():
             told = self.told("--json", "cluster", "plan", *words)
             return None if b"did not report whether" in told.stderr else told
@@ -122,7 +122,7 @@ class OtherReplicator(ChangingCluster):
     def test_a_replicator_change_is_refused_while_a_node_lacks_the_plugin(self):
         self.assertIn("does not have the plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
         self.assertIn("cannot be combined with other changes", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))
-        # Use a copy, because other cases need all the plugins.
+        # Remove the plugin from a copy of the plugin directory, because other cases need the original.
         poorer = shutil.copytree(plugin_directory(), self.cluster.workspace.file("poorer"))
         os.remove(os.path.join(poorer, "replicator_datacentre_aware.so"))
         self.cluster.terminate(3)

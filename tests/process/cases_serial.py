@@ -224,14 +224,14 @@ class Repeats(WithSeats):
                 self.assertFalse(self.seats.put_if(b"settled", b"bob", at=at, options=named(unsent)).stored, "though the seat is free")
                 self.assertFalse(self.seats.settle(b"settled", unsent, at).stored)
                 self.assertEqual(self.seats.values(b"settled", at), [])
-            self.cluster.kill(leader)  # Kill the leader for the second round, because the next leader must know the outcomes too.
+            self.cluster.kill(leader)  # Kill the leader, so that the second round shows that its successor gives the same answers.
 
     def test_a_write_older_than_the_request_history_is_not_applied_again(self):
         old = new_id()
         self.seats.put(b"busy", b"old", options=named(old))
         for turn in range(80):
             self.seats.put(b"busy", b"%d" % turn)
-        # Records that drop out of a key's request history stay in the replicas' memory, so restart all replicas to lose them.
+        # The key's entry no longer lists the old request ID, but the replicas still have it in memory. Restart them all, so that they forget it.
         for number in range(3):
             self.cluster.kill(number)
         self.cluster.heal()

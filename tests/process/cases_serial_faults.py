@@ -64,8 +64,8 @@ class Leader(WithSeats):
                                                               options=RequestOptions(timeout_ms=500, request_id=request_id)))):
                 failure = self.refusal(call, request)
                 self.assertIn(failure.error_code, (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT), failure.detail)
-        # Only the old leader can have stored the write. Once the other nodes have settled it as not applied, it must never take
-        # effect.
+        # Only the old leader can have stored the write. Once a `settle` call on the other nodes has reported it as not applied, it must never
+        # take effect.
         self.cluster.kill(leader)
         for number in others:
             self.cluster.restart(number)

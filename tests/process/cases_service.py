@@ -147,7 +147,8 @@ class Service(unittest.TestCase):
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
     def test_keys_installed_by_root_are_given_to_the_service_user(self):
-        """The unit changes the owner at a start and at a reload, but not for a file outside /etc/ashlar, which other programs may share."""
+        """At a start and at a reload, systemd makes the service user the owner of the certificate file. A file outside /etc/ashlar keeps its
+        owner, because other programs may share it."""
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.addCleanup(self.machine, "rm", "-f", own)
         self.machine("install", "-m", "600", "/root/keys/node-machine.pem", own)
@@ -164,7 +165,7 @@ class Service(unittest.TestCase):
         self.assertEqual(self.machine("stat", "-c", "%U", "/root/keys/node-machine.pem").stdout, "root\n")
 
     def test_installed_service_may_run_as_another_user(self):
-        """The user is changed as with `systemctl edit ashlard`, and changed back. The node keeps its data."""
+        """The test changes the service's user, as `systemctl edit ashlard` would, and then changes it back. The node must keep its data."""
         self.assertEqual(self.machine("useradd", "--system", "--user-group", "dba").returncode, 0)
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.addCleanup(self.machine, "rm", "-f", own)
@@ -196,8 +197,8 @@ class Service(unittest.TestCase):
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
     def test_key_files_of_another_ca_work_for_the_local_cli_and_the_health_check(self):
-        """The CLI and the health check must work even with an expired certificate that is valid only for servers, because
-        restarting the node would not fix that."""
+        """The node's certificate has expired and is valid only for servers. The local CLI and the health check must still work, because a failed
+        health check causes a restart, which would not fix the certificate."""
         with tempfile.TemporaryDirectory() as folder:
             own = Authority(folder + "/own")
             key, certificate = own.issue("machine", "node", "serverAuth", begins="20200101000000Z", ends="20210101000000Z")
@@ -251,7 +252,8 @@ class Service(unittest.TestCase):
         self.assertIn("8 min", self.ashlar("config", "show", "limits.idle_timeout").stdout)
 
     def lay(self, script):
-        """Runs a script that sets up another directory layout, which is removed after the test."""
+        """Removes the default data directory, and runs a shell script that sets up other directories or links. They are removed after the
+        test."""
         self.addCleanup(self.machine, "sh", "-c", "rm -rf /var/lib/ashlar /data /home/*")
         done = self.machine("sh", "-ec", "rm -rf /var/lib/ashlar; mkdir -p -m 755 /data; mkdir -p -m 700 /home/me; " + script)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -362,7 +364,7 @@ class Unit(unittest.TestCase):
     @unittest.skipIf(shutil.which("systemd-analyze") is None, "needs systemd")
     def test_the_unit_has_a_low_exposure_score_in_systemd_analyze(self):
         unit = os.path.join(BUILD, "packaging", "systemd", "ashlard.service")
-        most = 14  # The exposure score, in tenths.
+        most = 14  # The highest exposure score that passes is 1.4, and --threshold takes it in tenths.
         done = subprocess.run(["systemd-analyze", "security", "--offline=yes", "--no-pager", "--threshold=%d" % most, unit],
                               text=True, capture_output=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -70,7 +70,7 @@ class SharedName(unittest.TestCase):
         self.assertEqual(self.ashlar("put", "cup", "tea", host=MEMBER).returncode, 0)
         wait_until("a get", lambda: self.ashlar("get", "cup").stdout.strip() == b"tea")
         wait_until("the tables", lambda: b"default" in self.ashlar("table", "list").stdout)
-        # Only the real member can give this answer, so it shows that the waiting node was skipped.
+        # Only the node `member` can answer "not safe to stop", which shows that the CLI skipped the node `waiting`.
         wait_until("the check", lambda: b"not safe to stop" in self.ashlar("node", "safe-to-stop", "member").stderr)
         self.assert_the_library_reaches_the_member(timeout_ms=30000)
 

@@ -75,7 +75,7 @@ class SqliteCopy(unittest.TestCase):
         self.table.remove("key-1")
         self.table.put("key-2", b"missed")
         self.command("table alter t --changes 1h")
-        # The node has no tombstone of this key, so only the end of the snapshot can delete it.
+        # Add a row for a key of which the node has no tombstone. The example can delete it only by noticing that the snapshot omitted it.
         self.sql("INSERT INTO entries VALUES ('purged', '', NULL, 0)")
         self.sql("CREATE TRIGGER crash BEFORE INSERT ON follower WHEN (SELECT sum(stale) FROM entries) = 90 BEGIN SELECT RAISE(ABORT, 'crashed'); END")
         self.assertIn("crashed", self.catch_up())

@@ -256,8 +256,8 @@ class Modes(unittest.TestCase):
                         ask_it()
                     self.assertIn(reason, refused.exception.detail)
                 read_key(proven)
-                # The node closes a refused connection only after the handshake timeout, so shorten that timeout. Connect first,
-                # because a handshake may take longer than that on a busy machine.
+                # Shorten the handshake timeout, because the node closes a refused connection only when that timeout expires. Open this
+                # connection first, because on a busy machine its handshake could exceed the shortened timeout.
                 with Operator(daemon.admin_port, tls=self.shop) as watching:
                     watching.status(admin.StatusRequest())
                     self.allow_for_handshakes(daemon, "500 ms")

@@ -159,7 +159,7 @@ class Nodes(UnderLoad):
 
     def test_untrusted_and_plaintext_nodes_are_refused_with_the_reason(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS).start()
-        probed = cluster.daemons[2]  # Probe the ports of n3, which none of the refused nodes contacts. A mere port probe must not be logged.
+        probed = cluster.daemons[2]  # A bare TCP connection must not be logged as a refusal. Try that on n3, which no refused node contacts.
         for port in probed.peer_port, probed.background_port:
             socket.create_connection(("127.0.0.1", port), PATIENCE_S).close()
         others = Authority(self.workspace.file("others"), cluster.name)
@@ -216,8 +216,8 @@ class Nodes(UnderLoad):
         with Store(first.client_port, tls=stolen) as thief:
             self.under_load(cluster, lambda: renew("--all"))
             self.under_load(cluster, lambda: renew("--authority"))
-            # The load's clients have disconnected, and were last seen with the old files. Connect with the new ones, so that only
-            # the thief is left.
+            # The cluster last saw the load's clients with the old certificates. Connect with the new ones, so that only the thief is still
+            # listed as using an old file.
             with cluster.store(0):
                 wait_until("all but the thief", lambda: len(left()) == 1)
             self.assertRegex(left()[0], r"^client admin \(uses an older file, connected\)$")

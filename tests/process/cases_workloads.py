@@ -12,7 +12,7 @@ import cluster  # noqa: F401 (the scripts use it, so a change to it must rerun t
 from harness import BUILD, PATIENCE_S, ROOT
 
 SCRIPTS = os.path.join(ROOT, "tests", "bench")
-# One request a second is a rate that a busy machine sustains, too: the only request is sent at once.
+# At this rate and duration, the benchmark sends a single request, so even a busy machine keeps up.
 TINY = ["--keys", "300", "--seconds", "1", "--rate", "1", "--set", "repair.convergence_target=3s",
         "--set", "partitioner.equal_partitions.partitions=16"]
 

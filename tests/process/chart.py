@@ -24,8 +24,8 @@ def helm(*words, values=None):
 
 
 def render(release="ashlar", namespace="shop", path=CHART, **values):
-    """Returns the objects of a release by kind. The service for clients is "ClientService", and the job that follows an upgrade
-    is "CheckJob"."""
+    """Runs `helm template`, and returns the Kubernetes objects by their kind. The service for clients has the key "ClientService", and the job
+    that runs after an upgrade has the key "CheckJob"."""
     done = helm("template", release, path, "--namespace", namespace, values=values)
     if done.returncode != 0:
         raise AssertionError(done.stderr)

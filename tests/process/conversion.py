@@ -154,7 +154,7 @@ class ThereAndBack:
         self.switch_with_hints(self.engine, b"there")
         self.assertEqual(self.engines(), [self.engine, "lsm", self.engine])
 
-        # Every node must still accept `--engine lsm`, which earlier releases offered, whichever engine it runs.
+        # Earlier releases offered `--engine lsm`, so a node must accept that option even if it runs another engine.
         for number in 0, 1:
             self.ok("table", "create", "mixed-%d" % number, "--engine", "lsm", cli=Cli(self.cluster.daemons[number]))
         backed_up, backups = self.expected(writers), self.cluster.workspace.file("backups")

@@ -108,8 +108,8 @@ class Kubelet:
             claim = self.api.get("persistentvolumeclaims/data-" + name)
         self.machines.sources[claim["metadata"]["name"]] = self.machines.workspace.file(claim["metadata"]["uid"])
         os.makedirs(self.machines.sources[claim["metadata"]["name"]], exist_ok=True)
-        # Add the zone label here. The API server of Kubernetes 1.34 copies the labels of a binding to the pod, but does not add
-        # this label itself.
+        # Bind the pod to its machine, and put the zone label on the binding. The API server of Kubernetes 1.34 copies a binding's labels to the
+        # pod, but does not add the zone label by itself.
         self.api.call("POST", PODS + name + "/binding", {"metadata": {"name": name, "labels": {ZONE: "zone-%d" % (number % 3)}},
                                                          "target": {"kind": "Node", "name": "machine-%d" % number}})
         pod = self.api.get("pods/" + name)

@@ -30,7 +30,7 @@ class Call:
 
 
 def why_wrong(calls):
-    """Returns None if the calls are linearizable, and otherwise a description of where every order fails."""
+    """Returns None if the calls are linearizable, and otherwise a description of the violation."""
     written = {call.value for call in calls if call.kind in (WRITE, WRITE_IF)}
     tokens = {}
     for call in calls:
@@ -74,8 +74,8 @@ class Search:
         return min((self.answered[at].end for at in waiting), default=math.inf)
 
     def advanced(self, begun, waiting, there, token, taken):
-        """Returns the state after adding every call that may come next to `waiting`. A call that changes nothing is applied as soon
-        as it is consistent with the value, because delaying it never helps."""
+        """Extends `waiting` by every call that could take effect next, and returns the new search state. A call that changes nothing, such as a
+        read, takes effect as soon as it matches the key's value, because delaying it never helps."""
         while begun < len(self.answered) and self.answered[begun].begin <= self.first_end(waiting := self.without_idle(waiting, there)):
             waiting += (begun,)
             begun += 1
@@ -85,7 +85,7 @@ class Search:
         return tuple(at for at in waiting if self.answered[at].kind in (WRITE, WRITE_IF) or not self.answered[at].fits(there))
 
     def after(self, begun, waiting, there, token, taken):
-        """Yields the states that one more write leads to, with the answered writes first."""
+        """Yields each search state that results from applying one more write. Answered writes are tried before those with unknown outcomes."""
         steps = [(self.answered[at], tuple(other for other in waiting if other != at), taken) for at in waiting]
         first_end = self.first_end(waiting)
         steps += [(call, waiting, taken | {at}) for at, call in enumerate(self.unknown) if at not in taken and call.begin <= first_end]
@@ -95,9 +95,9 @@ class Search:
                 yield self.advanced(begun, rest, call.value, own or token, now_taken)
 
     def is_new(self, state):
-        """Records a state, and returns False if the search has already reached it with only a subset of these unknown writes
-        applied. The earlier state allows every order that this one does, because a write with an unknown outcome need never take
-        effect."""
+        """Records a search state, and returns whether it still has to be explored. It does not if an earlier state was the same, except that it
+        had applied only a subset of the writes with unknown outcomes. Such writes are optional, so the earlier state already allowed every order
+        that this one allows."""
         others = self.seen.setdefault(state[:-1], [])
         if any(taken <= state[-1] for taken in others):
             return False

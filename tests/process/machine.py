@@ -13,7 +13,7 @@ import tempfile
 
 from harness import BUILD, SANITIZER, wait_until
 
-BUILD_TARGET = "package"  # tools/test NAME builds everything that is installed first.
+BUILD_TARGET = "package"  # The target that tools/test builds before it runs cases that use this module.
 SYSTEMD = "/lib/systemd/systemd"
 
 # Each of these scripts runs as the first process of the new namespaces. $1 is the directory that becomes the machine's root.

@@ -20,7 +20,7 @@ PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERR
 # Matches the refusal of a request ID that is older than the key's request history. The last two alternatives are the wording of
 # 0.8.0, whose nodes respond in mixed clusters.
 TOO_OLD = re.compile("older than the key's request history|has forgotten|older than what the key remembers")
-# The timeout is short, so that clients give up on a node that hangs and their requests arrive late.
+# The timeout is short, so that a client gives up on a hanging node, which then handles the abandoned request late.
 TIMEOUT_MS = 1000
 # How often a client asks for the outcome of a write before it records the outcome as unknown.
 INQUIRIES = 8
@@ -66,8 +66,8 @@ class Rival:
         self.store = None
 
     def ask(self, call, request, waits=True):
-        """Sends one call and returns the response, or None for ERROR_CONFLICT. Raises NoAnswer after a transient error, or at once
-        if `waits` is false."""
+        """Sends one call and returns the response, or None for ERROR_CONFLICT. Raises NoAnswer after a transient error. If `waits` is false, it
+        hangs up right after sending, and raises NoAnswer too."""
         sent = False
         try:
             self.store = self.store or Store(self.chance.choice(self.rivals.daemons).client_port, timeout_ms=TIMEOUT_MS + 300)
@@ -140,7 +140,7 @@ class Rival:
             token = getattr(answer, "written_us", None) if value else None
             self.rivals.calls[key].append(Call(kind, begin, time.monotonic(), value, expected, token))
             self.known[key] = value, answer.context if value else b""
-        elif not isinstance(answer, SettleResponse):  # `settle` reports only that the write was not applied, not why.
+        elif not isinstance(answer, SettleResponse):  # A `settle` response does not show that the condition failed, so record no refusal for it.
             self.rivals.calls[key].append(Call(REFUSED, begin, time.monotonic(), value, expected))
             self.get(key)
 

@@ -103,8 +103,8 @@ def layer(name):
 
 
 def pack_released():
-    """Builds packages of release 0.8.0 with the current packaging. tools/released has built its programs, which report the version
-    0.6.0."""
+    """Packages the programs of release 0.8.0, which tools/released has built, with the current packaging files. The packages have the version
+    0.6.0, because that is the version that those programs report."""
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")

@@ -13,7 +13,7 @@ import time
 from harness import PATIENCE_S, ROOT, Workspace, clean_environment
 from session_apps import MODULES, PYTHON
 
-RELEASE = "bcba4cb4"  # The last release whose library neither compresses sessions nor limits their records of removed keys.
+RELEASE = "bcba4cb4"  # The last release that stores sessions uncompressed, and with an unlimited list of their removed keys.
 
 
 class Framework:

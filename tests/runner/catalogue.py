@@ -153,8 +153,8 @@ class Catalogue:
         for name in self.regular():
             test = self.tests[name]
             inside = {source for source in test.sources if source.is_relative_to(path) and not source.is_relative_to(self.build)}
-            # Meson does not list the sources of a library that is linked into a test program, so assign such a file to the programs
-            # with sources in the same directory.
+            # The file may belong to a library, whose sources Meson does not list for the test programs that link it. Assume that it belongs to
+            # every test program with a source in the same directory.
             if test.is_gtest and not any(path in other.sources for other in self.tests.values()) and path.is_file():
                 inside = {path} if any(source.parent == path.parent for source in test.sources) else set()
             cases = [case for source in inside for case in gtest_cases(source)]

@@ -158,8 +158,8 @@ def classes_of(cases: set[str] | list[str]) -> set[str]:
 
 
 def name_of_part(catalogue: Catalogue, words: list[str]) -> str | None:
-    """Returns the name to print for a finished part of the run, or None to hide it. `words` name a class of process tests, or are
-    the command line of a Meson test."""
+    """Returns the name to print when a test has finished, or None to print nothing. `words` is either ["class", NAME] for a class of process
+    tests, or the command line of a Meson test."""
     if words[0] == "class":
         return words[1]
 

@@ -36,14 +36,14 @@ private:
             if (ring.claims[i].owner != ring.claims[i - 1].owner) return false;
         return ring.partition_of(token) % 2 == 1;
     }
-    /// Returns the outdated previous ring if `ring` differs from it by a replaced node, and otherwise `ring` itself.
+    /// Injected bug: after a node was replaced, keeps returning the ring from before. Otherwise returns `ring`.
     const Ring& remembered(const Ring& ring) const {
         const bool is_replacement = ring.members.size() == last_.members.size() &&
                                     !std::ranges::equal(ring.members, last_.members, {}, &Member::node, &Member::node);
         if (!is_replacement) last_ = ring;
         return last_;
     }
-    /// Chooses the replicas only among the first nodes clockwise, whatever their racks. The rest become fallback nodes.
+    /// Injected bug: takes the first N nodes clockwise as replicas, even if they share a rack.
     void stop_early(const Ring& ring, Token token, const Replication& replication, Walk& walk) const {
         if (!replication.per_datacentre.empty()) return;
         Ring seen = ring;

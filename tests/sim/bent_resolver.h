@@ -1,4 +1,4 @@
-// Wraps a node's conflict resolver, to inject bugs in how writers that are no longer active are dropped from clocks.
+// Wraps a node's conflict resolver, to inject bugs into the removal of inactive writers from vector clocks.
 //
 // A third-party resolver may hide siblings from readers. For such a resolver, the wrapper returns every stored version,
 // so that the simulator can detect a version that is lost or reappears.
@@ -38,7 +38,7 @@ public:
     Result<void> check(View entry) const noexcept override { return resolver_.check(entry); }
 
 private:
-    /// Injected bug: drops the versions in which a CRDT counter sums up the increments of no longer active writers.
+    /// Injected bug: drops the summary versions in which a CRDT counter keeps the total of its inactive writers.
     Result<Bytes> without_sums(const Bytes& entry) const {
         kit::CausalContext seen;
         kit::EntryWalk walk(entry);

@@ -76,8 +76,8 @@ private:
     Sabotage sabotage_;
     std::size_t batch_keys_;
     std::weak_ptr<BentSnapshot> latest_;                ///< The last snapshot, if no write has followed it yet.
-    std::vector<std::weak_ptr<BentSnapshot>> batches_;  ///< The snapshots that a write has directly followed.
-    std::optional<Name> hidden_;                        ///< The untracked key whose second lookup comes next.
+    std::vector<std::weak_ptr<BentSnapshot>> batches_;  ///< The snapshots taken just before a batch of writes.
+    std::optional<Name> hidden_;                        ///< The skipped key that has had one of its two lookups.
 };
 
 }  // namespace ashlar::sim

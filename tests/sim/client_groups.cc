@@ -43,8 +43,8 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
         if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
     if (town_.swarm.touch == 0) return;
     seen.read_at = town_.dated_high(town_.agenda.now(), town_.agenda.now());
-    // The context also covers values that the read omitted as expired, so count those as seen. A touch (TTL extension)
-    // through a node with a slower clock may make such a value visible to other clients again.
+    // The read omits expired values, but its context covers them, so a later write replaces them. Count them as seen,
+    // because a touch (TTL extension) at a node with a slower clock may make such a value visible again.
     const View key = View(place).substr(spot.prefix.size());
     for (const WriteNumber number : town_.model.expected(place)) {
         const WriteRecord& write = town_.model.write(number);

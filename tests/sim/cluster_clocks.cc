@@ -10,7 +10,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// Exceeds the sum of the ordinary, small clock jumps in a run, but is less than any error that this file injects.
+/// An upper bound on the sum of a run's ordinary, small clock jumps. The errors that this file injects are larger.
 constexpr Duration small_jumps_most = seconds(1'200);
 
 Duration random_span(SeededRandom& random, Duration most) {

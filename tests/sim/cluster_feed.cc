@@ -42,7 +42,7 @@ void Cluster::draw_feed(SeededRandom random) {
     faults.crashes_once = faults.is_routine && has_copies && random.one_in(2);
     if (faults.is_routine) {
         keep_routine_faults(swarm_, storm_);
-        // No ring changes then: a crash plus a cancelled join loses two logs, which would justify a second snapshot.
+        // Disable ring changes, because a crash plus a cancelled join loses two change logs and so forces a snapshot.
         if (faults.crashes_once) switch_off("ring", swarm_, storm_);
         serial_faults_.duel_every = Duration{0};
         serial_faults_.strike_after = serial_faults_.cut_at = 0;
@@ -111,7 +111,7 @@ void Cluster::start_feed() {
     agenda_.in(random_pause(feed_faults_.random, seconds(10)), [this] { start_following(); });
 }
 
-/// Starts the followers. A routine run waits until all nodes are up, because an unreachable change log counts as a gap.
+/// Starts the followers. Runs with only mild faults wait for all nodes, as an unreachable one could force a snapshot.
 void Cluster::start_following() {
     if (healed_) return;
     if (feed_faults_.is_routine && (feed_change() || !are_members_up()))

@@ -118,9 +118,9 @@ bool Cluster::is_proven_since(const std::string& name, Instant since) const {
 }
 
 /// In half of the seeds, stops a replica, lets it miss some writes and a touch, and checks that anti-entropy alone
-/// repairs it. Hints are dropped and no client reads, because hints and read repair would fix the differences first. If
-/// the restarted replica starts the Merkle tree comparison, it must fetch the keys that it lacks. If another replica
-/// starts it, the touched value must win over the restarted replica's expired copy.
+/// repairs it. Hinted handoff and read repair would get there first, so hints are dropped and no client reads. The
+/// restarted replica must end up with the missed keys, and the touched value must replace its expired copy, whichever
+/// replica starts the Merkle tree comparison.
 void Cluster::let_owner_miss_writes() {
     SeededRandom random(plan_.seed ^ 0x6d6973736564);
     if (!persistent_ || storm_.older != 0 || town_->tables.empty() || !random.one_in(2)) return;

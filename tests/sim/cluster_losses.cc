@@ -76,8 +76,8 @@ server::RingRequest Cluster::giving_up() const {
     return out;
 }
 
-/// Takes the next step towards force-removing the dead machine after the faults have ended. It first commits an
-/// unrelated plan, which must be accepted even if no node has heard from the dead machine since restarting.
+/// Takes the next step towards force-removing the dead machine, once the faults have ended. The first step is a
+/// capacity change, to check that the dead machine does not block other plans, even if every node has restarted since.
 bool Cluster::bury() {
     const auto place = static_cast<std::uint32_t>(buried_ == 0 ? 1 : 0);
     const Machine& asked = *posts_[place]->machine;
@@ -140,7 +140,7 @@ void Cluster::alter() {
     });
 }
 
-/// Forgets the expected replica count unless a membership change is running, since the cancellation may undo the count.
+/// Called on a cancellation, which may revert a table's replica count. Stops checking it unless members are changing.
 void Cluster::note_cancel() {
     const ledger::Agreed* agreed = newest();
     const bool is_plan =

@@ -63,7 +63,7 @@ void Cluster::check_leaving_machines(const server::RingRequest& request, const s
     for (const server::PlannedNode& node : plan.nodes) {
         for (std::size_t place = 0; place < posts_.size(); ++place) {
             const std::string word = kit::machine_word(machine_of(place));
-            // Skip a node that the same plan adds: a plan may add a machine's waiting nodes while removing its members.
+            // A plan may add a machine's waiting nodes while it removes its members. The added nodes may hold data.
             const bool joins = node.held_now == 0 && std::ranges::count(request.join, word) != 0;
             if (node.name == kit::text("n", place) && node.held_then != 0 && !joins &&
                 std::ranges::count(request.leave, word) != 0)

@@ -1,5 +1,5 @@
-// The part of Cluster that writes while two of a key's three replicas are down, and then restarts both together. They
-// form a quorum that lacks the write, yet a quorum read must return it before their hints are delivered.
+// The part of Cluster that writes while two of a key's three replicas are down, and then restarts both together. These
+// two could form a quorum without the write. A quorum read must still return it, even before the hints arrive.
 #include <algorithm>
 
 #include "cluster.h"

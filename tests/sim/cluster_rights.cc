@@ -18,7 +18,7 @@ std::string user_name(std::size_t number) {
 struct RightsOrder {
     port::AdminCall call;
     std::vector<Users::Fact*> facts;
-    bool holds = false;  ///< The value that every permission or revocation in `facts` has after the call.
+    bool holds = false;  ///< Whether the permissions or revocations in `facts` are in force after the call.
 };
 
 RightsOrder draw_rights_order(Users& users, SeededRandom& random) {

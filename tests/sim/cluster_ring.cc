@@ -46,8 +46,8 @@ void Cluster::send_ring_request(std::uint32_t place, server::RingRequest request
                                 std::function<void(const OwnedAnswer&)> answered) {
     server::ChangeRing order{std::move(request)};
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
-    // Override the warning about lost writes that a plan gives while a replica is being rebuilt. Only one machine ever
-    // loses data here, so the checks still require that no write is lost.
+    // A plan warns of lost writes while a replica is being rebuilt. Override that warning: only one machine ever loses
+    // data in the simulation, so no write may really be lost.
     order.ring.allow.emplace_back("lost-writes");
     if (plan_.machines) order.ring.allow.push_back("few-machines");
     if (allows_loss_) order.ring.allow.push_back("data-loss");
@@ -108,7 +108,7 @@ std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& aske
 }
 
 void Cluster::change_ring() {
-    // If the later nodes have other settings, send plans to them too. Their settings must not affect a plan.
+    // If the nodes that join later are configured differently, ask them too, to check that this does not affect plans.
     const auto place =
         static_cast<std::uint32_t>(operator_.below(storm_.other_settings ? posts_.size() : std::size_t{storm_.nodes}));
     const Machine& machine = *posts_[place]->machine;

@@ -15,15 +15,15 @@ namespace {
 
 using cli::autoscale::Step;
 
-/// A client's pause between requests when the load equals one node's capacity, without and with --days. The pause is
-/// much longer than a response takes, so it alone determines the request rate.
+/// A client's pause between requests at a load that one node can just serve. `think_in_days` applies with --days. The
+/// pause is much longer than a response takes, so it alone determines the request rate.
 constexpr Duration think = seconds(1), think_in_days = seconds(8);
 /// After this time, every node that is not cut off knows that a machine is down.
 constexpr Duration known_down_within = seconds(30);
 /// A simulated day, which is long enough for the cluster to grow and shrink.
 constexpr Duration day = seconds(400);
 constexpr Duration fits_within = seconds(3600);
-/// With --days, faults are milder: the least interval between faults of a kind, and the most frames lost per million.
+/// With --days, each kind of fault occurs at most this often, and at most 2% of the frames are lost.
 constexpr Duration fault_in_days_every = seconds(300);
 constexpr std::uint64_t loss_in_days_most = 20'000;
 

@@ -8,7 +8,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// The time in which a write must wake a watcher. It allows for slow or lost links, but is shorter than a full wait.
+/// The time in which a write must wake a watcher. It allows for bad links, but is below the watcher's 30 s timeout.
 constexpr Duration woken_within = seconds(15);
 
 template <class T>
@@ -102,7 +102,7 @@ void FeedClients::start_writing() {
     });
 }
 
-/// Sends one random put, remove or touch. It may fail, because the followers' copies are finally compared with gets.
+/// Sends one random put, remove or touch. It may fail, because the final check reads the table to see what is stored.
 void FeedClients::write() {
     OwnedOrder order;
     order.table = setup_.written[random_.below(setup_.written.size())];
@@ -127,7 +127,7 @@ void FeedClients::write() {
     Machine& machine = *town_.machines[random_.below(town_.machines.size())];
     town_.trace.note(town_.agenda.now(), "feed writer: call ", static_cast<int>(order.call), " of ", order.table, " ",
                      View(order.item.key).substr(0, 40), " at ", machine.name());
-    // Expect no prompt delivery with disk rollbacks, which lose log records without leaving a detectable gap.
+    // A follower must get a new key that a quorum acknowledged, unless a disk rollback may silently lose its record.
     const bool is_strict_quorum = order.strict && order.consistency.level == Level::quorum;
     const bool must_arrive = is_new && town_.storm->rollback_every.us == 0 &&
                              (is_strict_quorum || (order.table == table && setup_.is_serial));

@@ -56,7 +56,7 @@ private:
     OwnedOrder probe(std::uint64_t number);
     std::uint64_t feed_messages() const;
     Epoch newest_epoch() const;
-    /// Values that expire before this time are not compared. The margin covers TTLs that were set under a wrong clock.
+    /// Values that expire before this time are not compared. It is a minute ahead of the fastest clock of the run.
     WallTime horizon() const { return town_.wall_high(Instant{0}, town_.agenda.now()) + seconds(60); }
 
     Town& town_;

@@ -10,7 +10,7 @@ namespace {
 /// The time for all followers to catch up. The slowest sleeps for a minute and then reads a snapshot key by key.
 constexpr Duration quiet_within = seconds(900);
 constexpr Duration quiet_for = seconds(10);
-/// The time in which a write must reach all clients: far less than a full wait, but more than a pause between polls.
+/// The time in which a write must reach all clients. It is far below a wait's 30 s timeout, but allows for polling.
 constexpr Duration prompt_within = seconds(5);
 /// A replica keeps a subscription to writes for 40 s, and removes expired subscriptions every 10 s.
 constexpr Duration subscriptions_gone_within = seconds(55);
@@ -127,7 +127,7 @@ void FeedClients::check_idle_waits() {
     const Epoch epoch_before = newest_epoch();
     agenda.run(agenda.now() + quiet_for);
     const std::uint64_t calls = context_.calls - calls_before, messages = feed_messages() - messages_before;
-    // Allow more calls for each new epoch, which ends all waits, and with an older member, where a wait lasts only 1 s.
+    // Allow extra calls for each new epoch, which ends all waits. A member of an older release limits waits to 1 s.
     const std::uint64_t epochs = newest_epoch().value - epoch_before.value;
     const std::uint64_t allowed =
         (followers_.size() + watchers_.size()) * ((town_.storm->older == 0 ? 4 : 20) + 3 * epochs);
@@ -138,7 +138,7 @@ void FeedClients::check_idle_waits() {
 
 void FeedClients::check_silence(const Ask& ask) {
     Agenda& agenda = town_.agenda;
-    // Let the last waits end, and the subscriptions expire that they may have renewed at the last moment.
+    // Wait until the last calls have ended, and the replicas' subscriptions to writes have expired.
     agenda.run(agenda.now() + FeedContext::longest_wait + subscriptions_gone_within);
     const std::uint64_t before = feed_messages();
     for (std::uint64_t number = 0; number < probe_rounds; ++number) ask(probe(number));

@@ -90,7 +90,7 @@ std::string FeedCopy::take_page(const OwnedAnswer& page, FeedCounts& counts) {
     return followed.is_caught_up && snapshot ? "a page is marked as caught up during a snapshot" : "";
 }
 
-/// Checks that a permanent error is justified. Client libraries do not retry these, so a lagging node must send none.
+/// Checks that an error that clients do not retry is justified. A node with outdated metadata must not return one.
 std::string FeedCopy::take_failure(const OwnedAnswer& answer) {
     const Error& error = answer.failure.error;
     const bool is_current = !place_ || answer.epoch >= place_->epoch;

@@ -41,10 +41,10 @@ public:
     std::string take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts);
     /// Goes back to the feed position of `earlier`, but keeps the keys that were received since then.
     void rewind(const FeedCopy& earlier);
-    /// Halves the token range. This object keeps the first half, and the result follows the second from this position.
+    /// Splits the token range. This object keeps the first half, and the returned follower continues with the second.
     FeedCopy split();
 
-    /// Describes how this copy differs from the keys that gets returned (`read`), or returns an empty string.
+    /// Describes how this copy differs from `read`, the table as read by get requests, or returns an empty string.
     std::string difference(const TableCopy& read, WallTime horizon) const;
     bool is_in_share(const Bytes& key) const;
     const Subscription& subscription() const { return subscription_; }
@@ -61,7 +61,7 @@ private:
         std::optional<std::set<Bytes>> snapshot{};  ///< The keys delivered since the snapshot in progress began.
         Instant complete_from{
             0};  ///< Writes sent before this time may have overlapped a log gap or a snapshot, and are not checked.
-        std::uint64_t bridged = 0;  ///< Changes when the follower catches up after a new gap in a log.
+        std::uint64_t bridged = 0;  ///< The sum of the ends of the log gaps passed so far, to detect a new gap.
     };
 
     std::string take_page(const OwnedAnswer& page, FeedCounts& counts);

@@ -31,8 +31,8 @@ server::RingRequest plan_of(std::vector<std::string> join, std::vector<std::stri
     return request;
 }
 
-/// Writes only to replica 0. The follower consumes that replica's log record, but then reads the key from replicas that
-/// lack the write. It can now learn of the write only from the change logs of replicas 1 and 2.
+/// Writes only to replica 0, and makes the follower miss the write: the feed finds the log record, but then reads the
+/// key from replicas that lack it. Only a later record from replica 1 or 2 can now deliver the write.
 void miss_first_record(FeedStage& stage) {
     stage.put({0});
     stage.follow({1, 2, 3, 4});
@@ -256,8 +256,8 @@ TEST(Followers, GetARetryableErrorFromANodeThatHasNotLearnedOfTheRecreatedTable)
     expect_clean_end(stage);
 }
 
-/// The notification of a write to machine 3 is lost. Machine 3 then serves a second follower that already has the
-/// write, which must not make it believe that the first follower is up to date too.
+/// Machine 3 is not notified of a write. It then serves a second follower, which has already received the write from
+/// another machine. Machine 3 must not conclude that the first follower is up to date too.
 TEST(Followers, ReceiveAWriteEvenIfItsNotificationWasLost) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     const Duration wait = milliseconds(100);
@@ -303,8 +303,8 @@ TEST(Followers, ReplicasSendNoFeedMessagesToASubscribedNodeThatIsDown) {
     expect_clean_end(stage);
 }
 
-/// Takes a snapshot of a serial table while only machine 0 holds an uncommitted second value. A scan of all replicas
-/// would find that value, but the snapshot must agree with the later get, which does not.
+/// Takes a snapshot of a serial table while only machine 0 holds an uncommitted second value. The snapshot must omit
+/// that value, as the later get does, although a scan of all replicas would find it.
 KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {
     SerialStage stage({.has_feed = true}, planted, is_verbose());
     stage.write({0, everybody}, {1});

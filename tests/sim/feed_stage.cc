@@ -119,7 +119,7 @@ void FeedStage::touch() {
     if (expiries.empty() || expiries.front() < promised) complain("the value is not touched");
 }
 
-/// Makes a few more calls after catching up, because the feed needs several calls to treat a log gap as repaired.
+/// Calls the feed until four pages in a row report "caught up", because closing a gap in a log takes several calls.
 void FeedStage::follow(const Places& readers) {
     readers_ = readers;
     int caught_up = 0;

@@ -28,7 +28,7 @@ public:
     OwnedAnswer call(FeedCopy& follower, std::size_t place, Duration wait = {}, std::uint32_t limit = 0);
     /// Sends `calls` feed calls to one machine at once. They stay pending, because no other replica answers reads.
     void crowd_with_followers(std::size_t place, int calls);
-    /// Makes a few feed calls, while `silent` answer no log requests and reads of the key reach only `readers`.
+    /// Makes a few feed calls. The machines in `silent` ignore change log requests, and reads reach only `readers`.
     void follow_without(const Places& silent, const Places& readers);
     /// Crashes the machines `down` and writes many keys. The feed must deliver each key that a quorum can still read.
     void write_while_down(const Places& down);

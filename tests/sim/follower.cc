@@ -77,12 +77,12 @@ void Follower::take(const OwnedAnswer& answer, Instant began, bool waits) {
     last_response_ = response_text(answer);
     context_.trace.note(now, describe(), " at ", machine_->name(), ": ", last_response_);
     std::string problem;
-    // If a member was unreachable at the first call, its log counts as a gap, so a second snapshot may be justified.
+    // A member that is unreachable at the first call may force a second snapshot later, so allow one.
     if (is_page && !copy_.has_position() && answer.followed.unreachable != 0) habits_.keeps_up = false;
     if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins && !context_.may_have_lost_a_log())
         problem = "it has kept up, but is given a second snapshot";
     if (habits_.limit != 0 && answer.items.size() > habits_.limit) problem = "a page exceeds the limit";
-    // Check only polls for missing writes. A waiting call may not yet have been notified of the latest write.
+    // Only a call that does not wait must return all acknowledged writes, because notifications may still be in flight.
     FeedCopy::Call call{began, now, {}};
     if (!waits) call.writes = context_.acknowledged;
     if (problem.empty()) problem = copy_.take(answer, call, context_.counts);

@@ -19,7 +19,7 @@ std::map<TableId, Token>& watched_tokens() {
     return tokens;
 }
 
-/// Formats the writer of a version (see Actor) as the last digits of its node ID, its incarnation and its slice.
+/// Formats the ID of a version's writer as NODE/INCARNATION/SLICE (see Actor), with the node ID cut to three digits.
 std::string actor_text(const Actor& actor) {
     return kit::text(actor.node.value % 1000, "/", actor.incarnation, "/", actor.slice);
 }

@@ -209,8 +209,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Named{"both_sides_recover", {5, 2, Others::recover_too}, Sabotage::take_removed_state}),
     [](const auto& param) { return std::string(param.param.name); });
 
-/// Runs two competing Paxos proposals, and returns whether n4 ends with the same metadata as n1. Only n4 accepts the
-/// proposal of n0, which then dies. n4 misses the value that n1 proposes next, but hears that it was decided.
+/// Only n4 accepts a Paxos proposal of n0, which then dies. n1 gets another value decided, and n4 hears of the decision
+/// but not of that value. Returns whether n4 still ends up with the same metadata as n1.
 bool agrees_after_two_ballots(Sabotage sabotage) {
     SplitStage stage(5, 6, sabotage);
     stage.intercepts = [&stage](std::size_t to, NodeId from, const wire::Message& message) {

@@ -143,7 +143,7 @@ bool Machine::bends_feed_read(const port::Peer& to, const wire::Message& message
     return true;
 }
 
-/// Notes the keys whose last write an injected bug omits from the change log. bend_log() hides their log records.
+/// Injected bugs: remembers the keys whose last write must be missing from the change log, for bend_log() to hide.
 void Machine::bend_recording(const Write& write) {
     if (!up()) return;
     const Sabotage bug = recipe_.sabotage;

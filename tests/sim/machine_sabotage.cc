@@ -22,7 +22,7 @@ const port::RingSpan& span_at(const port::RingMove& move, Token token) {
     return *found;
 }
 
-/// Raises `asked` to the epoch that the token's partition currently requires. Returns whether `asked` was older.
+/// Raises a request's epoch, `asked`, to the one that the token's partition requires. Returns whether it was lower.
 bool raise(Epoch& asked, const ledger::Agreed& agreed, Token token) {
     const Epoch term = agreed.move.any() ? span_at(agreed.move, token).term : agreed.epoch();
     if (term <= asked) return false;
@@ -88,7 +88,7 @@ void Machine::bend(wire::Message& message) {
     }
 }
 
-/// Alters outgoing messages for injected bugs. A reply to a read from an outdated epoch claims that no data is missing.
+/// Injected bugs: notes reads, and makes the reply to a read from an old epoch claim that the replica has all data.
 const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Message& room) {
     if (const auto* ask = std::get_if<wire::ReadRequest>(&message); ask && skips_read_) unread_.insert(ask->ref.value);
     const auto* answer = std::get_if<wire::ReadResponse>(&message);

@@ -121,8 +121,8 @@ void Machine::forget_at_start() {
     if (!ledger_->store_now(state)) std::abort();
 }
 
-/// Injected bug: before the disk is replaced, saves the node's ID and cluster metadata for the new node. The record of
-/// the highest Paxos round that the node may have promised is not saved.
+/// Injected bug: lets a node keep its ID and cluster metadata when its disk is replaced. It still forgets which Paxos
+/// rounds it has promised.
 void Machine::keep_id() {
     if (recipe_.sabotage != Sabotage::vote_when_wiped && recipe_.sabotage != Sabotage::keep_id_when_wiped) return;
     kept_ledger_ = ledger_->state();

@@ -31,7 +31,7 @@ void Machine::audit_said(NodeId to, const wire::Message& message) {
     if (problem) reports_.complain(*problem);
 }
 
-/// Fails the run on a false report of lost keys. After the clock was set back, a purge can look like a loss.
+/// Fails the run if the node wrongly reports lost keys. Skipped after a clock went back, when purges resemble losses.
 void Machine::audit_reported_losses() {
     if (has_clock_fallen_) return;
     const std::int64_t lost = engine_host_->meter().value("repair_lost_keys");
@@ -53,18 +53,18 @@ void Machine::bend_tracking(node::Parts& parts) {
     if (bug != Sabotage::skip_first_write && bug != Sabotage::ignore_overflow) return;
     bent_tracking_ = std::make_unique<BentTracking>(*parts.engine, bug, parts.limits.tracked_keys_most);
     parts.engine = bent_tracking_.get();
-    // Restore the default batch limit, so that only the wrapper overflows, and the node does not notice.
+    // The wrapper got the lowered limit on tracked keys. Give the node the default, so that it misses the overflow.
     if (bug == Sabotage::ignore_overflow) parts.limits.tracked_keys_most = port::Limits{}.tracked_keys_most;
 }
 
-/// Injected bug: captures the changed Merkle tree leaves without waiting for the engine to sync their writes.
+/// Injected bug: keeps the changed Merkle tree leaves for saving, although the engine has not synced their writes.
 void Machine::remember_trees() {
     if (recipe_.sabotage != Sabotage::save_unsynced) return;
     bool has_more = false;
     unsynced_trees_ = node_->controls().forest.take_changed(~std::size_t{0}, has_more);
 }
 
-/// Loads the saved Merkle trees. An injected bug first rewrites the file as a faulty save would, with valid checksums.
+/// Loads the saved Merkle trees. With an injected bug, it first puts wrong leaves with valid checksums into the file.
 Result<void> Machine::load_trees(const ledger::State& state, bool kept) {
     trees_ = std::make_unique<repair::TreeFile>(*ledger_disk_);
     // If this seed saves no trees, skip loading them. Extra disk calls would change the runs of recorded seeds.

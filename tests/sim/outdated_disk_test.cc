@@ -68,11 +68,11 @@ public:
         stop_victim();
         const NodeId before = victim().node_id();
         victim().roll_back_folder("engine");
-        // Keep anti-entropy from repairing the engine before the put, unless the victim restarts as a new, empty node.
+        // Anti-entropy must not repair the engine before the put. It may run only if the victim has a new node ID.
         stop_anti_entropy();
         start_all();
         is_open_ = victim().node_id() != before;
-        // Read the key into memory first. Only then does the put's context claim to cover the node's earlier versions.
+        // Read the key into memory first, so that the context of the put covers all earlier versions from this node.
         call(2, port::Call::get, key_, {}, Level::one);
         put(2, "sugar");
         is_open_ = true;
@@ -230,7 +230,7 @@ TEST(AllNodes, ANodeWhoseDiskIsOnlySecondsOlderThanTheOthersKeepsItsIdAndServes)
     stage.wait(seconds(3600));
     stage.stop_anti_entropy();
     start_all_others(stage);
-    // Restart the other nodes once more, which must not make their data look newer than the victim's.
+    // Restart the other nodes once more. The extra restart must not change how the victim recovers.
     cut_the_power_of_all_others(stage);
     start_all_others(stage);
     stage.victim().start();

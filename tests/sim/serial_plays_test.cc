@@ -43,8 +43,8 @@ void overtake_the_leader(SerialStage& stage) {
     stage.write({2, {1}}, {2, 1});
 }
 
-/// Lets machine 0 write under its old ballot. The read of another key first makes machine 1 persist a bound on its
-/// promises. Without that bound, machine 1 would refuse the write for an unrelated reason and hide the bug.
+/// Lets machine 0 write under its old ballot. A read of another key first makes machine 1 record on disk how high its
+/// Paxos promises may go. Otherwise machine 1 would refuse the write for lack of that record, and hide the bug.
 void let_the_old_leader_write(SerialStage& stage) {
     stage.get_another({0, {1}});
     stage.write({0, {1}}, {3, 1});

@@ -9,7 +9,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// The client's timeout. It is long because a node leads only after its forwards to all earlier replicas time out.
+/// The client's timeout. It is long, because the chosen node first tries to forward a request to each earlier replica.
 constexpr Duration stage_deadline = seconds(4);
 
 }  // namespace
@@ -66,7 +66,7 @@ OwnedAnswer SerialStage::ask(const Via& via, OwnedOrder order) {
     wait(milliseconds(100));  // Lets the messages reach the replicas that the quorum did not need.
     via_.reset();
     const OwnedAnswer out = answer->value_or(lost);
-    if (out.kind != OwnedAnswer::Kind::reply) wait(seconds(2));  // Lets the nodes forget the timeouts.
+    if (out.kind != OwnedAnswer::Kind::reply) wait(seconds(2));  // Lets the nodes recover from the timeouts.
     trace_.note(agenda_.now(), "STAGE answer of kind ", static_cast<int>(out.kind), out.stored ? " stored " : " ",
                 out.item.values.empty() ? out.failure.error.detail : out.item.values.front());
     return out;

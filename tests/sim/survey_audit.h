@@ -1,4 +1,4 @@
-// Before tombstones are purged, a survey asks if each member is clear of hints and stray data. This checks the answers.
+// Checks the survey before a tombstone purge, which asks if each member is "clear": free of hints and of stray data.
 #pragma once
 
 #include <map>
@@ -14,9 +14,9 @@ namespace ashlar::sim {
 class SurveyAudit {
 public:
     void heard(NodeId from, const wire::Message& message, const Ring& ring);
-    /// Checks a message that the node sends, and describes any violation. A node may report itself clear only for the
-    /// ring that it was asked about. It may report all members clear only if each of them confirmed that in response to
-    /// a question that was sent after the request arrived.
+    /// Checks a survey message that the node sends, and describes any violation. The node may report itself clear only
+    /// for the ring that it was asked about. Before it reports that all members are clear, it must have asked each of
+    /// them after the request arrived, and got "clear" from each.
     std::optional<std::string> said(NodeId self, NodeId to, const wire::Message& message);
 
 private:
@@ -33,7 +33,7 @@ private:
     std::uint64_t events_ = 0;
     std::map<std::pair<NodeId, std::uint64_t>, Request> requests_;  ///< By sender and message reference.
     std::map<std::uint64_t, Question> questions_;                   ///< By message reference.
-    /// For each node and epoch, when the last question was sent that the node answered with "clear".
+    /// For each node and epoch, the send time (in `events_`) of the latest question that it answered with "clear".
     std::map<std::pair<NodeId, Epoch>, std::uint64_t> clear_;
 };
 

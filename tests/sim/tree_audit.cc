@@ -13,8 +13,8 @@ namespace {
 /// The least virtual time between two checks, which bounds the CPU time that the audit adds to a run.
 constexpr Duration audit_pause = milliseconds(200);
 
-/// Whether any version in the entry has a request ID. Such a version may duplicate a retried write in another SSTable,
-/// and removing the duplicate changes the entry's hash.
+/// Whether any version in the entry has a request ID. Another SSTable may then hold a duplicate from a retry of the
+/// write, and compaction changes the entry's hash when it removes that duplicate.
 bool has_request_id(View entry) {
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)
@@ -50,7 +50,7 @@ public:
     Result<Bytes> join(TableId table, View a, View b) const noexcept override { return joiner_.join(table, a, b); }
     Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override {
         auto settled = joiner_.settle(table, entry, keep);
-        // Ignore calls that change nothing, and calls with no purge limit, which only preview the result.
+        // Ignore calls that change nothing. Also ignore those without a purge cutoff, whose result is not stored.
         if (!settled || keep.forget_before == repair::no_moment || *settled == entry) return settled;
         WallTime& from = audit_.exact_from_[table];
         from = std::max(from, settled->empty() || has_request_id(entry) ? repair::no_moment : keep.now);

@@ -1,9 +1,9 @@
 // Compares the Merkle tree hashes that a node sends to other replicas with hashes computed from a scan of its engine.
 //
-// Anti-entropy usually corrects a wrong hash by comparing the keys, so the final checks would hardly ever notice one. A
-// response is checked only if nothing was written since its request arrived. Compaction also changes entries, which a
-// tree need not reflect. So a hash for a time before the engine last expired a value of the table is not checked, and
-// no hash is checked once the engine has purged an entry of the table or compacted one with a request ID.
+// Anti-entropy usually corrects a wrong hash by comparing the keys, so the final checks would hardly ever notice one.
+// A hash is not checked if it may differ for a good reason: if there was a write since the request arrived, if
+// compaction has expired a value after the time that the hash refers to, or if compaction has ever purged an entry of
+// the table or changed one with a request ID.
 #pragma once
 
 #include <map>

@@ -18,7 +18,7 @@ namespace ashlar::sim::large {
 
 class Kernel {
 public:
-    /// Starts the node at a port of the Switch. Nodes with a port of Options::nodes or higher wait to join the ring.
+    /// Starts the node at this port of the Switch. The first Options::nodes ports form the ring, and others join later.
     static Result<std::unique_ptr<Kernel>> start(const Options& options, std::uint32_t port, Log& log);
 
     node::Node& node() { return *node_; }

@@ -206,8 +206,8 @@ void Loop::write(LogLevel level, View line) noexcept {
                     static_cast<int>(line.size()), line.data());
 }
 
-/// Counts the peers that this node has newly marked suspect or down, as true or false alarms. Examining all peers is
-/// slow, so it is done only when the node's metrics show a suspect peer or a new down verdict.
+/// Counts each peer that this node has newly marked suspect or down, as a false alarm if that peer is running.
+/// Examining all peers is slow, so it is skipped unless the node's metrics show a suspect or a newly down peer.
 void Loop::count_alarms() {
     const member::Members& members = kernel_->node().peers().members;
     const std::int64_t marked_down = marked_down_->value;

@@ -16,7 +16,7 @@ constexpr Duration patience = seconds(120);
 constexpr Duration poll_interval = milliseconds(10);
 /// The nodes start at even intervals within this time.
 constexpr Duration start_spread = seconds(2);
-/// The time allowed after the first ring for gossip about the nodes' start to reach every node.
+/// How long the run waits after the ring has formed, so that gossip about the start reaches every node.
 constexpr Duration settling_time = seconds(10);
 
 port::CreateTable table_named(const std::string& name) {

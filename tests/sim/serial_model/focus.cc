@@ -33,8 +33,8 @@ Nodes World::ahead() const {
     return out;
 }
 
-/// Whether to drop a message. Some writes reach no node but the leader, or only the old or only the new replicas during
-/// a move. Some reads miss exactly the nodes that have the latest entry.
+/// Whether to drop a message. The drops make some writes reach only the leader, only the old replicas or only the new
+/// replicas. They also make some reads miss exactly the nodes that have the latest entry.
 bool World::is_shunned(const Message& m) {
     const bool writes = m.kind == Message::Kind::write;
     if (!is_narrow() || is(Focus::power) || is(Focus::purges)) return false;
@@ -73,7 +73,7 @@ int World::lead_narrowly(const Client& client) {
     if (is(Focus::disks)) return client.request.client % 2 * 2;
     int leader = random_.below(machines);
     while (!(ring_.readers() & bit(leader))) leader = random_.below(machines);
-    // Just before reads switch to the new replicas, let a replica that is about to be dropped lead.
+    // Just before reads switch to the new replicas, choose as leader an old replica that is not among the new ones.
     if (is(Focus::returns) && is_about_to_switch() && std::popcount(ahead()) == 1)
         leader = std::countr_zero(ring_.owners & ~ring_.next);
     nodes_[leader]->step_down();

@@ -101,7 +101,7 @@ public:
     long changes() const { return ring_.term; }
 
 private:
-    static constexpr int tick = 8;  ///< Clocks and request IDs count in eighths of a step.
+    static constexpr int tick = 8;  ///< The number of clock units in one step of the simulation.
 
     // Defined in focus.cc.
     void narrow();
@@ -150,8 +150,8 @@ private:
         if (rarely(purges_, 60)) purge(random_.below(keys));
     }
 
-    /// Chooses anew which links are cut, between nodes and between the clients and a node. Often only the two competing
-    /// leaders are separated. Sometimes the replicas are also kept from learning of new rings.
+    /// Chooses at random which links between nodes, and between clients and nodes, are cut. Often it cuts only the link
+    /// between two competing leaders. Sometimes it also keeps the replicas from learning of new rings.
     void cut_links() {
         const int percent = calm_ || random_.percent(75) ? 0 : random_.below(50);
         for (int a = 0; a < machines; ++a)
@@ -417,7 +417,7 @@ private:
         int ref = 0;
         Nodes whom = 0;
     };
-    std::array<Shunning, machines> shunning_{};  ///< For each leader, the nodes that its current request misses.
+    std::array<Shunning, machines> shunning_{};  ///< For each leader, the nodes to which its messages are dropped.
     int now_ = 0;
     bool calm_ = false;  ///< The faults have ended, and every request must be served.
     int loses_ = 0, cuts_ = 0, crashes_ = 0, disks_ = 0, moves_ = 0, duels_ = 0, copies_ = 0, purges_ = 0, expires_ = 0;

@@ -38,8 +38,8 @@ protected:
     Answer alter_cluster(kit::SettingTexts settings, bool anyway = false) {
         return administer(port::AlterCluster{std::move(settings), {}, anyway});
     }
-    /// Returns a User that persists for each node, like that of an open connection, because nodes cache permissions in
-    /// it.
+    /// Returns the same User object every time for this user and node, as an open connection would. That matters
+    /// because a node caches permissions in the object.
     const port::User& connection(const port::User& user, std::uint32_t node) {
         const std::string name =
             kit::text(node, ' ', user.name(), ' ', user.certificate.serial, user.is_node ? "!" : "");

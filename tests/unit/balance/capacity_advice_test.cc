@@ -79,7 +79,7 @@ TEST(CapacityAdvice, AdvisesAddingANodeOnceTheLoadHasStayedHigh) {
     EXPECT_NE(east.advice().sentence.find("n5 is waiting to join: ashlar cluster plan --join n5"), std::string::npos);
 }
 
-/// Here a new node would need 19 hours to receive its data, so the load must stay high for a tenth of that time.
+/// A new node would need 19 hours to receive its data, so the advice waits until the load has been high for 1.9 hours.
 TEST(CapacityAdvice, WaitsLongerBeforeScalingUpIfANewNodeWouldNeedMuchData) {
     Group east(4, 2000 * gigabyte);
     east.disk = 10'000 * gigabyte;
@@ -237,7 +237,7 @@ TEST(CapacityAdvice, FullDisksTriggerScalingUpAndPreventScalingDown) {
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
     EXPECT_NE(found.sentence.find("disks 75% full"), std::string::npos) << found.sentence;
-    // With one node fewer, the remaining disks would be more than 56% full.
+    // These idle nodes must not be scaled down, because three nodes would have disks that are more than 56% full.
     Group west(4, 50 * gigabyte);
     west.all_busy(100);
     west.pass(seconds(4 * 3600));
@@ -346,7 +346,7 @@ TEST(CapacityAdvice, ARequestTargetAddsNodesEvenIfUtilisationDoesNotFall) {
     east.requests = 3800;
     east.pass(seconds(60));
     east.requests = 4100;
-    // The test leaves the nodes as busy as before, as if they all ran on one machine.
+    // The new node has not relieved the others, as happens if all nodes run on one machine.
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
     EXPECT_EQ(east.advice().wanted, 5u);

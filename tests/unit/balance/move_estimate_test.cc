@@ -25,7 +25,7 @@ TEST(MoveEstimate, TheRemainingTimeIsThatOfTheSlowestNodeOnceAllHaveMadeProgress
 TEST(MoveEstimate, ForgetsAFastStartOnceTheRateHasFallen) {
     server::MoveEstimate estimate;
     estimate.observe(Instant{0}, NodeId{1}, 1000);
-    // A tiny table arrives at once, and then a large one at 2 thousandths per second.
+    // Half of the work is done at once, as with a tiny table. The rest proceeds at 0.2% of the total per second.
     for (std::uint32_t second = 1; second <= 20; ++second)
         estimate.observe(Instant{0} + seconds(second), NodeId{1}, 500 - 2 * second);
     EXPECT_EQ(estimate.seconds_left(Instant{0} + seconds(20)), 240u);

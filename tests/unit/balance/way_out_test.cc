@@ -208,8 +208,8 @@ struct Change {
     RingEdit edit;
     const char* replicator = "datacentre_aware";  ///< The replicator before the change.
     std::uint32_t centres = 1;
-    /// The lowest replication factor with which this change is tested. With a single replica, force-removing the dead
-    /// node could discard the copies that were already sent to new replicas, and such a plan is rejected.
+    /// The lowest replication factor with which this change is tested. Some changes need more than one replica, or the
+    /// plan to force-remove the dead node would be rejected for discarding the only copies of some data.
     std::uint32_t replicas = 1;
 };
 
@@ -387,10 +387,10 @@ TEST(WayOut, ChangingTheReplicatorFailsAndNamesATableThatItCouldNotServe) {
         << refused.error().detail;
 }
 
-/// A force-removal cannot be cancelled, and a table that was altered meanwhile is not part of that plan.
+/// The cancellation must fail, and must not revert the change of the replica count that followed the force-removal.
 TEST(WayOut, CancellingAForceRemovalFailsAndRevertsNoTable) {
     ModelCluster cluster(2);
-    cluster.add_table(3);  // With this table, the replicas of the first one do not affect the ring.
+    cluster.add_table(3);  // With this table, raising the first table to 3 replicas leaves the ring unchanged.
     cluster.die(NodeId{3}, true);
     RingEdit give_up;
     give_up.dead = {NodeId{3}};

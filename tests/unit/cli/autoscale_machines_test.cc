@@ -187,7 +187,7 @@ TEST(AutoscaleMachines, AMachineThatReusesARemovedNodesNameIsNotReleased) {
     East east(5);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.epoch = 7;
-    // Add an earlier, removed node named east-5, which a freshly started member would still report as alive.
+    // Add a removed node that was also named east-5. A member that has just started reports such a node as alive.
     thrift::NodeStanding& former = *east.seen.nodes.insert(east.seen.nodes.begin(), east.seen.nodes[4]);
     former.member = false;
     former.epoch = 3;
@@ -238,7 +238,7 @@ TEST(AutoscaleMachines, ARequestedMachineIsNotConfusedWithARemovedNodeOfTheSameN
     east.set_advice("short", 4, 5);
     Autoscale scale(growing);
     EXPECT_EQ(scale.next(east.seen, 0).at(0).nodes.front(), "east-5");
-    // Add an earlier, removed node named east-5, which a freshly started member would still report as alive.
+    // Add a removed node that was also named east-5. A member that has just started reports such a node as alive.
     thrift::NodeStanding& former = east.add("east-5", false);
     former.epoch = 3;
     east.seen.epoch = 7;

@@ -190,7 +190,7 @@ TEST(Autoscale, MeasuresANodesDowntimeItselfIfTheClusterDoesNotReportIt) {
     EXPECT_TRUE(scale.next(east.seen, 1000).empty());
     EXPECT_TRUE(scale.next(east.seen, 1599).empty());
     EXPECT_EQ(scale.next(east.seen, 1600).size(), 1u);
-    // The downtime that a member has reported still counts after that member restarts and forgets it.
+    // The autoscaler remembers a reported downtime of 400 s, even when a later status no longer reports it.
     Autoscale other(replacing);
     east.seen.nodes[2].heard_ms_ago = 400'000;
     EXPECT_TRUE(other.next(east.seen, 1000).empty());

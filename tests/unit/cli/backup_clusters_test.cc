@@ -199,8 +199,8 @@ TEST_F(Place, OnlyThisClustersDamagedOrEmptyManifestsMayBePruned) {
     std::set<std::string> with_changed = cut;
     with_changed.insert("20260106-000000");
     EXPECT_EQ(broken_backups(*store_, *contents, orders, "20260109-000000"), with_changed);
-    // Without listed file sizes, a short read may be a silent failure of the storage command, so no backup counts as
-    // broken.
+    // If the store lists no file sizes, a truncated file cannot be told from a read that failed silently. No backup may
+    // then count as broken.
     for (auto& [name, bytes] : contents->names) bytes = std::nullopt;
     EXPECT_TRUE(broken_backups(*store_, *contents, orders, "").empty());
 }

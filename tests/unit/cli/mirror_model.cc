@@ -49,7 +49,7 @@ void World::tick(Process& process) {
     if (chance(5)) {
         const std::string key = kit::text("k", below(model_keys));
         const bool removes = chance(5);
-        // Rarely rewrite a key that the source has lost, because a new write would hide the loss.
+        // Write a key that the source has lost only one time in ten, because a new write would hide the loss.
         if (!last_copies_.contains(key) || chance(10)) {
             const Cell cell{removes ? std::nullopt : std::optional(std::to_string(++versions_)), now_us_,
                             !removes && chance(3) ? now_us_ + hour_us : 0};
@@ -113,7 +113,7 @@ void World::start_fault(Process& process) {
             });
             break;
         case 5:
-            // During --accept-loss, lose data only by a recovery from a lost majority, or it would go unnoticed.
+            // During --accept-loss, the mirror notices a new loss only if it is a recovery from a lost majority.
             lose_source_data(!accepting_.empty() || chance(2));
             break;
         case 6:
@@ -129,8 +129,8 @@ void World::start_fault(Process& process) {
             break;
         case 8:
         case 9:
-            // Pause this mirror process while a standby takes over. That is skipped if the progress record is lost or
-            // the target's clock may go back, because the lease could then not keep the paused process from writing.
+            // Pause this mirror process while a standby takes over. Only the lease keeps the paused process from
+            // writing later, so skip this if the lease's record is lost or the target's clock may go back.
             if (running_ > 1 || process.accepts || !record_ || target_.skew_us != 0 ||
                 now_us_ < target_.skewed_until_us + 10 * second_us)
                 break;
@@ -162,7 +162,7 @@ void World::lose_source_data(bool recovers) {
     for (auto& [key, cells] : history_) {
         if (cells.empty() || !chance(8)) continue;
         const Cell latest = cells.back(), earlier = cells[static_cast<std::size_t>(below(std::ssize(cells)))];
-        // Without a recovery from a lost majority, only going back to an old value is distinguishable from a write.
+        // Unless the source reports a recovery, go back only to old values. A recent one would look like a new write.
         const bool goes_back =
             recovers || (earlier.value && earlier.written_us < std::min(mirrored_until_us, now_us_ - 60 * second_us));
         if (goes_back && earlier.value == latest.value) continue;
@@ -254,7 +254,7 @@ void World::decide_about_stop() {
     accepting_ = record->stop.id;
     (void)run_process(Task::accept_loss, record->stop.id);
     accepting_.clear();
-    // Repeat the same --accept-loss command after a new loss, as a service manager would. It must not accept that loss.
+    // Lose more data and repeat the old --accept-loss command, as a service manager would. It must not cover this loss.
     const auto after = stored_record();
     if (!has_faults_ || !after || after->stop.id == record->stop.id) return;
     lose_source_data(true);

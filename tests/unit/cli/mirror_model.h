@@ -83,7 +83,7 @@ private:
     std::int64_t now_us_ = 1'700'000'000'000'000;
     std::int64_t versions_ = 0;
     bool has_faults_ = true, may_promote_ = false;
-    /// If set, the target loses no data and the clocks are right, so the mirror must preserve its tombstones too.
+    /// If set, the target loses no data and all clocks are right. The model then also checks the target's tombstones.
     const bool has_sound_target_;
     int running_ = 0;
     Cluster source_, target_;

@@ -91,7 +91,7 @@ public:
         std::string after;  // The last key of the snapshot so far, or "~" if no snapshot is in progress.
         std::istringstream(position.value_or("")) >> generation >> read >> after;
         if (position && world.now_us_ < world.cut_off_until_us_) {
-            // In a network partition, a waiting call still reports "caught up", as its subscriptions have not expired.
+            // A waiting call does not notice the network partition, and wrongly reports "caught up". A poll notices it.
             page.caught_up = after == "~" && (wait_ms > 0 || world.bug_ == Bug::is_always_caught_up);
             page.unreachable = page.caught_up ? 0 : 2;
             page.lag_us = page.caught_up ? 0 : 1;
@@ -139,7 +139,7 @@ public:
         record.key = key;
         record.values.emplace_back().value = value;
         record.context = std::to_string(++world.versions_);
-        // The mirror has now used the operator's --accept-loss, so it may overwrite all data that was lost so far.
+        // The stop that --accept-loss named is now cleared, so the mirror may overwrite the keys that the source lost.
         if (accepts && world.stored_record()->stop.id != world.accepting_) {
             accepts = false;
             world.last_copies_.clear();
@@ -204,7 +204,7 @@ private:
             return refusal_with(client::api.ERROR_CONFLICT);
         const Entry found = process_.entry_of(cluster_, entry.key, clock_us());
         const bool is_as_read = entry.context.empty() ? found.values.empty() : entry.context == found.context;
-        // Under last-write-wins, a mirror's write is unconditional, so only the check of its fence above can reject it.
+        // A mirror's write to a last-write-wins table is unconditional. Only the fencing check above can reject it.
         if (!is_as_read && (kind == client::TableKind::serial || !fence))
             return refusal_with(client::api.ERROR_CONFLICT);
         Cell cell{{}, clock_us(), 0, ++world_.versions_};

@@ -89,8 +89,8 @@ TEST(MirrorDifference, AFailbackReportsConflictsOnlyForWritesThatMayNotHaveBeenM
     EXPECT_FALSE(is_revived(entry_with("new", 120), failback));
 }
 
-/// Returns a CRDT entry whose write time is that of operation 5 of node 9. `last` is its vector clock, which maps each
-/// node to its last operation.
+/// Returns a CRDT entry that was written at `written_s` by operation 5 of node 9. `last` is the entry's vector clock,
+/// which maps each node to its last operation.
 Entry crdt_with(const char* kind, const std::string& value, std::int64_t written_s,
                 const std::map<std::uint64_t, std::uint64_t>& last = {{9, 5}}) {
     Entry out = entry_with(value, written_s);

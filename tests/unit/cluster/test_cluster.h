@@ -1,5 +1,5 @@
 // A cluster of test nodes that exchange encoded messages in order, unless their connection is cut. Simulated time
-// passes in small steps. A node that tell() marks as down counts as down at all other nodes.
+// passes in small steps. A test marks a node as down for all the others by calling tell().
 #pragma once
 
 #include <algorithm>
@@ -27,7 +27,7 @@ struct ClusterOptions {
     std::string resolver = "dotted_version_vector";
     std::uint32_t datacentres = 1;  ///< dc1 has the first nodes, dc2 the next, and so on.
     port::Limits limits = {};
-    bool by_claims = false;              ///< A key's replicas depend on its token, even with one data centre.
+    bool by_claims = false;              ///< Places replicas by token, instead of always on the first nodes.
     std::set<std::uint32_t> older = {};  ///< These nodes speak only the oldest protocol.
     std::string group_by = {};           ///< The key group separator of the table `default`.
 };

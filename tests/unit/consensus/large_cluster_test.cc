@@ -125,7 +125,7 @@ TEST(LargeCluster, TheCompactFormatIsUsedOnlyInALargeClusterWhoseMembersCanAllRe
     });
     ASSERT_TRUE(all.create(0, "t"));
     EXPECT_EQ(ledger::format_of(all.newest()), 1u);
-    // These test nodes keep their incarnation across a restart, so the new heartbeat must exceed the old one.
+    // Continue the heartbeat counter after the restart. Peers would ignore a lower one, as the incarnation is the same.
     const std::uint64_t heartbeat = all.seated[2]->gazette.self().heartbeat;
     all.seated[2]->crash();
     all.seated[2]->protocol = wire::protocol_max;

@@ -65,7 +65,7 @@ TEST(HintsHeldUp, HintsAreResentAsSoonAsTheirReplicaIsNoLongerSuspect) {
     cluster.tell(3, PeerState::suspect);
     cluster.run(seconds(2));
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
-    cluster.isolate(3);  // Break node 3's new connection too.
+    cluster.isolate(3);  // Isolate node 3 again, to fail the messages that were sent to it since.
     cluster.run(milliseconds(100));
     ASSERT_EQ(owed(cluster, 1, 3), 1u);
     cluster.isolate(3, false);
@@ -79,7 +79,7 @@ TEST(HintsHeldUp, HintsAreResentAtOnceIfTheirReplicaRestartsWithoutBeingMarkedDo
     TestCluster cluster(3);
     cluster.isolate(3);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
-    cluster.isolate(3);  // Break node 3's new connection too.
+    cluster.isolate(3);  // Isolate node 3 again, to fail the messages that were sent to it since.
     cluster.run(milliseconds(100));
     ASSERT_EQ(owed(cluster, 1, 3), 1u);
     cluster.at(3).restart();
@@ -110,7 +110,7 @@ TEST(HintsHeldUp, UnreadableHintsAreShownInTheStatusAndLoggedOnce) {
     EXPECT_EQ(cluster.at(1).node->facts().problem, "");
 }
 
-/// The test also runs with a restart, after which the node can count only the hints outside the damaged block.
+/// Two of the five hints are in the damaged block. After a restart, the node counts only the three that it can read.
 TEST(HintsHeldUp, ADamagedBlockOfHintsIsDiscardedAfterTheOtherHintsAreDelivered) {
     for (const bool is_restarted : {false, true}) {
         TestCluster cluster(3);

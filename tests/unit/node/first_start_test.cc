@@ -119,7 +119,7 @@ TEST_F(Birth, AMemberKeepsItsVectorClockIdOverARestartOnlyIfOthersConfirmThatIts
     begin_after_stop(7000);
     EXPECT_EQ(ledger_->state().incarnation, 8u) << "names that others remember are used up";
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
-    // If no member answers, the node keeps announcing its old incarnation, so that members can detect an old disk.
+    // Without an answer, the node keeps announcing its old incarnation, so members can still detect an outdated disk.
     const std::uint32_t known = ledger_->state().known_life();
     past.latest = 0;
     past.is_answered = false;

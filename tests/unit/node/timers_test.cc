@@ -1,5 +1,5 @@
-// Under load, most timers do not run in every turn. These tests observe the timer for engine maintenance, which asks
-// the engine for work whenever it runs and 10 ms have passed.
+// To save CPU time, a busy node does not check all of its timers in every turn of the event loop. These tests observe
+// one of them: the maintenance timer, which asks the engine for work at most every 10 ms.
 #include <gtest/gtest.h>
 
 #include "test_node.h"
@@ -9,7 +9,7 @@ namespace {
 
 class RestingTimers : public testing::Test {
 protected:
-    /// Leaves the node just after all timers have run, with maintenance overdue.
+    /// Lets the node check its timers just before maintenance is due, and then advances the time until it is due.
     void SetUp() override {
         ASSERT_TRUE(stage.put("k", "v").ok());
         stage.pass(milliseconds(50));

@@ -214,8 +214,8 @@ TEST(AntiEntropy, TrafficIsProportionalToTheDifferenceAndNotToTheData) {
     cluster.run(seconds(5));
     expect_equal(cluster, keys + 1);
     const auto differing = cluster.repair_bytes() - before - idle;
-    // The limit allows for the token hashes of one Merkle leaf and the entry, twice each, which is far below the 10 MB
-    // of data.
+    // The repair may transfer the hashes of one Merkle leaf and the entry, each of them twice. That is far less than
+    // the table's 10 MB.
     EXPECT_LT(differing, idle + 2 * (24u * 2000 + 1000));
 }
 
@@ -240,7 +240,7 @@ TEST(AntiEntropy, AnEmptyReplicaAsksTheOthersForHashesOnlyOnce) {
     const std::uint32_t back = cluster.come_home_empty(3);
     cluster.run(seconds(3));
     EXPECT_EQ(held(cluster, back).size(), 1000u);
-    // Each partition is compared with both other nodes, and once more by its first replica in the new ring.
+    // Allow four requests per partition: it is compared with both other nodes, and again by its new first replica.
     EXPECT_LE(cluster.said("hash_request") - asked, 4 * cluster.at(1).node->ring().claims.size());
 }
 
@@ -326,8 +326,8 @@ TEST(AntiEntropy, MissedWritesAreRepairedSoonAfterAnUnresponsiveReplicaRespondsA
     expect_equal(cluster, 20);
 }
 
-/// Node 1 considers node 3 down, so only the comparisons that node 2 reports can show that the missed write was
-/// repaired.
+/// Node 1 considers node 3 down, so it cannot verify the repair of the missed write itself. It depends on node 2 to
+/// report a comparison with node 3.
 TEST(AntiEntropy, AnotherReplicasComparisonClearsOnlyWritesMissedBeforeItBegan) {
     TestCluster cluster(rare());
     cluster.lose({3});
@@ -394,8 +394,8 @@ TEST(AntiEntropy, AnInterruptedRepairFetchesNoEntryTwice) {
     EXPECT_EQ(fetched(), before) << "nothing is fetched twice";
 }
 
-/// The first replica receives the third replica's version as a hint, after its exchange with the second and before that
-/// with the third. It must still pass that version on to the second replica.
+/// The first replica compares with the second, then receives a new version as a hint, and then compares with the third,
+/// which has that version too. The second replica must still get the version in this comparison.
 TEST(AntiEntropy, AHintThatArrivesDuringAComparisonReachesAllReplicasInThatComparison) {
     TestCluster cluster(quick());
     ASSERT_TRUE(cluster.put(1, "key", "of all", all).ok());

@@ -77,7 +77,7 @@ TEST(PermitLimit, AVerifiedRangeRaisesThePurgeCutoffOnlyAfterTheGracePeriod) {
         proofs.prove(TokenRange{}, WallTime{second}, at(second));
         const std::int64_t limit = proofs.permit_limit(at(second)).us;
         EXPECT_LE(proofs.permit(TokenRange{}, at(second)).us, limit) << second;
-        // The limit may be up to 2 seconds early, because it is tracked in quarters of the grace period.
+        // The grace period of 8 s is tracked in steps of 2 s, so the limit may rise up to 2 s early.
         EXPECT_LE(limit, second <= 8 ? 0 : second - 8 + 2) << second;
     }
 }

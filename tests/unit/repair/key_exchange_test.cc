@@ -15,8 +15,8 @@ protected:
         out.limits.convergence_target = seconds(3);
         out.limits.group_keys_warn = 1000;
         out.older = std::move(older);
-        // An older member cannot read the setting group_by, so tests with such a member give the keys one token
-        // directly.
+        // Members of older releases do not support group_by. Tests with such a member form the key group by giving all
+        // keys the same token.
         if (out.older.empty()) out.group_by = "/";
         return out;
     }

@@ -108,8 +108,8 @@ private:
         return entry ? *entry : Bytes();
     }
 
-    /// Moves the clock and one partition's purge cutoff, sometimes backwards, but never before the values that the
-    /// engine has already used for compaction.
+    /// Moves the clock and one partition's purge cutoff, sometimes backwards. Neither goes back beyond the time or the
+    /// cutoff that compaction has already used.
     void move_clock() {
         if (random_.one_in(25)) {
             now_ = std::max(engine_keep_.now, WallTime{now_.us - up_to(10).us});
@@ -152,8 +152,8 @@ private:
         request.pieces = {random_.one_in(2) ? some_range() : partitions_[random_.below(partitions_.size())]};
         return request;
     }
-    /// Whether the range changed during the request. It then has no single right hash, and only the next request checks
-    /// it.
+    /// Whether the range was written or dropped during the hash request. Several hashes would then be right, so the
+    /// response is not checked.
     bool has_changed(const TokenRange& range) const {
         const auto overlaps = [&range](const TokenRange& one) {
             return one.first <= range.last && range.first <= one.last;
@@ -197,7 +197,7 @@ private:
         const auto scanned = store_.trees->ask({summed_table, Keep{now_, WallTime{0}}, false, size.unknown});
         ASSERT_TRUE(scanned);
         for (const Content& piece : scanned->pieces) size.bytes += piece.bytes;
-        // The size may be lower than that at `now_`, because values stay expired after the clock is set back a little.
+        // The clock may have been set back, and expired values stay expired. So accept the size at any time in between.
         ASSERT_LE(size.bytes, bytes_in(range, now_));
         ASSERT_GE(size.bytes, bytes_in(range, latest_));
     }

@@ -101,8 +101,8 @@ TEST(SafeDeletes, EveryReplicaReportsTheTombstonesThatAwaitPurging) {
         EXPECT_EQ(cluster.at(node).node->facts().convergence.waiting_tombstones, 0u) << node;
 }
 
-/// Once node 1 is back, the tombstones wait only for the grace period. Node 2, which ran the comparisons meanwhile,
-/// must not keep reporting its old result.
+/// Node 2 ran the comparisons while node 1 was down, and reported that the purge waits for node 1. Once node 1 is back,
+/// no node may report that any more.
 TEST(SafeDeletes, AReplicaThatIsBackIsNoLongerReportedAsDelayingThePurge) {
     ClusterOptions cast = prompt();
     cast.limits.tombstone_grace = seconds(600);

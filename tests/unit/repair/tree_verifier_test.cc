@@ -126,8 +126,8 @@ TEST_F(Verification, RunsOnlyWithinTheRepairWindow) {
     EXPECT_GT(growth("verified_keys", seconds(8)), 0);
 }
 
-/// After a restart, an engine may still purge tombstones up to an earlier cutoff, while the Merkle trees still count
-/// them.
+/// After a restart, an engine may purge tombstones under a cutoff from before the restart, although the Merkle trees
+/// still count them. That must not be reported as a loss.
 TEST_F(Verification, ReportsNoLossForExpiredOrPurgedKeys) {
     options.limits.verify_interval = seconds(10);
     begin();

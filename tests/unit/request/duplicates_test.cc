@@ -58,7 +58,7 @@ TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
 }
 
 TEST(RepeatedWrite, SurvivesAWriteByAClientThatNeverReadIt) {
-    // A read shows only one of the two duplicates, so both coordinators are tried in case their own is the hidden one.
+    // Reads hide one of the two duplicates. Write through both nodes, to cover the one whose duplicate is hidden.
     for (const std::uint32_t node : {1u, 2u}) {
         TestCluster cluster(3);
         make_twice(cluster);

@@ -150,8 +150,8 @@ TEST(Forwarding, ARestoredValueDoesNotUndoARemoveEvenWhileAllReplicasAreDown) {
         ASSERT_TRUE(cluster.call(5, TestNode::order_of(port::Call::remove, "key")).ok());
         port::Request old = TestNode::put_request("key", "old");
         old.item.written = before;
-        // Only fallback nodes are left, and they have not seen the remove. The restored value is accepted only under
-        // last-write-wins, where it later loses by its timestamp.
+        // Only fallback nodes are left, and they have not seen the remove. They must refuse the restored value, except
+        // under last-write-wins, where the newer timestamp of the remove defeats it later.
         cluster.lose({1, 2, 3});
         EXPECT_EQ(cluster.call(5, old).ok(), resolver == "last_write_wins");
         for (const std::uint32_t owner : {1u, 2u, 3u}) cluster.bring_back(owner);

@@ -36,7 +36,7 @@ TEST(Retries, AWriteThatMayHaveBeenAppliedIsSafeToRetryOnlyIfItIsARemoveWithACon
             EXPECT_FALSE(safe(request, resolver));
             EXPECT_FALSE(safe(named(request), resolver)) << "where nobody knows the name it is another write";
         }
-        const bool by_stamp = View(resolver) == "last_write_wins";  // There, a retry would delete later writes.
+        const bool by_stamp = View(resolver) == "last_write_wins";  // Here, a retried remove could delete later writes.
         EXPECT_EQ(safe(with_context(port::Call::remove), resolver), !by_stamp) << "it removes what was seen";
     }
 }

@@ -133,7 +133,7 @@ TEST(Merging, APutIfFailsAfterAnotherNodeHasIncrementedTheCounter) {
     ASSERT_TRUE(cluster.put(2, "key", increment_by(1), all).ok());
     const Answer read = cluster.get(3, "key", all);
     ASSERT_EQ(read.value(), "1");
-    // Node 1's version sorts before node 2's, which carries the sum in a read, so it could be overlooked.
+    // A read shows the total under node 2's version, but put_if must still notice this increment by node 1.
     ASSERT_TRUE(cluster.put(1, "key", increment_by(1), all).ok());
     EXPECT_FALSE(stored_if(cluster, read.item.context));
     const Answer again = cluster.get(3, "key", all);

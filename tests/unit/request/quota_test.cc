@@ -254,8 +254,8 @@ TEST(QuotaSetting, IsParsedWithUnitsAndFormattedWithoutRounding) {
 TEST(DeletionProtection, PreventsADropEvenAtANodeThatHasNotLearnedOfTheSetting) {
     TestCluster cluster(3);
     cluster.isolate(3);
-    // Advances node 3's random numbers. All test nodes have the same seed, so it would otherwise mistake node 1's
-    // proposal for its own.
+    // All test nodes have the same random seed. Advance node 3's generator, because node 3 would otherwise draw the
+    // same proposal ID as node 1, and mistake that node's proposal for its own.
     for (int i = 0; i < 1000; ++i) cluster.at(3).host->random().next();
     ASSERT_TRUE(administer(cluster, port::AlterTable{"default", {{"deletion-protection", "true"}}}).ok());
     cluster.isolate(3, false);

@@ -66,7 +66,7 @@ private:
             if (!datacentres.contains(member->datacentre)) names.push_back(member->datacentre);
             datacentres[member->datacentre].push_back(member);
         }
-        // The order is replicas, fallback nodes, and the nodes of data centres without replicas, each interleaved.
+        // Replicas come first, then fallback nodes, then all others. Within each part, the data centres take turns.
         std::multimap<std::pair<int, std::size_t>, NodeId> order;
         for (const std::string& name : names) {
             std::size_t wanted = replication.per_datacentre.empty() ? replication.replicas : 0;

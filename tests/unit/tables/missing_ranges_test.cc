@@ -109,7 +109,7 @@ TEST_F(GapsTest, ARepairThatBeganBeforeARangeWasMarkedAsMissingDoesNotClearTheMa
     EXPECT_FALSE(gaps_.complete(TableId{2}, Token{100}));
 }
 
-/// The failed write must be retried, because no later anti-entropy round would report the range as filled again.
+/// The node must retry the failed metadata write, because anti-entropy reports a repaired range only once.
 TEST_F(GapsTest, ARepairedRangeIsUnmarkedEvenIfTheMetadataWriteFailsOnce) {
     ASSERT_TRUE(forget(TokenRange{100, 199}));
     filled(1, TokenRange{}, 1);
@@ -157,7 +157,7 @@ TEST_F(GapsTest, ANodeThatDiscardsARangeTakesANewVectorClockId) {
     EXPECT_EQ(before.node, dots.actor(true).node);
 }
 
-/// Other nodes' vector clocks may already cover the writer IDs of older epochs, and would hide new versions.
+/// If the node wrote under an ID from an old epoch, other nodes could discard its new versions as already replaced.
 TEST_F(GapsTest, ANodeWithOutdatedMetadataUsesTheLatestReportedEpochInItsVectorClockId) {
     const auto learn = [this](Epoch epoch, Epoch named_from) {
         changes_.ask(
@@ -205,7 +205,7 @@ TEST(NodeReplacement, AnEmptyMemberTakesWritesButDoesNotCountForReads) {
     Answer page = cluster.call(back, scan);
     ASSERT_TRUE(page.ok()) << page.value();
     EXPECT_EQ(page.items.size(), 2u);
-    // With one of the two complete replicas down, the other one and the empty one cannot prove that a key is absent.
+    // With node 1 down, node 2 is the only replica with all data, and one response cannot prove that a key is absent.
     cluster.lose({1});
     EXPECT_FALSE(cluster.get(back, "none").ok());
     EXPECT_FALSE(cluster.get(2, "none").ok());

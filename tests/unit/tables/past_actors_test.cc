@@ -26,7 +26,7 @@ void keep_writing(TestCluster& cluster, Duration time, std::initializer_list<std
         }
 }
 
-/// Returns the epoch before which this node's entry has dropped all writer IDs, or 0 if it has dropped none.
+/// Returns the epoch below which all writer IDs were dropped from the node's entry of "key", or 0 if none were.
 std::uint64_t past_at(TestCluster& cluster, std::uint32_t node) {
     const auto found = cluster.at(node).engine->get(EntryKey{kit::hash64("key"), TableId{1}, "key"});
     return kit::past_of(kit::EntryWalk(found->entry()).context());

@@ -93,7 +93,7 @@ TEST_F(IoThreadTest, StopsReadingUntilTheEventLoopFetchesTheReceivedBytes) {
     constexpr std::size_t sockets = 3 * io_batch_bytes / io_receive_window;
     const Bytes sent = numbered_bytes(io_receive_window);
     for (std::size_t i = 0; i < sockets; ++i) write(open(), sent);
-    // The thread still sends while it does not read. After three round trips, it has visited all sockets.
+    // Wait until the thread has visited all sockets, by making it send three bytes. It sends even while not reading.
     Pair& last = open();
     for (int round = 0; round < 3; ++round) {
         char got = 0;

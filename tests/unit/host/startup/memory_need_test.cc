@@ -60,7 +60,7 @@ TEST(MemoryNeed, DefaultsFittedToASmallLimitCauseNoWarningInAClusterOf320Nodes) 
         ASSERT_TRUE(config);
         const MemoryLimit limit{share * mib, false, true};
         fit_memory(*config, limit);
-        // Add the engine's memory, which this schema lacks: 448 MiB by default, or 55% of what a small limit leaves.
+        // This schema has no engine, so add the engine's memory: 448 MiB, or 55% of the usable memory if that is less.
         const std::uint64_t engine = std::min(448 * mib, (limit.bytes / 10 * 9 - 128 * mib) / 100 * 55);
         EXPECT_EQ(memory_note(memory_needed(*config, true) + engine, limit, *config), "") << mode << " " << share;
     }

@@ -55,8 +55,8 @@ private:
     bool omits_;
 };
 
-/// Simulates a process that is killed before disk call number `killed_at`. Later directory syncs are not passed to the
-/// disk at all, because a sync that never happened, unlike one that failed, can be repeated successfully.
+/// Simulates a process that is killed before disk call number `killed_at`. Later directory syncs never reach the disk.
+/// If they did and failed, the disk would not let the next process repeat them successfully.
 class KilledDisk final : public Disk {
 public:
     KilledDisk(sim::FaultyDisk& disk, std::uint64_t killed_at) : disk_(disk), killed_at_(killed_at) {

@@ -40,7 +40,7 @@ protected:
 };
 
 TEST_F(Levels, TheUpperLevelsStayASmallFractionOfTheLastLevelAtAnyDataSize) {
-    // The last two key counts just overflow levels 1 and 2, where levels of fixed sizes would store the data twice.
+    // 5,500 keys just overflow level 1, and 20,000 level 2. With fixed level sizes, the data would be stored twice.
     for (const std::uint64_t keys : {2'000u, 5'500u, 20'000u}) {
         for (const char letter : {'a', 'b', 'c'}) write(keys, letter);
         expect_proportional_levels();
@@ -67,7 +67,7 @@ TEST_F(Levels, AddingLevelsMovesSSTablesDownWithoutRewritingThem) {
     for (std::uint64_t n = 0; n < 20'000; n += 97) ASSERT_EQ(get(spread(n), kit::text("key-", n)), "a" + pad(n));
 }
 
-/// A deep last level with nothing above it.
+/// An LSM tree whose data is all in level 3 or deeper, with the levels 0 to 2 empty.
 class DrainedLevels : public Levels {
 protected:
     static constexpr std::uint64_t keys = 20'000;
@@ -75,7 +75,7 @@ protected:
     void SetUp() override {
         Levels::SetUp();
         write(keys, 'a');
-        // With a larger capacity, the levels above the last one are too small to be used.
+        // Raise the base size of the levels, so that compaction empties the upper ones.
         tuning.level_base_bytes = 64 << 20;
         tuning.l0_compact_tables = 1;
         ASSERT_TRUE(fine(open()));
