@@ -47,7 +47,7 @@ inline std::string released_name(std::string_view name) {
     return std::string(name);
 }
 
-/// Returns the option for a setting (kit/setting.h). Stored names never change, so "named-only" has --restricted.
+/// Returns the current command-line option for a stored setting name, such as --restricted for "named-only".
 inline std::string option_of_setting(std::string_view setting) {
     return current_name("--" + std::string(setting));
 }

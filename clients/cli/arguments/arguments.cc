@@ -118,7 +118,7 @@ void Grammar::add(CLI::App& app, const Option& option) {
 
 void Grammar::read_tls_variables() {
     if (!common_.keys.empty() || !common_.bundle.empty()) return;
-    // CLI11 has already looked at the current variable if it has parsed the command line.
+    // A successful parse has already read ASHLAR_TLS_DIR, so then only the variable's old name is left to try.
     const char* current = app_.parsed() ? nullptr : std::getenv(tls_variable);
     const char* found =
         current != nullptr && *current != 0 ? current : std::getenv(released_name(tls_variable).c_str());

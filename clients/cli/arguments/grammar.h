@@ -1,7 +1,7 @@
-// Builds CLI11's command tree from the verbs (verb.h), and parses a command line into an Order.
+// Builds CLI11's command tree from the command descriptions (verb.h), and parses the command line.
 //
-// CLI11 is a large header, so only the files that include this one use it, in precompiled form. read() catches its
-// exceptions.
+// CLI11 is slow to compile, so it is precompiled and only the files that include this header use it. read() catches
+// CLI11's exceptions.
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ private:
     /// A verb without a footer of its own shows `inherited_footer`. Examples are not inherited.
     void add(CLI::App& parent, const Verb& verb, const std::string& inherited_footer);
     void add(CLI::App& app, const Option& option);
-    /// Falls back on the variables that name a directory of certificates, unless an option or a bundle overrides them.
+    /// Takes the TLS directory from the environment, unless --tls-dir or ASHLAR_TLS_BUNDLE was given.
     void read_tls_variables();
 
     CLI::App app_;

@@ -20,7 +20,7 @@
 
 namespace ashlar::cli {
 
-/// What shell completion offers for a value. `listed` offers the words at the end of the option's description.
+/// What shell completion offers as an option's value. `listed` means the choices named in the option's help text.
 enum class Offers : std::uint8_t { nothing, files, tables, plugins, listed };
 
 struct Option {
@@ -57,8 +57,8 @@ private:
     }
 };
 
-/// The target of an option is a member of an object that does() or keep() returned. The target's value at the time when
-/// the option is declared is its default.
+/// Describes one command: its options, its subcommands and its function. Each option writes to a target variable, which
+/// must be in an object that does() or keep() returned. The target's initial value is the option's default.
 struct Verb {
     /// Runs after the whole command line is parsed and before any node is contacted. Returns the usage error, if any.
     using Check = std::function<std::optional<Failure>(const Common& common)>;

@@ -71,8 +71,8 @@ void Autoscale::look_for_twins(const Seen& seen, std::int64_t now) {
     twins_ = std::move(found);
 }
 
-/// Returns the names of the nodes that are waiting to join. The capacity advice omits nodes that share a name, so one
-/// node of each such group is added here by its ID.
+/// Returns the names of the nodes that are waiting to join. If several of them have the same name, the capacity advice
+/// lists none of them, so this function picks one and returns its node ID instead.
 std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                                  std::vector<Step>& out) {
     std::vector<std::string> waiting = advice.waiting;
@@ -189,8 +189,8 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
                                                                   const Lack& lack, std::int64_t now,
                                                                   std::vector<Step>& out) {
     std::vector<std::string> known = find_waiting(advice, now, out);
-    // Gossip reports a new node shortly before the capacity advice lists it, so such a node is waited for. A node with
-    // a member's name is not, because the advice never lists it.
+    // Wait for a new node that gossip reports but the capacity advice does not list yet. Do not wait for a node that
+    // has the same name as a member, because the advice will never list it.
     const auto is_coming = [&](const thrift::NodeStanding& node) {
         return is_new(node) && is_in(node, advice.datacentre) && !is_member(seen, node.name) &&
                std::ranges::count(known, node.name) == 0 &&
@@ -249,8 +249,8 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
     out.push_back(std::move(step));
 }
 
-/// Records when each member that is down was last heard from. If the responding node has restarted and does not know
-/// that time, the earlier record is kept, or else the time at which the member was first seen down.
+/// Records when each member that is down was last heard from. The polled node may not know this after a restart. In
+/// that case the previous record is kept, or the current time is used if there is no record.
 void Autoscale::note_silent(const Seen& seen, std::int64_t now) {
     std::map<std::string, std::int64_t> silent;
     for (const thrift::NodeStanding& node : seen.nodes) {

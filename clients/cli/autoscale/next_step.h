@@ -21,9 +21,9 @@ namespace ashlar::cli::autoscale {
 
 struct Rules {
     std::int32_t most = 0;   ///< The limit on nodes per data centre, including removed ones that still run.
-    std::int32_t least = 0;  ///< The minimum number of nodes. The replica count is a further minimum.
+    std::int32_t least = 0;  ///< The minimum number of nodes. The replica count may require more.
     bool adds = false;       ///< There is a command that starts a machine.
-    std::int64_t replace_dead_after = 0;  ///< In seconds. 0 means never.
+    std::int64_t replace_dead_after = 0;  ///< Seconds of downtime before a node is replaced. 0 means never.
     bool returns = false;                 ///< There is a command that releases a machine.
 };
 
@@ -80,7 +80,7 @@ private:
     /// Describes how many nodes a data centre lacks, where they should go, and why.
     struct Lack {
         std::size_t nodes = 0;
-        std::size_t machines = 0;    ///< How many new, waiting or broken machines --max-nodes leaves room for.
+        std::size_t machines = 0;    ///< How many machines outside the ring --max-nodes still allows.
         std::optional<Place> where;  ///< The preferred rack. The emptiest racks are the fallback.
         std::string why;
     };

@@ -108,10 +108,10 @@ void Operator::recall() {
     for (const thrift::ChangeRingResponse& answer : ask_each(session_, request))
         if (answer.autoscale.written_s > noted_.written_s) noted_ = answer.autoscale;
     next_.recall(memory_of(noted_.memory, now(), now() - clocks_.first + clocks_.second));
-    noted_.sentences.clear();  // Makes this autoscaler log the earlier one's problems if they persist.
+    noted_.sentences.clear();  // Problems that the previous autoscaler reported are logged again if they persist.
 }
 
-/// Sends the note if it has changed or is due again. An empty note is not repeated, as it could erase another's.
+/// Sends the note if it has changed or is due. An empty note is not resent, as it could erase another autoscaler's.
 void Operator::leave_note(const Seen& seen) {
     thrift::AutoscaleNote note;
     note.sentences = next_.troubles(seen, now());

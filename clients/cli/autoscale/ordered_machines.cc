@@ -15,14 +15,14 @@ using BrokenState = Memory::Broken::State;
 /// After a successful add command, the node has this long to appear in the cluster.
 constexpr std::int64_t patience_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
-/// A rack is avoided after this many failed attempts to start a machine there, or after one failure that took this
-/// long, because the cluster is short of a node meanwhile.
+/// A rack is avoided after `tries_most` failed attempts to start a machine there. A single failure is enough if it took
+/// `slow_try_s`, because the cluster lacks a node during each attempt.
 constexpr std::int64_t tries_most = 3, slow_try_s = 5 * 60;
 constexpr std::int64_t passed_over_s = 30 * 60;
-/// Failed racks are remembered this long, because a rack that has lost its last node is recorded nowhere else.
+/// How long to remember a failed rack. Once a rack has no nodes, only this record shows that the rack exists.
 constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
-/// A released machine's name is reused after this time, because certificates may have been issued for a fixed set of
-/// names.
+/// How long to wait before reusing a released machine's name. Names must be reused, because the operator may have
+/// issued certificates for only a fixed set of them.
 constexpr std::int64_t name_rests_s = 3600;
 
 bool lies_in(const Place& where, const std::string& datacentre) {
@@ -46,8 +46,8 @@ std::int64_t OrderedMachines::next_try(const Place& where) const {
     return rack->second.failed + pause_after(rack->second.tries);
 }
 
-/// Whether a failing rack is still being avoided. The period counts from the last failure of any rack in its data
-/// centre, because otherwise two racks that fail slowly would be tried in turn, and a third never.
+/// Whether a failing rack is still being avoided. A failure in any rack of the data centre restarts the waiting period.
+/// Otherwise two racks that fail slowly would be tried in turn, and a third rack would never be tried.
 bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const {
     const auto rack = memory_.racks.find(where);
     if (rack == memory_.racks.end() || !rack->second.is_hopeless) return false;

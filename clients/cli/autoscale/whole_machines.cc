@@ -12,8 +12,8 @@ namespace {
 
 using Standings = std::vector<thrift::NodeStanding>;
 
-/// Returns the nodes that represent a machine: its members, or else its waiting nodes, or else those that have left but
-/// still run. The others may belong to an earlier machine of this name that gossip still remembers.
+/// Drops the nodes that gossip may remember from an earlier machine of the same name. Keeps the first of these groups
+/// that is not empty: ring members, nodes waiting to join, other running nodes, and nodes that are down.
 Standings present_nodes(Standings nodes) {
     const auto rank = [](const thrift::NodeStanding& node) {
         return node.member ? 0 : is_new(node) ? 1 : node.state != "down" ? 2 : 3;
@@ -56,7 +56,7 @@ WholeMachines::WholeMachines(Seen nodes) : seen_(std::move(nodes)) {
     const auto unwrap = [this](std::string& word) {
         if (std::string machine(kit::machine_in(word)); machines_.contains(machine)) word = std::move(machine);
     };
-    // Replaces the names of a machine's members by the machine's name, if all but the force-removed ones are listed.
+    // If `names` has all of a machine's members (force-removed ones aside), replaces them by the machine's name.
     const auto fold = [&by_machine](std::vector<std::string>& names, const std::vector<std::string>& down) {
         for (const auto& [machine, there] : by_machine) {
             const auto is_named = [&](const thrift::NodeStanding& node) {

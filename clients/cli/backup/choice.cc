@@ -23,8 +23,8 @@ struct Candidate {
     std::string file;
     Manifest manifest;
     std::size_t cluster = 0;
-    std::vector<std::string> lacks;        ///< The wanted tables that may lack writes.
-    std::optional<std::uint64_t> entries;  ///< The entries of the wanted tables, if the nodes counted them.
+    std::vector<std::string> lacks;        ///< The requested tables for which this backup may lack writes.
+    std::optional<std::uint64_t> entries;  ///< The number of entries in the requested tables, if known.
 
     bool may_have_data() const { return entries != std::uint64_t{0}; }
     bool is_far_smaller_than(const Candidate& other) const {
@@ -147,7 +147,7 @@ Failure Search::ask_for_cluster() const {
                    (first.id.empty() ? first.name : first.id) + ", or one of these backups:" + lines);
 }
 
-/// Whether the cluster of `chosen` may have been started to replace that of `other`, as after the loss of all disks.
+/// Whether `chosen` may come from a cluster that replaced the cluster of `other`, as after the loss of all disks.
 bool Search::may_precede(const Candidate& other, const Candidate& chosen) const {
     std::int64_t since_us = chosen.manifest.began_us;
     for (const Candidate& one : all_)

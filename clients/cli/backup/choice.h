@@ -14,7 +14,7 @@ struct Wanted {
     std::string id;       ///< Empty for the newest backup.
     std::string cluster;  ///< A cluster ID or name. Empty for the connected cluster.
     bool whole = false;   ///< Prefers a complete backup to a newer one that may lack writes.
-    /// Makes the search fail with a list of candidates if the user may mean another backup. This reads all manifests.
+    /// If the choice is ambiguous, fails with a list of candidates instead of guessing. This reads all manifests.
     bool certain = false;
     std::vector<std::string> tables = {};  ///< The tables that matter for the choice. Empty for all tables.
 };
@@ -27,8 +27,8 @@ struct Found {
     std::vector<std::string> passed_over;  ///< Newer backups that were skipped, each with the reason.
 };
 
-/// Fails with not_found and a description of what the store does contain, or with a usage error that explains how to
-/// name a backup. `here` is the connected cluster, and is empty if no node answers.
+/// Finds the backup that matches `wanted`. `here` is the connected cluster, or empty if no node answers. Fails with
+/// not_found if no backup matches, and with a usage error if the user must name the backup more precisely.
 Result<Found> find_backup(Store& store, const Wanted& wanted, const std::optional<ThisCluster>& here);
 
 /// The full name of the backup that the user means. The time alone is enough if only one backup began in that second.

@@ -45,8 +45,8 @@ public:
     /// The number of the connected cluster, if a node answered.
     std::optional<std::size_t> here() const { return here_; }
 
-    /// Returns the cluster with backups that --cluster selects by ID or name, or nothing if none matches. If several
-    /// have that name, the connected cluster is chosen, and if it is not among them the call fails.
+    /// Finds the cluster that the --cluster argument (an ID or a name) refers to, or nothing if it has no backups. If
+    /// several clusters have that name, returns the connected one, and fails if none of them is connected.
     Result<std::optional<std::size_t>> named(const std::string& text) const;
     /// For a new cluster without a backup, returns the cluster that it probably replaces, judging by the cluster name
     /// and then by the node names. Returns nothing unless exactly one cluster fits.

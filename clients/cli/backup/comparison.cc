@@ -58,8 +58,8 @@ std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     return kit::CausalContext::parse(bytes.substr(0, bytes.size() - checksum_bytes));
 }
 
-/// Whether the context `read` shows a write or removal through a coordinator that made none of the restore's `own`
-/// writes. A concurrent write through one of the restore's coordinators would have been noticed there.
+/// Whether another client wrote or removed the key during the restore. This is the case if the causal context `read`
+/// names a coordinator that is in none of `own`, the contexts of the restore's own writes.
 bool is_touched(const std::vector<std::string>& own, const std::string& read) {
     std::vector<Actor> actors;
     for (const std::string& context : own)

@@ -25,8 +25,8 @@ std::string id_of(const std::string& name) {
     return name.substr(0, name.rfind('.'));
 }
 
-/// Returns the text of a manifest that is certainly damaged. Returns nothing if the manifest is intact, comes from a
-/// later release, or may not have been read completely, since --from-command can hide its failure.
+/// Returns a manifest's text if the manifest is certainly damaged, and otherwise nothing. A text of the wrong size
+/// proves no damage, because --from-command may have failed midway without reporting an error.
 std::optional<std::string> remains_of(Store& store, const Contents& contents, const std::string& name) {
     auto text = store.read_whole(name, manifest_bytes_max);
     if (!text || contents.names.at(name) != text->size() || !is_broken(*text)) return std::nullopt;

@@ -55,7 +55,7 @@ public:
 private:
     Result<bool> fill(std::size_t bytes);
     Failure ended_early();
-    /// Compares the entries read with the node's own count. Unless `is_exact`, later writes may have changed them.
+    /// Records damage if fewer entries were read than the node counted. With `is_exact`, more entries are damage too.
     void compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read, bool is_exact);
 
     const Manifest* manifest_ = nullptr;

@@ -56,7 +56,7 @@ struct BackupTable {
     /// The minimum number of nodes that hold a write acknowledged at the table's default consistency level.
     std::int32_t copies = 1;
     boost::json::object settings;  ///< The table's settings, as json_settings() returns them.
-    std::int32_t replicas = 1;     ///< The number of replicas that the ring could place. Not stored in the manifest.
+    std::int32_t replicas = 1;     ///< The replica count, limited by the available nodes. Not stored.
     /// The approximate size of one replica of the table. Backups from 0.2.0 do not record it.
     std::optional<std::uint64_t> bytes_once = {};
     std::optional<bool> read_only = {};  ///< Backups before 0.8.0 do not record this.

@@ -13,8 +13,8 @@ inline constexpr const char* about_commands =
 
 /// Adds a subcommand to `ashlar backup`.
 Verb& verb(Verb& ashlar, const std::string& name, const std::string& about);
-/// Adds a check that either a directory or storage commands are given, but not both. With storage commands, the command
-/// `needed` must be among them, and `named` is its option for the error message.
+/// Makes the command require either a directory or storage commands, but not both. `needed` is the storage command that
+/// it cannot do without, and `named` is the option that sets it, for the error message.
 void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed, const char* named);
 /// Adds --from, --from-command and --list-command.
 void read_options(Verb& verb, BackupPlace& place);

@@ -19,7 +19,7 @@ class ReadBack {
 public:
     using Through = std::function<void(const Position&)>;
 
-    /// Opens its own connections. `through` receives each position from mark() once all earlier records are verified.
+    /// Opens its own connections. Calls `through` with a position from mark() once all records up to it are verified.
     ReadBack(const Session& session, Through through)
         : session_(session), comparison_(session_), through_(std::move(through)) {}
 
@@ -29,7 +29,7 @@ public:
     void mark(const Position& at);
     /// Checks the queued records whose delay has passed, or with `all` every queued record.
     Result<Done> read(bool all);
-    /// Lets the restore look up keys before it writes them.
+    /// Returns the key reader, which the restore also uses to look up keys before writing them.
     Comparison& comparison() { return comparison_; }
 
 private:

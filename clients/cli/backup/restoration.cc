@@ -319,7 +319,7 @@ Result<Done> Restoration::compare_with_table(RestoredTable& table, std::vector<i
         Seen& seen = (*found)[i];
         const Held held = seen.held;
         const bool other = held == Held::other || held == Held::beside;
-        // Keep a value that was written after the backup began, even if a fast clock made the backup's look newer.
+        // Never replace a value written after the backup began. Only clock skew can make such a value look older.
         const bool older = fills && seen.is_older && seen.written_us < manifest_.began_us && !table.is_serial;
         if (older && !wanted_.keep_existing) {
             ++table.updated;

@@ -103,7 +103,7 @@ private:
     struct Count {
         std::int64_t keys = 0, later = 0;
     };
-    std::deque<Count> counts_;  ///< The counts at each position that is still being read back.
+    std::deque<Count> counts_;  ///< The key counts to save with each position once it has been verified.
     std::int64_t ran_since_us_ = 0;
     bool begun_ = false;
     bool clean_ = true;  ///< No record has failed so far.

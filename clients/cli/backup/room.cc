@@ -66,8 +66,8 @@ Result<Done> check_room(Session& session, const Manifest& manifest,
         bytes += table->from.bytes_once.value_or(0) * static_cast<std::uint64_t>(replicas_of(table->from, *ring));
     }
     if (!known) {
-        // Older backups record no table sizes, so assume their average size per node, for at most as many nodes as this
-        // cluster has.
+        // Older backups record no table sizes. Estimate the total as the backup's average size per node, multiplied by
+        // the node count of the backup or of this cluster, whichever is smaller.
         if (tables.size() < manifest.tables.size() || manifest.nodes.empty()) return Done{};
         bytes = manifest.bytes() / manifest.nodes.size() * std::min(nodes.size(), manifest.nodes.size());
     }

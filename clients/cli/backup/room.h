@@ -16,8 +16,8 @@ struct NodeRoom {
     std::int64_t capacity = 1;  ///< The node's share of the data, relative to the other nodes.
     std::uint64_t free = 0;     ///< Free bytes above the node's disk reserve.
 };
-/// The node that falls furthest short of space for its share of the data, and that share in bytes. `node` is null if
-/// the data fits.
+/// Identifies the node that lacks the most disk space for a restore, and the bytes that this node would have to store.
+/// `node` is null if the data fits on every node.
 struct Shortage {
     const NodeRoom* node = nullptr;
     std::uint64_t needed = 0;

@@ -122,7 +122,7 @@ private:
                                  " in the backup, so this cluster will accept those certificates");
             return Done{};
         }
-        // The cluster that made the backup has its own revocations, even if this user cannot see them.
+        // A user who cannot read the revocations may still restore into the original cluster, which has them.
         if (!here_.cluster && here_.is_backed_up_cluster) return Done{};
         if (!here_.cluster)
             return failed("nothing was changed: the backup contains " + which +
@@ -143,7 +143,7 @@ private:
         const boost::json::object* grants = tables == nullptr ? nullptr : object_in(*tables, from.name);
         if (!wanted_.rights || grants == nullptr) return Done{};
         if (auto read = read_settings(*grants, kit::table_settings, next); !read) return read;
-        // The table may have been restricted by a setting of the cluster, which is not restored with it.
+        // The restriction may have come from a cluster-wide setting that is not restored, so set it on the table.
         if (!restores_cluster() && recorded.named_only) next.named_only = true;
         return Done{};
     }

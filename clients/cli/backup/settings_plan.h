@@ -26,7 +26,7 @@ struct Destination {
         bool had_crdts = false;                      ///< The table in the backup is a CRDT table.
     };
     std::vector<Table> tables;
-    std::optional<kit::ClusterSettings> cluster;  ///< Empty if the user may not read them or the nodes are too old.
+    std::optional<kit::ClusterSettings> cluster;  ///< Empty if the user lacks permission or the nodes are too old.
     bool is_backed_up_cluster = false;
     kit::CertificateId user;  ///< All fields are empty without TLS.
     bool user_is_node = false;
@@ -58,7 +58,7 @@ struct SettingsPlan {
     bool stays_read_only(const Destination::Table& table) const;
 };
 
-/// `revoked` has the revocations to restore, and `now_s` is the time in seconds since 1970.
+/// Plans the changes of a restore. `revoked` has the revocations to restore, and `now_s` is the Unix time.
 Result<SettingsPlan> plan_settings(const Manifest& manifest, const kit::Names& revoked, const BackupRestore& wanted,
                                    const Destination& destination, std::int64_t now_s);
 

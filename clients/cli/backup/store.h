@@ -61,7 +61,7 @@ Result<std::unique_ptr<Store>> open_store(const BackupPlace& place, bool writes)
 /// with '.'.
 bool is_plain_name(std::string_view name);
 
-/// Returns eight random hex digits, which make a file name unique. An object store cannot reserve a name.
+/// Returns eight random hex digits to make a file name unique, since an object store has no exclusive create.
 std::string random_name_part();
 
 }  // namespace ashlar::cli::backup

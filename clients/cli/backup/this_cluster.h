@@ -8,9 +8,9 @@
 
 namespace ashlar::cli::backup {
 
-/// Asks the nodes in --endpoints, or those in --admin if none of them answers or only --admin was given. With
-/// `restores`, --endpoints is always asked first, because the data goes there. Returns nothing if no node answers or
-/// the cluster has no ring yet.
+/// Identifies the connected cluster. Asks the nodes in --endpoints first, and then those in --admin. If only --admin
+/// was given, --endpoints is skipped, except for a restore (`restores`), whose data goes there. Returns nothing if no
+/// node answers or the cluster has no ring yet.
 std::optional<ThisCluster> this_cluster(Session& session, bool restores = false);
 
 }  // namespace ashlar::cli::backup

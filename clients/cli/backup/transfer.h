@@ -35,8 +35,8 @@ public:
     /// caller's thread.
     Result<Done> copy(std::vector<Job*>& jobs, ByteProgress& progress, const std::function<Result<Done>(Job&)>& copied,
                       const std::function<Result<Done>()>& meanwhile);
-    /// A stored file that is damaged or unreadable. check() finds such files by reading back the least recently checked
-    /// ones until it has read at least `bytes_most` bytes.
+    /// A stored file that check() has found damaged or unreadable. check() reads back the least recently checked files
+    /// first, and stops once it has read `bytes_most` bytes.
     struct Bad {
         Job* job = nullptr;
         std::string why;

@@ -40,8 +40,8 @@ public:
     using Clock = std::chrono::steady_clock;
     /// Called once a second with the tally so far. Returns false to end the run.
     using EachSecond = std::function<bool(const Tally&)>;
-    /// Called ten times a second with the results since the last call. Returns the new rate in requests per second, 0
-    /// to stop writing and end once all writes have been read back, or nothing to end at once.
+    /// Controls the load of apply(). It is called ten times a second with the latest results, and returns the new rate
+    /// in requests per second. A rate of 0 ends the run once all writes are read back, and nullopt ends it at once.
     using Steer = std::function<std::optional<double>(const Tally&)>;
 
     Driver(Protocol& protocol, const Workload& workload, Target target, std::uint32_t run);

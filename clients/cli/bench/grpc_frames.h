@@ -1,4 +1,4 @@
-// The part of gRPC that one call at a time to etcd needs: HTTP/2 frames (RFC 9113) and protobuf fields.
+// The minimum of gRPC that is needed to benchmark etcd: HTTP/2 frames (RFC 9113) and protobuf fields.
 //
 // Response headers are never decoded, and settings and pings are never acknowledged, which etcd tolerates.
 #pragma once

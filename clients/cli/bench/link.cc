@@ -15,7 +15,7 @@ Result<std::unique_ptr<Link>> Link::open(const Endpoint& to, std::shared_ptr<con
 }
 
 long Link::write(std::string_view bytes) {
-    // With TLS, each call sends only one record, and epoll will not report that there is room for the next.
+    // Loop because write_some() sends only one TLS record, and epoll will not signal that more can be sent.
     std::size_t sent = 0;
     while (sent < bytes.size()) {
         const long done = socket_.write_some(bytes.substr(sent));

@@ -61,7 +61,7 @@ public:
 std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options,
                                           bool conditional = false);
 std::unique_ptr<Protocol> redis_protocol();
-/// A key and its value must fit into one HTTP/2 frame, which values up to this size do.
+/// The largest value for an etcd benchmark, because each request must fit into one HTTP/2 frame.
 inline constexpr int etcd_value_bytes_max = 16'000;
 std::unique_ptr<Protocol> etcd_protocol();
 

@@ -22,8 +22,8 @@ double weight(double rank) {
     return std::pow(rank, -exponent);
 }
 
-/// YCSB draws from this many ranks, however many keys there are. Every key therefore gets requests, and the most
-/// popular gets 3.8%.
+/// The size of the Zipf distribution. As in YCSB, it is fixed, and its ranks are hashed onto the actual keys. Every key
+/// therefore gets requests, and the most popular key gets 3.8% of them.
 constexpr std::int64_t zipf_ranks = 10'000'000'000;
 
 /// Maps a rank to a key with a jump consistent hash (Lamping and Veach, 2014). Popular keys are thus scattered, and

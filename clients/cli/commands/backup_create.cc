@@ -34,7 +34,7 @@ std::string called(const thrift::StatusResponse& node) {
     return escape(node.cluster + (node.cluster_id.empty() ? "" : " (" + node.cluster_id + ")"));
 }
 
-/// Whether two nodes belong to different clusters. Names are not unique, so IDs are compared too if both have one.
+/// Whether two nodes belong to different clusters. Clusters may share a name, so their IDs are compared too if known.
 bool is_other_cluster(const thrift::StatusResponse& node, const thrift::StatusResponse& than) {
     return node.cluster != than.cluster ||
            (!node.cluster_id.empty() && !than.cluster_id.empty() && node.cluster_id != than.cluster_id);
@@ -139,7 +139,7 @@ Result<Done> Creation::prepare() {
     return Done{};
 }
 
-/// Records the tables before the checkpoints are taken. Every write acknowledged so far belongs to one of them.
+/// Records the table definitions in the manifest. This runs before the checkpoints are taken.
 Result<Done> Creation::look_at_tables() {
     const std::optional<RingNodes> ring = nodes_of(session_);
     auto tables = nodes_.nodes().front().link->ask(Repeat::never, &Client::describe_tables);

@@ -72,7 +72,7 @@ void show(const bench::Tally& tally, const std::vector<bench::Server>& servers, 
     for (const std::string& line : bench::remarks(tally, servers, own_s)) out.line(line);
 }
 
-/// Returns the given endpoints and the other members of their ring, which serve the requests as replicas.
+/// Returns the addresses of all nodes that do work for the benchmark: the given endpoints and the other ring members.
 std::vector<Endpoint> servers_of(const bench::Target& target, Session& session) {
     std::vector<Endpoint> out = target.endpoints;
     auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);

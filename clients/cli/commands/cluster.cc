@@ -251,7 +251,7 @@ void print_advice(const thrift::ChangeRingResponse& ring, Session& session) {
     print_autoscale(ring, session);
 }
 
-/// Makes the verb send a ChangeRingRequest whose action is the verb's name, and returns that request.
+/// Makes a subcommand send a ChangeRingRequest with its own name as the action. Returns the request to fill in.
 thrift::ChangeRingRequest& request_of(Verb& verb) {
     verb.timeout_ms = ring_agree_ms;
     auto& request = verb.does<thrift::ChangeRingRequest>(change_ring);

@@ -37,7 +37,7 @@ private:
     const Export& wanted_;
     Session& session_;
     std::unique_ptr<OutputFile> file_;
-    std::optional<boost::json::object> settings_;  ///< The table's settings, until the first line has been written.
+    std::optional<boost::json::object> settings_;  ///< The table's settings, which go into the first line.
     std::int64_t entries_ = 0, siblings_ = 0, bytes_ = 0;
     bool may_hide_crdts_ = false;  ///< The node may return CRDTs without marking them as such.
     std::int64_t without_kind_ = 0;

@@ -202,7 +202,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
     bool expired = true;
     const std::int64_t now = now_us();
     for (const Value& value : record.values) {
-        // CRDT values are split into several operations, so their size does not count.
+        // The size limit does not apply to a CRDT value, because it is sent as several smaller operations.
         if (value.kind.empty()) largest = std::max(largest, value.bytes.size());
         expired = expired && value.expires_us && *value.expires_us <= now;
     }
@@ -217,7 +217,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
     return expired;
 }
 
-/// Adds a record to the batch, after sending the earlier records that must precede it.
+/// Validates a record and adds it to the batch. If its key repeats, first waits for the earlier write of that key.
 Result<Done> Run::add(import::Found found) {
     const std::string place = "line " + std::to_string(found.line);
     if (found.kind == import::Found::Kind::settings) return Done{};

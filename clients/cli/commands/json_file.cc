@@ -51,7 +51,7 @@ Failure mistake_at(const std::string& name, std::string_view text, std::size_t a
                             ": ", what));
 }
 
-/// `at` is the offset at which the parser stopped.
+/// Returns the error for invalid JSON, with its line and column. `at` is the offset at which the parser stopped.
 Failure syntax_mistake(const std::string& name, std::string_view text, std::size_t at,
                        const boost::system::error_code& error) {
     if (at >= text.size())

@@ -32,7 +32,7 @@ struct KeysRevoke {
 
 struct Revoked {
     std::vector<kit::Revocation> all;
-    /// The entries that a revocation list removes, and those that it stores again in another form.
+    /// The cluster's revocation entries that --crl deletes, and the entries that it adds to replace some of them.
     std::vector<std::string> removed, rewritten;
     std::vector<std::string> lifted;  ///< The serial numbers that the list no longer revokes.
     std::vector<std::string> notes;
@@ -44,7 +44,7 @@ std::int64_t end_of_day(const std::string& day) {
     return ::strptime(day.c_str(), "%Y-%m-%d", &parts) == nullptr ? 0 : ::timegm(&parts) + keys::day_s;
 }
 
-/// Adds the certificates that the CA directory has issued for the name and that nodes would still accept.
+/// Adds the name's still usable certificates from the CA directory to `into`. The newest one may be spared (see below).
 Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revoked& into) {
     const auto lines = keys::IssuedList(wanted.directory).read();
     if (!lines) return lines.failure();
@@ -56,8 +56,8 @@ Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revok
             if (line.role == role && line.name == name && now < end_of_day(line.until) + 14 * keys::day_s)
                 found.push_back(line);
         if (found.empty()) continue;
-        // A node's newest certificate is spared if it was just issued. An operator renews a compromised certificate
-        // first, so that the node stays in the cluster.
+        // Spare a node's newest certificate if it was just issued. Operators renew a compromised certificate before
+        // they revoke it, so the newest one is the replacement that keeps the node in the cluster.
         const std::int64_t made = end_of_day(found.back().until) - found.back().days * keys::day_s;
         const bool is_replacement = role == keys::Role::node && found.size() > 1 && now < made + keys::day_s;
         if (wanted.older || (is_replacement && !wanted.force)) {
@@ -162,7 +162,7 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     request.anyway = wanted.force;
     auto answer = set_cluster(session, request);
     const std::string by_hand = "set its security.revoked" + (entries.size() <= 4 ? " to " + for_a_node : "");
-    // Also record the revocation if the cluster has no majority, because the operator then applies it by hand.
+    // Record the revocation in the CA directory even without a majority, since the operator then applies it by hand.
     if (answer || answer.failure().exit == Exit::few_replicas)
         if (auto noted = keys::record_revoked(wanted.directory, kit::Revocations(entries)); !noted)
             session.out.complain(

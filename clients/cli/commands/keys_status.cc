@@ -25,8 +25,8 @@ using keys::IssuedLine;
 using keys::KeyFolder;
 using keys::Role;
 
-/// Describes which certificates the holder of this name uses: this one, an older one, or one from another CA. Of the
-/// other certificates that are no longer connected, only the most recently seen is listed.
+/// Describes which certificates the node or client in `line` uses: that one, an older one, or one from another CA. If
+/// several other certificates were used only by past connections, just the most recently seen one is listed.
 std::string use_text(const IssuedLine& line, const std::vector<IssuedLine>& issued, const FilesInUse& used) {
     std::string out;
     const FileUser* left = nullptr;

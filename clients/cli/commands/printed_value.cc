@@ -12,7 +12,7 @@ void print_value(const std::string& value, Session& session) {
         out.raw(value);
     } else if (std::string text = escape(value);
                text == value || (is_utf8(value) && text.find("\\x") == std::string::npos)) {
-        // The text needs escapes only for line breaks, tabs and backslashes, so a terminal can show it unchanged.
+        // The value is UTF-8 text without harmful control characters, so it is safe to print unescaped.
         out.raw(value);
         if (!value.ends_with('\n')) out.raw("\n");
     } else {

@@ -26,7 +26,7 @@ struct Update {
     std::string table, key;
     std::string operation;
     std::optional<std::string> context;
-    std::optional<std::int64_t> amount;  ///< Set if the operation is a single increment of the key itself.
+    std::optional<std::int64_t> amount;  ///< Set if the operation is one increment, without --field.
     std::optional<std::int64_t> min, max, ttl_s;
     bool needs_serial_table() const { return min || max || ttl_s; }
     thrift::RequestOptions options;
@@ -39,7 +39,7 @@ struct Remove {
     std::string from, to;  ///< The bounds for --prefix.
 };
 
-/// Reports the outcome of a write on a terminal or as JSON. Otherwise prints nothing.
+/// Prints the outcome of a write, but only with --json or on a terminal.
 template <class Answer>
 void report(const char* done, const std::string& table, const std::string& key, const Answer& answer, Session& session,
             const char* fact, bool value) {

@@ -18,7 +18,7 @@ struct TableDemotion {
     std::string name;
 };
 
-/// What the client port says about the mirrors into a table.
+/// The records of the mirrors that write to a table, and the table's state, as read through the client port.
 struct MirrorsSeen {
     std::vector<mirror::Record> records;  ///< Excludes records from before an earlier promotion.
     std::vector<std::string> keys;        ///< The keys of all records, including the outdated ones.
@@ -135,7 +135,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
         session.out.remark("warning: the table was not a complete copy, so keys of any age may be missing");
     }
     if (seen) {
-        // In a chain of mirrors, a mirror of version 0.11.0 leaves the lag of the earlier mirrors out of its own.
+        // The lag that a 0.11.0 mirror reports excludes the lag of any mirrors that feed its source.
         if (std::ranges::any_of(seen->records,
                                 [](const mirror::Record& one) { return one.generation == 0 && !one.upstream.empty(); }))
             session.out.remark(

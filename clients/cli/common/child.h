@@ -44,8 +44,8 @@ public:
     const std::string& how() const { return how_; }
 
 private:
-    /// Whether a signal has arrived since the child started. A child that was started after the signal may run to its
-    /// end.
+    /// Whether an interrupt signal has arrived since the child started. A signal from before its start does not stop
+    /// the child.
     bool must_stop() const;
     bool wait_for(int descriptor, short event) const;
     void end();

@@ -14,7 +14,7 @@ using Environment = std::vector<std::pair<std::string, std::string>>;
 struct SpawnOptions {
     /// A program in its own process group or session does not receive Ctrl-C from our terminal.
     enum class Leads { nothing, group, session };
-    /// In place of a descriptor, these select our own stream or /dev/null.
+    /// Special values for `in`, `out` and `error`: share this process's stream, or use /dev/null.
     static constexpr int inherited = -1, null_device = -2;
 
     int in = inherited, out = inherited, error = inherited;

@@ -17,7 +17,7 @@ void watch_interrupts();
 /// this before starting any thread.
 void defer_interrupts();
 
-/// Whether watch_interrupts() was called, so that a signal no longer ends a call that blocks.
+/// Whether watch_interrupts() was called. If so, Ctrl-C does not end the program, so callers must avoid blocking.
 bool are_interrupts_watched();
 /// The signal that has arrived, or 0.
 int interrupted();
@@ -34,8 +34,8 @@ bool wait_readable(int descriptor);
 
 /// The exit code that a shell reports for the signal that has arrived, such as 130 for Ctrl-C.
 Exit interrupted_exit();
-/// Returns the exit code, as the last step of a run. After Ctrl-C at a terminal, the program dies of the signal
-/// instead, because only then does a shell leave the loop that runs the program.
+/// Call this last, to get the program's exit code. After Ctrl-C at a terminal, it kills the program with SIGINT instead
+/// of returning, because a shell aborts a surrounding loop only if the program dies of that signal.
 int end_interrupted(int exit_code);
 /// Records whether the terminal shows an unfinished line, which must be ended if Ctrl-C ends the program.
 void note_line(bool begun);

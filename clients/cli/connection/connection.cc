@@ -15,7 +15,7 @@ constexpr std::int64_t greeting_ms = 2000;
 /// Extra time to wait after the deadline, so that the node's own timeout error can arrive.
 constexpr std::int64_t grace_ms = 2000;
 
-/// Makes the call that every node answers at once, and returns whether the node has joined a cluster.
+/// Asks the node whether it has joined a cluster, with `status` on an admin port and `hello` on a client port.
 bool has_joined(const std::shared_ptr<client::Wire>& wire, bool is_admin) {
     thrift::StatusResponse status;
     thrift::HelloResponse hello;
@@ -99,7 +99,7 @@ Result<Done> ConnectionBase::run(Repeat repeat, const client::Channel::Attempt& 
     const auto or_with_local_keys = [&](const Fault& fault) {
         if (fault.refusal.error_code != client::api.ERROR_NOT_AUTHORIZED || channel_.keys || !route_.is_usual)
             return go_on && go_on(fault);
-        // The node on this machine requires a certificate, and this user may be allowed to read the node's own.
+        // The local node demands a client certificate. Retry with the node's own, if this user can read it.
         channel_.close();
         channel_.keys = keys_of_local_node();
         return channel_.keys != nullptr;

@@ -21,8 +21,8 @@ struct Route {
     std::int64_t timeout_ms = usual_time_ms;   ///< The timeout that is sent with each request.
     bool is_usual = false;                     ///< The endpoints are the defaults, because the user named none.
     std::shared_ptr<const TlsKeys> keys = {};  ///< Null for plaintext connections.
-    /// Why the certificates cannot be used. It is reported on connecting, because a command may be about to create
-    /// them.
+    /// Set if the certificates could not be loaded. The error is reported only on connecting, because the command may
+    /// be about to create the certificates.
     std::optional<Failure> keyless = {};
 };
 
@@ -30,7 +30,7 @@ using GoOn = client::Channel::GoOn;
 
 /// A backoff that also ends when the command is interrupted.
 Backoff interruptible_backoff();
-/// Retries the faults that `is_worth_it` selects, with that backoff.
+/// Returns a retry policy that retries the faults which `is_worth_it` accepts, with interruptible_backoff().
 GoOn retrying(GoOn is_worth_it = &Fault::is_transient);
 
 /// The part of a Connection that does not depend on the generated client.
@@ -73,7 +73,7 @@ public:
     explicit Connection(Route route)
         : ConnectionBase(std::move(route), std::is_same_v<Client, thrift::AshlarAdminClient>) {}
 
-    /// Runs call(client), which returns something with a status. See Channel::ask for `repeat` and `go_on`.
+    /// Runs call(client) and returns its response. `repeat` and `go_on` control failover and retries (Channel::ask).
     template <class Call, class Answer = std::invoke_result_t<Call, Client&>>
     Result<Answer> ask(Repeat repeat, Call call, const GoOn& go_on = {}) {
         Answer answer;
@@ -86,7 +86,7 @@ public:
         return answer;
     }
 
-    /// Makes a single call.
+    /// Calls one Thrift method with `request`. `repeat` and `go_on` control failover and retries.
     template <class Answer, class Request>
     Result<Answer> ask(Repeat repeat, void (Client::*method)(Answer&, const Request&), const Request& request = {},
                        const GoOn& go_on = {}) {

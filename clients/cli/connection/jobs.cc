@@ -64,8 +64,8 @@ Result<Done> Errands::gather(bool discover) {
         if (asked && !has(asked->status.node)) asked_.push_back(std::move(*asked));
     }
     if (!asked_.empty()) {
-        // Prefer the status with the newest ring, and then the most admin addresses, which older releases do not
-        // report.
+        // Take the member list from the node with the newest ring. In a tie, prefer the node that reports the most
+        // admin addresses, because older releases report none.
         const auto knowledge = [](const Asked& one) {
             const auto has_address = [](const thrift::NodeStanding& node) { return node.__isset.admin_address; };
             return std::pair(one.status.epoch, std::ranges::count_if(one.status.nodes, has_address));
@@ -79,7 +79,7 @@ Result<Done> Errands::gather(bool discover) {
     return last;
 }
 
-/// Prints an error if the node does not answer.
+/// Connects to one admin port and fetches the node's status. Prints an error if the node does not answer.
 Result<Asked> Errands::connect(const Endpoint& endpoint) {
     Route route = session_.admin_route;
     route.endpoints = {endpoint};
@@ -136,7 +136,7 @@ void Errands::discover_members(const thrift::StatusResponse& newest) {
             continue;
         }
         asked->is_discovered = true;
-        // Keep the full status of the first node in each data centre, in case the command uses only that data centre.
+        // Save memory by keeping only one full status per data centre, which a command limited to that centre needs.
         const auto is_neighbour = [&](const Asked& other) {
             return std::ranges::any_of(other.status.nodes, [&](const thrift::NodeStanding& one) {
                 return one.node == other.status.node && one.datacentre == node->datacentre;
@@ -163,7 +163,7 @@ void Errands::leave_out_strangers(const thrift::StatusResponse& newest) {
     if (members.empty()) return;
     std::erase_if(asked_, [&](const Asked& one) {
         const bool another = one.status.cluster != cluster || (!id.empty() && !one.status.cluster_id.empty() &&
-                                                               one.status.cluster_id != id);  // Names are not unique.
+                                                               one.status.cluster_id != id);  // Same name, other ID.
         if (another || members.contains(one.status.node)) return false;
         session_.out.remark("(node " + escape(one.status.name) +
                             " was skipped because it is not a member of the ring)");

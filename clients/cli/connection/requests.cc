@@ -7,7 +7,7 @@ namespace {
 
 using client::TableKind;
 
-/// Looks up the table's kind, as far as the retry rule `resend` needs it. Returns nothing after a transient failure.
+/// Finds out how the table resolves conflicts, which decides if a retry is safe. Returns nothing on a transient error.
 std::optional<TableKind> look_up_kind(Session& session, const thrift::GetRequest& request, Resend resend) {
     const auto after = [](const Failure& why) {
         return why.exit == Exit::unreachable || is_transient(why.error_code) ? std::nullopt
@@ -44,7 +44,7 @@ Result<bool> is_serial_table(Session& session, const std::string& table) {
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
                        thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
                        const std::function<Result<Done>(const GoOn&)>& ask) {
-    // An ID in the library's format was probably printed by an earlier command without a response, so this is a retry.
+    // An ID in the library's own format was probably copied from a failed command's output, so mark this as a retry.
     if (options.request_id.size() == 16 && options.request_id.compare(6, 2, "ms") == 0) options.__set_repeated(true);
     if (!options.__isset.request_id) options.__set_request_id(new_request_id());
     thrift::GetRequest read;

@@ -47,7 +47,7 @@ struct NodeSettings {
     std::string certificate_remedy;  ///< Empty unless the certificate expires soon.
 
     const std::string& text(const std::string& name) const { return values.at(name).text; }
-    /// Returns 0 if the setting does not exist, for example because it belongs to another storage engine.
+    /// Returns a numeric setting, or 0 if it does not exist, as with the settings of another storage engine.
     std::uint64_t number(const std::string& name) const;
     /// Returns the address of "clients", "admin", "http", "peers" or "background". Port 0 means that the listener is
     /// disabled or picks any free port.
@@ -89,7 +89,7 @@ Check check_descriptors(const NodeSettings& settings, const Service& service);
 Check check_memory(const NodeSettings& settings, const Service& service);
 Check check_swap(const Service& service);
 void check_disk(const NodeSettings& settings, Checks& checks);
-/// `is_serving` means that the node answers on its admin port, so ports in use are assumed to be its own.
+/// Checks that the node's ports are free. With `is_serving`, the node is running, so busy ports count as its own.
 void check_ports(const NodeSettings& settings, const Service& service, bool is_serving, Checks& checks);
 /// Returns true if at least one seed accepted a connection.
 bool check_seeds(const NodeSettings& settings, Checks& checks);

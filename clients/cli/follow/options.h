@@ -13,8 +13,8 @@ struct Options {
     bool until_caught_up = false;
     thrift::RequestOptions request;
 
-    /// The remaining options are for a mirror, which runs if `into` has client endpoints. Its admin endpoints are
-    /// optional.
+    /// The options from here on apply only to a mirror. `into` describes the target cluster, and the command runs as a
+    /// mirror if `into` has client endpoints. Admin endpoints are optional.
     Common into;
     std::string into_table;
     bool check = false;

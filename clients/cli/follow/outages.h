@@ -6,9 +6,9 @@
 
 namespace ashlar::cli::follow {
 
-/// Returns a channel that is cancelled by a signal or by a closed output, and reports each reason of an outage once on
-/// standard error. Fails if no node responds now, because the address is then more likely to be wrong than the cluster
-/// to be down.
+/// Opens a channel that keeps retrying during outages, until a signal arrives or standard output is closed. It prints
+/// each distinct cause of an outage on standard error. Opening fails if no node responds, because the address is then
+/// probably wrong.
 Result<client::PatientChannel> open_patient_channel(Session& session);
 
 }  // namespace ashlar::cli::follow

@@ -19,14 +19,14 @@ struct Habits;
 /// Records that are sent together, and the counts of invalid records that the reader skipped between them.
 struct Batch {
     std::vector<Record> records;
-    Tally tally;               ///< The reader's refusals, and later the outcome of the writes.
+    Tally tally;               ///< Counts the invalid records that were skipped, and later the write results.
     std::vector<bool> stored;  ///< Whether each record was stored, once the batch is finished.
-    /// With Habits::fills_gaps, for each record: one causal context per written value, which covers only that value.
+    /// Set with Habits::fills_gaps. contexts[i][j] is the causal context that covers only the j-th write of record i.
     std::vector<std::vector<std::string>> contexts;
     std::uint64_t end_offset = 0;  ///< The file offset after the last record read.
     std::uint64_t end_line = 1;
     std::size_t bytes = 0;
-    const Habits* habits = nullptr;  ///< The write options of the batch's table, or nullptr for the pipeline's.
+    const Habits* habits = nullptr;  ///< The batch's write options, or nullptr to use the Pipeline's defaults.
 };
 
 /// The expiry of a value. If neither field is set, the table's default TTL applies.
@@ -45,9 +45,9 @@ struct Habits {
     std::string table;
     thrift::RequestOptions options;
     std::optional<std::int64_t> ttl_s;
-    std::size_t entry_bytes_max = 0;  ///< 0 if unknown.
-    /// The records are for keys that were found absent. Concurrent writes are then kept, and each value keeps its
-    /// original write time. Otherwise each record replaces the key's value.
+    std::size_t entry_bytes_max = 0;  ///< The node's size limit for a key and its value, or 0 if unknown.
+    /// If true, the writes only fill in missing keys: they never replace a concurrent write, and they keep their
+    /// original write times. If false, each record overwrites the key's value.
     bool fills_gaps = false;
     /// Each value keeps its original write time, even though it replaces the key's value.
     bool keeps_times = false;

@@ -73,8 +73,8 @@ bool are_words(const SampleRow& row) {
                         [](const std::string& name) { return name.empty() || is_number(name); });
 }
 
-/// Whether the first row may be a title with several cells, which looks like a header. The signs are an empty row below
-/// it, or spaces after its delimiters that the next rows lack, followed by a row of words above a row with numbers.
+/// Whether the first row may be a title, and the second row the real header. The second row must have only words, and
+/// the third a number. The first row must also stand out, by an empty row below it or by spaces after its delimiters.
 bool may_be_title(const std::vector<SampleRow>& rows) {
     if (rows.size() < 3 || !are_words(rows[1])) return false;
     auto spaced = [](const SampleRow& row) {
@@ -87,9 +87,9 @@ bool may_be_title(const std::vector<SampleRow>& rows) {
     return false;
 }
 
-/// Returns the index of a header that follows single-cell title rows, or 0. The header is the first row with several
-/// cells, all of them words. An empty row, a comment mark or padding with empty cells distinguishes a title from the
-/// header of a single column whose values contain the delimiter.
+/// Returns the index of a header row below a title, or 0 if there is no title. Title rows have one cell, and the header
+/// is the first row with several cells, all of them words. To rule out a one-column file whose values contain the
+/// delimiter, the title must be followed by an empty row, start with a comment mark, or be padded with empty cells.
 std::size_t below_title(const std::vector<SampleRow>& rows) {
     std::size_t at = 0;
     while (at < rows.size() && at <= title_rows_most && rows[at].fields.size() == 1) ++at;

@@ -20,11 +20,11 @@ struct Decoded {
 };
 Decoded decoded(ByteSource source, const std::string& encoding);
 
-/// If the text seems to use a legacy code page, because it has invalid UTF-8 and no line of valid non-ASCII UTF-8,
-/// returns the number of the first invalid line. Otherwise returns 0, and an invalid line is an error of that line
-/// only.
+/// Detects text in a legacy code page such as Latin-1, and returns the number of its first line that is not UTF-8.
+/// Returns 0 if all lines are valid. Also returns 0 if some line has valid non-ASCII UTF-8, because the text is then
+/// UTF-8 with a few bad lines.
 std::uint64_t code_page_line(std::string_view head);
-/// Applies the same test to the whole source.
+/// Like code_page_line(head), but scans the whole source.
 std::uint64_t code_page_line(const ByteSource& source);
 
 /// Wraps a source so that it fails with EUCLEAN if its first non-ASCII character is not valid UTF-8. The text before

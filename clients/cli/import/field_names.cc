@@ -7,7 +7,7 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// Lower-case code points of UTF-8 text. The user's locale plays no part, so a file is read the same way everywhere.
+/// Trims a UTF-8 name and returns its code points in lower case. The result does not depend on the user's locale.
 std::u32string folded_name(std::string_view name) {
     static const locale_t unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     while (name.starts_with(' ')) name.remove_prefix(1);

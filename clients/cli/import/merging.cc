@@ -18,7 +18,7 @@ constexpr std::size_t mark_bytes = 7;
 
 using Step = std::function<void(CrdtOperation&)>;
 
-/// The encoding is described in plugins/conflict_resolver/crdt/operation.h.
+/// Encodes the operation with a `replace` step in front. See plugins/conflict_resolver/crdt/operation.h for the format.
 std::string as_replacement(const CrdtOperation& operation) {
     const std::string bytes = operation.bytes();
     std::string out = bytes.substr(0, mark_bytes - 1);
@@ -30,7 +30,7 @@ std::string as_replacement(const CrdtOperation& operation) {
 class Collected {
 public:
     explicit Collected(std::size_t bytes_most) : bytes_most_(bytes_most) {}
-    /// Collects all steps in one operation that begins with the verb `replace`.
+    /// Collects all steps in a single operation of any size, which replaces the key's existing value.
     Collected() : replaces_(true) {}
 
     void add(const std::vector<std::string>& names, const Step& step) {
@@ -91,7 +91,7 @@ bool add_set(const json::value& value, const Names& at, Collected& out) {
     return true;
 }
 
-/// A map's fields are grouped by kind and then by name. The JSON parser limits the depth of the recursion.
+/// Adds the steps that recreate a map from its JSON, {KIND: {NAME: VALUE}}. The JSON parser limits the nesting.
 bool add_map(const json::value& value, const Names& at, Collected& out) {
     if (!value.is_object()) return false;
     for (const auto& [kind, fields] : value.get_object()) {

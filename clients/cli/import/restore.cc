@@ -18,7 +18,7 @@ constexpr std::int64_t left_ttl_s = 60;
 
 Result<bool> Restorer::table_merges() {
     if (merges_) return *merges_;
-    // Probe with the CRDT operation `tell`. Every table rejects it, but only a CRDT table says what the key holds.
+    // Send a CRDT operation that every table rejects. Only a CRDT table's error message says "the key holds".
     thrift::PutRequest request;
     request.__set_table(habits_.table);
     request.__set_key("-");
@@ -58,7 +58,7 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
         for (std::string& bytes : *operations)
             course.writes.push_back({std::move(bytes), {0, {}}, true, value.written_us});
     }
-    // Operations come first, because they are refused if the key holds a plain value.
+    // Send CRDT operations before plain values, because a key that holds a plain value rejects operations.
     std::stable_sort(course.writes.begin(), course.writes.end(), [](const Write& a, const Write& b) {
         return a.operation != b.operation ? a.operation : a.written_us < b.written_us;
     });
@@ -217,7 +217,7 @@ Result<Done> Restorer::store(Batch& batch) {
         for (Course& course : courses)
             if (course.at != At::end) open.push_back(&course);
         if (open.empty()) return Done{};
-        // A large set takes many rounds, so check for an interrupt in each.
+        // A large CRDT set takes many rounds of requests, so check for Ctrl-C in each round.
         if (interrupted() != 0) return failed("interrupted");
         auto replies = ask(batch, open);
         if (!replies) {

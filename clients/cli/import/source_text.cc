@@ -14,7 +14,7 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::size_t format_bytes = 4096, text_bytes = 64 * 1024;
-/// These size the limit on a record. A line holds all siblings of a key, and JSON may need six characters for one byte.
+/// By default a record may have 16 MiB plus 24 times the entry size limit, to allow for siblings and JSON escapes.
 constexpr std::size_t record_bytes_least = 16 * 1024 * 1024;
 constexpr std::size_t bytes_spelled = 24;
 
@@ -58,8 +58,8 @@ std::string SourceText::look_into_pipe(bool& is_over) {
     return out;
 }
 
-/// Fails before anything is stored if the text is not UTF-8. Control files are exempt, because they are stored as
-/// bytes.
+/// Fails before anything is stored if the text is not UTF-8. Debian control files are exempt, because they are stored
+/// as raw bytes.
 Result<Done> SourceText::check_encoding() {
     if (!wanted_.encoding.empty() || format_ == "control") return Done{};
     bool whole = false;

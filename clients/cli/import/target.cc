@@ -62,7 +62,7 @@ void Target::compare(const json::object& settings) {
 Result<Done> Target::make(const json::object& settings) {
     auto request = request_from(settings, wanted_.table);
     if (!request) return request.failure();
-    // Earlier releases let a CRDT table have a default TTL. Its values are stored again with their own expiry times.
+    // Drop the default TTL that earlier releases allowed on a CRDT table. Each value brings its own expiry time.
     const json::value* ttl_s = settings.if_contains("ttl_s");
     if (facts_.holds_crdts(text_in(settings, "resolver")) && ttl_s != nullptr && *ttl_s != json::value(0)) {
         request->settings.erase("ttl");

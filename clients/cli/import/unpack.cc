@@ -72,7 +72,7 @@ public:
             const int more = packed_.fill();
             if (more < 0) return more;
             if (more == 0 && within_ && !full_) return damaged();
-            // Bytes after a member that do not begin another member are padding, as on tapes.
+            // After a gzip member, ignore any bytes that do not begin another one. They are padding, as on tapes.
             if (!within_ && (more == 0 || packed_.rest().front() != '\x1f')) break;
             const std::string_view rest = packed_.rest();
             stream_.next_in = const_cast<Bytef*>(reinterpret_cast<const Bytef*>(rest.data()));

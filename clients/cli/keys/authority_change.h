@@ -24,8 +24,8 @@ Result<KeyFolder> take_next_step(const KeyFolder& folder);
 /// Returns a warning if the signing CA expires within a year, because no certificate outlives its CA. Returns an empty
 /// string otherwise, and during a rotation.
 std::string end_note(const KeyFolder& folder);
-/// Whether a certificate was issued with the files of the latest step, as the next step or the end of the rotation
-/// requires.
+/// Whether the holder of this certificate was issued the files of the current rotation step. All holders need those
+/// files before the rotation can advance.
 bool is_ready(const KeyFolder& folder, const IssuedLine& line);
 
 }  // namespace ashlar::cli::keys

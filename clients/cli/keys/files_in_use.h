@@ -33,7 +33,7 @@ struct FilesInUse {
     bool is_asked = false;             ///< At least one node has answered.
 };
 
-/// Returns the route to the admin ports, with the certificate from --tls-dir or else the first operator's.
+/// Returns the route to the admin ports. Without --tls-dir, it uses the CA directory's admin certificate.
 Route operator_route(const Session& session, const std::string& directory);
 /// Asks the nodes that operator_route() reaches.
 FilesInUse files_in_use(const Session& session, const std::string& directory);

@@ -22,7 +22,7 @@ struct IssuedLine {
     std::vector<std::string> addresses;
     int days = 0;           ///< The validity that was requested. 0 if unknown.
     std::string authority;  ///< The serial number of the signing CA. Empty means the first CA.
-    /// The serial numbers of the CAs that its files trust. Empty means the first CA.
+    /// The serial numbers of the CAs that the certificate's holder trusts. Empty means the first CA.
     std::vector<std::string> trusted;
     bool is_revoked = false;
 };

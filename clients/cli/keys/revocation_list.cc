@@ -16,8 +16,8 @@ namespace {
 
 using CrlHandle = std::unique_ptr<X509_CRL, host::OpensslFree<X509_CRL_free>>;
 
-/// Records an entry's origin in its expiry field: one digit for the kind, eight for the list's source, and ten for the
-/// list's issue time. Entries with the expiry 0 belong to the source that has a stamp of the kind `owns_plain`.
+/// Says which revocation list an entry came from. It is stored in the entry's expiry field as decimal digits: 1 for the
+/// kind, 8 for the source and 10 for the issue time. An `owns_plain` source also owns the entries with expiry 0.
 struct ListStamp {
     static constexpr std::int64_t sources = 100'000'000, times = 10'000'000'000;
     static constexpr std::int64_t owns_plain = 1, owns_stamped = 2;
@@ -48,7 +48,7 @@ std::int64_t source_of_list(const X509_CRL& list) {
     return static_cast<std::int64_t>(kit::hash64(all) % ListStamp::sources);
 }
 
-/// False if the issuer is not among the trusted CAs, because nothing can be checked then.
+/// Whether the list names a trusted CA as its issuer but was not signed by it. An unknown issuer is not checked.
 bool fails_signature_check(X509_CRL& list, SSL_CTX* trust) {
     if (trust == nullptr) return false;
     STACK_OF(X509)* known = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(trust));
@@ -115,7 +115,7 @@ Result<std::vector<RevocationList>> read_revocation_lists(const std::string& pat
 
 std::string apply_list(const RevocationList& list, std::set<std::string>& entries) {
     std::vector<std::pair<std::string, kit::Revocation>> of_issuer;
-    bool owns_plain = !list.issuer_hash.empty();  // Without an issuer, an unstamped entry comes from --serial.
+    bool owns_plain = !list.issuer_hash.empty();  // Entries with no issuer and no stamp come from --serial.
     for (const std::string& entry : entries) {
         const auto one = kit::Revocation::read(entry);
         if (!one || !one->name.empty() || one->issuer_hash != list.issuer_hash) continue;

@@ -1,8 +1,8 @@
 // Certificate revocation lists (RFC 5280, section 5), and how they change the revocations of a cluster.
 //
-// A list replaces the previous list of the same source, which is its issuer's name and key and its distribution point.
-// The cluster's entries (kit/revocation.h) have no field for the source, so it is encoded in their expiry, as a time in
-// the far future. See docs/internals/decisions/098-revocation-lists.md.
+// A list replaces the previous list from the same source, meaning the same issuer name, key and distribution point. The
+// cluster's revocation entries (kit/revocation.h) have no field for the source, so the source is encoded in each
+// entry's expiry, as a time in the far future. See docs/internals/decisions/098-revocation-lists.md.
 #pragma once
 
 #include <cstdint>

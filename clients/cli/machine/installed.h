@@ -33,7 +33,7 @@ struct InstalledNode {
 };
 
 struct Installed {
-    InstalledNode shared;  ///< The configuration without any node's file. Its data is the first node's.
+    InstalledNode shared;  ///< The shared configuration alone, and the state of the first node's data.
     std::map<unsigned, InstalledNode> nodes;  ///< The nodes that have a file, by number.
     std::uint64_t memory_bytes = 0;           ///< The memory of the machine or container.
 };

@@ -24,8 +24,8 @@ constexpr std::array address_settings{"listen.clients",
                                       "listen.advertise",
                                       "listen.advertise_peers",
                                       "listen.advertise_background"};
-/// Like the addresses, these settings are recomputed by every run, so that they follow the shared configuration and the
-/// number of nodes.
+/// Every run of `machine setup` recomputes these settings and the addresses, so that they follow changes to the shared
+/// configuration and to the number of nodes.
 constexpr std::array derived_settings{"node.name",     "node.cores",         "node.memory_bytes",
                                       "cluster.seeds", "security.bundle",    "security.certificate",
                                       "security.key",  "security.audit_file"};
@@ -205,8 +205,8 @@ private:
         const bool is_decided =
             node.text(installed_, "cluster.join") != "no" || settings.contains("cluster.initial_size");
         if (!is_decided && has_ring_) {
-            // Once a ring exists, nodes wait to be added. So does the first node, which must not form a new ring after
-            // losing its disk.
+            // Once a ring exists, nodes wait for an operator to add them. This includes the first node if it has seeds,
+            // so that it does not form a new ring after losing its disk.
             if (node.number != 1 || settings.contains("cluster.seeds")) settings["cluster.join"] = "manual";
         } else if (!is_decided) {
             const auto machines = static_cast<unsigned>(shared_.settings.at("cluster.initial_size").number);

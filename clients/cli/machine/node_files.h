@@ -19,8 +19,8 @@ inline constexpr unsigned nodes_most = 256;
 
 struct WantedMachine {
     unsigned nodes = 0;  ///< 0 chooses a number to suit the hardware, but no fewer than exist.
-    std::string name;    ///< Empty keeps the machine's name, or else uses its first node's.
-    /// The nodes of the first ring. 0 assumes that all its machines have as many as this one.
+    std::string name;    ///< The machine's name. If empty, its current name or else its first node's name.
+    /// The number of nodes that form the first ring. If 0, every machine is assumed to run as many nodes as this one.
     unsigned initial_size = 0;
     /// The parent directories for the data of new nodes after the first, used in turn. The default is the first node's
     /// data directory.

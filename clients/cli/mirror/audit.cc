@@ -9,7 +9,7 @@ namespace {
 
 /// A snapshot may remove ten keys or a tenth of the target's keys, whichever is more, without the operator's consent.
 constexpr std::int64_t few_removals = 10, small_share_divisor = 10;
-/// A write is timestamped shortly before it is stored, so one this close to the recovery point may not be mirrored yet.
+/// A write is timestamped before it is stored, so writes up to this long before the recovery point may be unmirrored.
 constexpr std::int64_t write_in_flight_us = 250'000;
 constexpr std::size_t example_key_bytes = 60;
 
@@ -24,8 +24,8 @@ Baseline baseline_of(Link& link, Lock& lock) {
 
 using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
-/// Whether a tombstone at the target proves that the key was removed. Tombstones have no timestamp, so this needs a
-/// target that cannot have been damaged, or a failback, which looks for the removals by the target's own clients.
+/// Whether the audit may rely on the target's tombstones. They have no timestamp, so they prove nothing if the target
+/// could have lost later writes. In a failback, the time of the failover must also be known.
 bool has_reliable_tombstones(Link& link, Lock& lock) {
     const Record& record = lock.record();
     if (record.progress.is_incomplete || record.progress.is_repairing) return false;
@@ -33,8 +33,8 @@ bool has_reliable_tombstones(Link& link, Lock& lock) {
     return link.state(Side::target).is_target && lock.synced();
 }
 
-/// Whether a key that exists only at the source was certainly removed from the target by an application. A target with
-/// nodes before 0.12.0 cannot prove this for a CRDT, because there the mirror removes a CRDT before rebuilding it.
+/// Whether an application certainly removed this key, which now exists only at the source, from the target. For a CRDT
+/// on nodes before 0.12.0 the answer is no, because the mirror itself removes a CRDT there before rebuilding it.
 bool is_certain_removal(const Link& link, const Entry& source, const Entry& target) {
     return has_history(target) && (link.state(Side::target).is_target || crdt_kind(source.values.front()).empty());
 }
@@ -61,7 +61,7 @@ Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Li
     });
 }
 
-/// Calls `take` for each key that the target has, or has removed while the source has an older value (is_revived).
+/// Calls `take` for each key of the target, and for each key that the target has removed but the source has revived.
 Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
     if (auto clocks = link.check_clocks(); !clocks) return clocks;
     if (auto done = each_revived(link, lock, take, end_page); !done) return done;
@@ -81,7 +81,7 @@ Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const
     });
 }
 
-/// Returns the elements of the target's set or map that the source lacks, if the source may have changed the key since.
+/// For a set or map that may have changed at the source, returns the elements that only the target has.
 std::optional<Gap> gap_to_merge(const Entry& source, const Entry& target, Difference difference) {
     const bool may_have_changed =
         difference == Difference::shrunk || difference == Difference::rewritten || difference == Difference::contested;

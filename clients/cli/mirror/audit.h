@@ -17,7 +17,7 @@ struct Findings {
     bool has_many_removals() const;
     /// Returns the count for each Difference.
     std::vector<std::int64_t> counts() const;
-    /// Whether more has been lost than the `earlier` counts show, beyond what an application's writes explain.
+    /// Whether these findings show a further loss beyond the `earlier` counts(). A few more removals are tolerated.
     bool exceed(const std::vector<std::int64_t>& earlier) const;
     /// Returns a sentence with the numbers and examples. `with_rewritten` includes the keys that were written again.
     std::string text(bool with_rewritten) const;
@@ -31,16 +31,16 @@ struct Findings {
     std::map<Difference, Keys> by_difference;
 };
 
-/// Compares the tables without changing them. `has_merged` says that --copy-back has added to the source's sets and
-/// maps, which then count as harmless if they contain all of the target's elements.
+/// Compares the source with the target, without changing either. Set `has_merged` after --copy-back has added elements
+/// to the source's sets and maps. A set or map that has all of the target's elements is then not a loss.
 Result<Findings> audit(Link& link, Lock& lock, bool has_merged = false);
 
 /// Whether the source has lost any of the recent writes that the mirror remembers (witness.h).
 Result<bool> ask_witnesses(Link& link, Lock& lock);
 
-/// Implements --copy-back: copies the keys whose Difference is lost, older, revived or recreated to the source.
-/// Depending on why the mirror stopped, it also restores removed keys, or adds missing elements to sets and maps. A
-/// concurrent write at the source is not replaced. Returns the number of keys.
+/// Implements --copy-back: copies from the target to the source each key that is classified as lost, older, revived or
+/// recreated (see Difference). Depending on why the mirror stopped, it also restores removed keys, or adds missing
+/// elements to sets and maps. It never replaces a concurrent write. Returns the number of keys copied.
 Result<std::int64_t> copy_back(Link& link, Lock& lock);
 
 }  // namespace ashlar::cli::mirror

@@ -82,7 +82,7 @@ Result<Done> mirror_table(const follow::Options& wanted, Session& source) {
     Plan plan;
     plan.task = task_of(wanted);
     plan.accepted_stop = wanted.accept_loss;
-    // The wait is short, because the lock has to be renewed, and the lag has to be known for each report.
+    // Limit each wait for changes, so that the mirror can renew its lock and measure its lag in time for each report.
     plan.wait_ms =
         static_cast<std::int32_t>(std::min({wanted.lease_ms / 5, wanted.report_every_ms, std::int64_t{1000}}));
     Session target(wanted.into, source.out);

@@ -51,7 +51,7 @@ private:
     Result<Done> look(Side listed, std::vector<std::string> keys) {
         auto originals = link_.read(Side::source, keys);
         if (!originals) return originals.failure();
-        // The pass over the source compares the keys that it has, and the pass over the target only the others.
+        // When scanning the source, compare all its keys. When scanning the target, compare only those it alone has.
         std::erase_if(*originals, [&](const Entry& entry) { return entry.values.empty() == (listed == Side::source); });
         keys.clear();
         for (const Entry& entry : *originals) keys.push_back(entry.key);

@@ -16,8 +16,8 @@ struct OpenedContext {
         return stamp_us != 0 || kit::ContextCursor(in).next();
     }
 
-    /// Returns the highest dot of each writer (actor), sorted by writer. The placeholder that summarises the writers of
-    /// past epochs is left out.
+    /// Returns the highest dot of each coordinator that has written the key, sorted by coordinator. The context's
+    /// summary entry for the coordinators of past epochs is left out.
     std::vector<Dot> last_dots() const {
         std::vector<Dot> out;
         kit::Reader in(causal);

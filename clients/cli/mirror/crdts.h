@@ -1,7 +1,7 @@
-// Infers the history of a counter, a set or a map from a read.
+// Helps the mirror to judge which of two copies of a counter, set or map is newer, from what a read returns.
 //
-// The write time of such a value is that of one of the operations that it still consists of. Removing an element does
-// not change that time, and an operation that another node coordinated may not change it either.
+// The write time of such a value is unreliable, because it comes from just one of the value's operations. Removing an
+// element does not change that time, and an operation through another coordinator may not change it either.
 #pragma once
 
 #include "mirror/ports.h"

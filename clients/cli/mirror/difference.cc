@@ -36,7 +36,7 @@ std::optional<std::int64_t> counter_in(const Versions& values) {
     return sum;
 }
 
-/// Whether the target's CRDT may contain an operation that never reached the source, despite an early write time.
+/// Whether the target's CRDT may have an operation that the source never got, although its write time looks old enough.
 bool may_hide_write(const Entry& source, const Entry& target, const Fork& fork) {
     if (fork.is_lossless || !has_several_writers(target) || latest_write_us(target.values) >= fork.ended_us)
         return false;
@@ -86,7 +86,7 @@ bool has_lasting_value(const Entry& entry, std::int64_t clock_us) {
 }
 
 bool is_revived(const Entry& source, const Baseline& baseline) {
-    // A value with a TTL proves nothing: it may have expired at the target before an extension of its TTL arrived.
+    // Ignore values with a TTL. The target's copy may simply have expired before a TTL extension was mirrored.
     if (source.values.empty() || has_expiry(source)) return false;
     return latest_write_us(source.values) < (baseline.fork ? baseline.fork->source_us : baseline.mirrored_until_us);
 }
@@ -109,8 +109,8 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
     const bool may_be_unmirrored = is_unmirrored || (fork && may_hide_write(source, target, *fork));
     if (source.values.empty()) return may_be_unmirrored ? Difference::contested : Difference::removed;
 
-    // Decide whether the source's value predates what was mirrored. Except in a failback, the target's write time is
-    // the time of copying, so a target with the earlier time is merely outdated.
+    // The source's value is old if it was written before the failover, when the time of one is known. Otherwise it must
+    // predate both the recovery point and the target's value, whose write time is the time of copying.
     const std::int64_t written_us = latest_write_us(source.values);
     const bool is_old =
         fork && fork->source_us != 0
@@ -119,7 +119,7 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
     // If the target stores CRDTs as plain text, that text must not be copied back over the source's CRDT.
     if (is_old && (!is_composite(source) || (shows_last_operation(source) && target.values.front().__isset.kind)))
         return Difference::older;
-    // In a failback, a set or a map that has merely become smaller has had elements removed since the promotion.
+    // In a failback, a smaller set or map at the source is no loss: its elements were removed after the promotion.
     if (is_old &&
         (!fork || may_be_unmirrored || counter_in(source.values) || bytes_in(source.values) >= bytes_in(target.values)))
         return Difference::shrunk;

@@ -12,28 +12,28 @@ bool is_simple(const Versions& values);
 bool has_expiry(const Entry& entry);
 /// Whether anything was ever written to a key, as far as the causal context of a read remembers.
 bool has_history(const Entry& entry);
-/// Returns the context for a write that replaces what was read. A serial table treats a context as a condition and does
-/// not accept a tombstone's context, so the result is then empty, which requires that the key does not exist.
+/// Returns the causal context for a write that replaces `found`. For an absent key in a serial table, returns an empty
+/// context, which means "only if the key does not exist", because such a table rejects a tombstone's context.
 std::string context_to_replace(const Entry& found, client::TableKind kind);
 
-/// Drops the values that have expired by the table's clock, and the siblings that it cannot hold. Returns whether there
-/// were such siblings.
+/// Drops the values that have expired at `clock_us`. If the table cannot hold siblings, also keeps only the newest
+/// value. Returns whether any siblings were dropped for that reason.
 bool fit_to_table(Versions& values, client::TableKind kind, std::int64_t clock_us);
 /// Whether the values, expiry times and kinds are equal. A table without CRDTs reports no kinds, and holds a CRDT as
 /// its text.
 bool is_mirrored(const Versions& wanted, const Versions& found);
 
-/// Classifies a key by what would be destroyed at the target if the target were made equal to the source.
+/// Classifies how a key differs, to decide whether overwriting the target with the source would destroy data.
 enum class Difference : std::uint8_t {
-    harmless,   ///< nothing, or only values that are about to expire
-    rewritten,  ///< a value that a later write at the source has replaced
-    removed,    ///< a value that the source has a tombstone for
-    lost,       ///< a value of which the source has no trace
-    older,      ///< a value that is newer than the one at the source
-    shrunk,     ///< a CRDT that the source has either lost operations of, or changed without a new write time
-    revived,    ///< a tombstone, where the source has a value from before the removal
-    recreated,  ///< a value that may never have reached the source, where the source has a tombstone of unknown age
-    contested,  ///< a value that may never have reached the source, where the source has changed the key too
+    harmless,   ///< Nothing would be destroyed, except values that are about to expire.
+    rewritten,  ///< A later write at the source has replaced the target's value.
+    removed,    ///< The target has a value, and the source has a tombstone.
+    lost,       ///< The target has a value, and the source has no trace of the key.
+    older,      ///< The source's value is older than the target's.
+    shrunk,     ///< The source's CRDT has either lost operations, or changed without getting a new write time.
+    revived,    ///< The target has a tombstone, and the source has a value from before that removal.
+    recreated,  ///< The target's value may never have reached the source, which has a tombstone of unknown age.
+    contested,  ///< The target's value may never have reached the source, which has changed the key too.
 };
 
 /// When the two tables diverged in a failover. The target has all of the source's writes before `source_us`, and the

@@ -10,7 +10,7 @@ namespace ashlar::cli::mirror {
 
 enum class Side : std::uint8_t { source, target };
 
-/// The clocks of the two clusters may differ by this much before values with a TTL are held back.
+/// The largest tolerated skew between the two clusters' clocks. Beyond it, a table with TTLs is not mirrored.
 inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
 
 /// Whether a request that failed like this may succeed later without a change to the command.

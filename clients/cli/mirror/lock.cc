@@ -28,7 +28,7 @@ bool has_ended_fork(const Share& share, const std::vector<Record>& records) {
     return covered > 1 - 1e-9;
 }
 
-/// Chooses the clock for stored times. A target clock that is far ahead would understate the lag once it is corrected.
+/// Chooses whose clock timestamps the record: the target's, unless it is far ahead and so could understate the lag.
 Side clock_of_records(const Link& link) {
     return link.skew_us() > clock_tolerance_us ? Side::source : Side::target;
 }
@@ -42,8 +42,8 @@ std::optional<Time> point_of_chain(std::optional<Time> synced, const Progress& p
 
 Lock::Lock(Link& link, Record own) : link_(link), wanted_(own), own_(std::move(own)) {}
 
-/// Reads the mirror records of the target, leaving out those from before its last promotion. If this mirror's own
-/// record is among those, its causal context is still kept, so that the record can be replaced.
+/// Reads the target's mirror records, except the outdated ones from before its last promotion. If this mirror's own
+/// record is outdated, its causal context is remembered, so that the record can be overwritten.
 Result<std::vector<Record>> Lock::read_link() {
     auto records = read_records(link_);
     if (!records) return records;
@@ -129,7 +129,7 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     }
     out.progress.has_expiries = has_expiries;
     if (latest == nullptr) out.progress.is_forked = out.fork && !has_ended_fork(share, records);
-    // When token ranges are merged, take their lowest count of source recoveries, so that the audit misses none.
+    // When token ranges merge, inherit their lowest `recoveries`, so that no recovery of the source escapes an audit.
     for (const Record& one : records)
         if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
             out.progress.recoveries = std::min(out.progress.recoveries.value_or(INT32_MAX), *one.progress.recoveries);
@@ -169,7 +169,7 @@ Result<Done> Lock::outwait(Record rival) {
 }
 
 bool Lock::is_due() {
-    // Store the record after any failure at the target too, because only that shows whether the target has lost writes.
+    // Storing is also due after any failure at the target, since that compare-and-set reveals if the target lost data.
     return !is_held_ || failures_seen_ != link_.target_failures() ||
            link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
 }
@@ -179,8 +179,8 @@ Result<Done> Lock::renew() {
 }
 
 Result<Done> Lock::keep_alive() {
-    // Store a new recovery point at once if there is a problem, because a failover may follow, and a later failback
-    // must treat every write after the stored recovery point as possibly not mirrored.
+    // If the mirror has a problem, a failover may follow, so store a new recovery point at once. A later failback
+    // trusts only the stored point, and must assume that every write after it was not mirrored.
     const bool is_urgent = has_news_ || (covers_new_writes_ && !link_.status.problem().empty());
     const std::chrono::milliseconds interval(own_.lease_ms / (covers_new_writes_ ? 20 : 5));
     if (!is_held_ || (!is_urgent && link_.host.now() < renewed_ + interval)) return Done{};

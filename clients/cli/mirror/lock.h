@@ -21,8 +21,8 @@ public:
     /// `own` names the two tables, the share and the lease. Its `holder` is the name of this process.
     Lock(Link& link, Record own);
 
-    /// Waits until no other process mirrors any key of the share, takes the lock, and loads the progress. A new share
-    /// inherits the progress of a share that contains it, and stays stopped if an overlapping share has stopped.
+    /// Waits until no other process mirrors any key of this token range, takes the lock, and loads the progress. A new
+    /// range inherits the progress of a range that contains it. It starts as stopped if an overlapping range is.
     Result<Done> acquire(const Admit& admit);
     /// Stores the record if that is due, and fails if the lock was lost. Call this before each write.
     Result<Done> renew();
@@ -43,18 +43,18 @@ public:
     void advance(const std::string& position);
     /// Call this before each write to the target.
     void note_write() { has_unsaved_writes_ = has_uncovered_writes_ = true; }
-    /// Whether a failure at the target has moved the cursor back to the stored position since the last end_rewind().
-    /// The current page must then not count as applied.
+    /// Whether a failure at the target has reset the cursor to the stored position. If so, the current page must not
+    /// count as applied. end_rewind() clears this flag.
     bool is_rewound() const { return is_rewound_; }
     bool end_rewind() { return std::exchange(is_rewound_, false); }
     Fence fence() const;
     /// The latest time up to which the target has received all of the source's writes, even if it has lost data since.
     std::optional<Time> synced() const { return synced_; }
-    /// Like synced(), but relative to the first source in a chain of mirrors.
+    /// Like synced(), but in a chain of mirrors it refers to the writes of the chain's first table.
     std::optional<Time> recovery_point() const;
     /// Records that the target is in sync up to `time`. `limit` is the source's own recovery point, if it is known.
     void set_synced(Time time, std::optional<Time> limit);
-    /// Makes the lag unknown until the next call of set_synced().
+    /// Marks the lag of the mirrors that feed the source as unknown, until the next set_synced().
     void doubt_upstream();
     /// Makes the lag unknown until a new snapshot has ended.
     void doubt_target();
@@ -88,9 +88,9 @@ private:
         std::optional<std::string> cursor;
     } checkpoint_;
     bool has_uncovered_writes_ = false;  ///< There have been writes since the last recovery point.
-    bool covers_new_writes_ = false;     ///< The recovery point has advanced over writes since it was stored.
+    bool covers_new_writes_ = false;     ///< The stored recovery point lags behind writes that were since mirrored.
     bool has_unsaved_writes_ = false, is_rewound_ = false;
-    /// Saves the record after the next page, or frequent interruptions could undo all progress.
+    /// Set by a rewind, to store the record after the next page. Otherwise repeated failures could undo all progress.
     bool saves_next_page_ = false;
     Time renewed_;                    ///< when the last successful write of the record began
     std::int64_t failures_seen_ = 0;  ///< Link::target_failures() at the last successful write of the record

@@ -9,7 +9,7 @@ namespace ashlar::cli::mirror {
 namespace {
 
 constexpr std::int64_t first_delay_ms = 50, longest_delay_ms = 1000;
-/// While the target's disk is full, the mirror searches this often for keys that the source has already removed.
+/// How often a mirror whose target is full tries to free space, by removing keys that the source no longer has.
 constexpr std::chrono::seconds room_search_pause(30);
 
 /// Returns the error that explains why the mirror stays stopped after --copy-back.
@@ -110,7 +110,7 @@ private:
             if (!copied) return copied.failure();
             link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
         }
-        // Task::check catches up before its snapshot, because only the feed shows removals without a tombstone.
+        // Task::check reads the feed to its end before its snapshot, which would miss removals with no tombstone.
         if (plan_.task == Task::check && progress().position) progress().needs_copy = true;
         lock_.restart_at(plan_.task > Task::check ? std::nullopt : progress().position);
         may_wait_ = false;
@@ -135,7 +135,7 @@ private:
         return Done{};
     }
 
-    /// Whether a one-off task is done. It reads a second page if the first had changes, to end with a lag of zero.
+    /// Whether a task other than `follow` is done. If the last page had changes, one more is read to reach zero lag.
     bool is_finished() const {
         return plan_.task != Task::follow && caught_up_pages_ > (link_.status.is_level ? 0 : 1);
     }
@@ -205,7 +205,7 @@ private:
         return Done{};
     }
 
-    /// Advances the recovery point after a call that did not wait. `began` and `source_clock_us` predate that call.
+    /// Advances the recovery point after a feed call that did not wait. Both time arguments were read before the call.
     void note_progress(const thrift::ChangesResponse& page, Time began, std::int64_t source_clock_us, bool was_empty) {
         if (progress().needs_copy) {
             // The feed is followed to its end before the new snapshot, so that the audit finds few differences.
@@ -235,10 +235,10 @@ private:
             progress().source_synced_us = std::max(source_clock_us, link_.clock_at(Side::source, time));
     }
 
-    /// Whether an operator has allowed the present snapshot to destroy whatever the source lacks.
+    /// Whether --accept-loss or --force allows the current snapshot to destroy data that only the target has.
     bool has_consent() { return accepted_recoveries_ || progress().may_replace; }
 
-    /// Before a snapshot, and after the source has recovered from a lost majority, stops the mirror if data was lost.
+    /// Stops the mirror if the source lost data. Checks before a snapshot, and after recovery from a lost majority.
     Result<Done> check_source(bool snapshot_begins) {
         const std::int32_t recoveries = link_.state(Side::source).recoveries;
         const bool has_recovered = recoveries > progress().recoveries.value_or(recoveries);
@@ -290,7 +290,7 @@ private:
         return has_copied ? remaining_failure(record.stop) : stop_failure(record);
     }
 
-    /// Writes changes to the target. With `shows_removals`, a removal without a tombstone stops the mirror instead.
+    /// Writes changes to the target. With `shows_removals`, stops if a key is gone at the source without a tombstone.
     Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
         const bool is_in_snapshot = link_.status.phase != Phase::following;
         std::vector<Witness> witnesses = progress().witnesses;
@@ -309,8 +309,8 @@ private:
     }
 
     Result<Done> apply(std::vector<Entry> changes, bool is_in_snapshot) {
-        // Require tombstones for removals only in a snapshot, because the change logs themselves prove a removal.
-        // Serial tables are exempt: their feed shows no tombstones, but delivers only keys that were written.
+        // In a snapshot, a key that is gone without a tombstone may have been lost, whereas a change log proves a
+        // removal. Serial tables are exempt: their feed shows no tombstones, but delivers only keys that were written.
         const auto applied =
             write(std::move(changes), is_in_snapshot && link_.source.kind != client::TableKind::serial);
         const bool is_full = !applied && applied.failure().error_code == client::api.ERROR_NO_SPACE;
@@ -350,15 +350,15 @@ private:
     Lock lock_;
     Writer writer_;
     Upstream upstream_;
-    bool has_merged_ = false;  ///< This process has added to the source's sets and maps.
+    bool has_merged_ = false;  ///< --copy-back has added missing elements to the source's sets and maps.
     bool has_begun_ = false;   ///< The lock has been taken at least once.
     bool has_snapshot_begun_ = false;
     /// The source has been found to be in an earlier state than before, and no audit has passed since.
     bool has_gone_back_ = false;
     bool may_wait_ = false;
     int caught_up_pages_ = 0;
-    /// Set while --accept-loss is in force, to the source's number of recoveries from a lost majority when the mirror
-    /// stopped. It is never stored, so an interrupted run leaves the mirror stopped.
+    /// Set while --accept-loss is in force. It holds how often the source had recovered from a lost majority when the
+    /// mirror stopped. It is never stored, so an interrupted run leaves the mirror stopped.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
     Time settled_from_;  ///< The time by which the last snapshot had ended.

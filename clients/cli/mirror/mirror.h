@@ -10,7 +10,7 @@ namespace ashlar::cli::mirror {
 
 enum class Task : std::uint8_t {
     follow,
-    catch_up,     ///< Exit once the target has caught up. The following tasks do so too.
+    catch_up,     ///< Exit once the target has caught up. Every task except `follow` exits at that point.
     check,        ///< Also repair the target with a new snapshot.
     accept_loss,  ///< Resume a stopped mirror by making the target equal to the source.
     copy_back,    ///< Resume a stopped mirror by copying the lost data back to the source.

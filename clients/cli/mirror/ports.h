@@ -79,9 +79,9 @@ public:
     virtual ~RecordStore() = default;
 
     virtual Result<std::vector<Entry>> read() = 0;
-    /// Stores a record if its causal context is still `expected`, and returns the new context, or else nothing. It also
-    /// returns nothing rather than use a new connection, because the cluster may have been restored since the record
-    /// was read. `protects` asks the cluster to mark the table as a mirror target first.
+    /// Stores a record by compare-and-set on the causal context `expected`, and returns the new context. Returns
+    /// nothing if the context differs. It also returns nothing if it would need a new connection, as the cluster may
+    /// have been restored meanwhile. `protects` asks the cluster to mark the table as a mirror target first.
     virtual Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
                                                      const std::string& expected, std::int32_t term, bool protects) = 0;
 };

@@ -11,7 +11,7 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     out.table = out.target = note_name(records.front().target);
     out.source = records.front().source;
     out.upstream = records.front().upstream;
-    // Find the earliest recovery point of all token ranges, by computing the table's lag as of the far future.
+    // Find the earliest recovery point of all token ranges: take a time in the far future and subtract the lag then.
     TableState later = target;
     later.clock_us = end_of_time_us;
     for (Record& record : records) {
@@ -29,7 +29,7 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
 
 bool is_failback(const std::vector<Record>& source_records, const Record& own) {
     return std::ranges::any_of(source_records, [&own](const Record& one) {
-        // Accept an ordinary mirror record too, because a promotion that could not store its note leaves the records.
+        // Also accept an ordinary mirror record, which stays behind if the promotion failed to store its note.
         if (one.target != note_name(own.source) && one.target != own.source) return false;
         return one.source == own.target || std::ranges::find(one.upstream, own.target) != one.upstream.end();
     });

@@ -1,7 +1,7 @@
-// The note that a promotion leaves in `ashlar-mirrors`. It lets a later mirror between the same two tables distinguish
-// the writes that were copied from those that only one of the tables has had.
+// When a mirror's target is promoted, a note with the failover's times is stored in the table `ashlar-mirrors`. A later
+// mirror between the same two tables uses the note to tell copied writes from writes that only one table has had.
 //
-// A note has the form of a record whose table and target do not exist, so that nodes and older mirrors ignore it.
+// A note is stored as a mirror record for a table that does not exist, so that nodes and older mirrors ignore it.
 #pragma once
 
 #include "mirror/record.h"
@@ -11,7 +11,7 @@ namespace ashlar::cli::mirror {
 /// The latest time that a record can hold.
 inline constexpr std::int64_t end_of_time_us = std::int64_t{1} << 52;
 
-/// Returns the name under which the note of a table is stored, in place of the name of a target.
+/// Returns the made-up table name under which the promotion note of this table is stored.
 std::string note_name(const std::string& table_id);
 /// Builds the note for a table that is being promoted, from the records of its mirrors. `records` must not be empty.
 Record promotion_note(std::vector<Record> records, const TableState& target);

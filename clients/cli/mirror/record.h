@@ -21,17 +21,17 @@ struct Progress {
     bool may_replace = false;           ///< The first snapshot needs no audit, because of --force.
     /// How often the source had recovered from a lost majority when the tables were last audited.
     std::optional<std::int32_t> recoveries;
-    std::int32_t lost_nodes = 0;  ///< TableState::lost_nodes of the target when it was last read.
+    std::int32_t lost_nodes = 0;  ///< How many nodes the target had lost (force-removed or replaced) when last read.
     bool is_forked = false;       ///< No snapshot has been completed since the failover (Record::fork).
     bool is_repairing = false;    ///< The present snapshot was begun because the target may be damaged.
     bool is_settling = false;     ///< The recovery point has not advanced since the last snapshot ended.
     std::vector<Witness> witnesses;
 
     // In a chain of mirrors, the members above describe only this mirror. The following cover the chain (upstream.h).
-    std::optional<std::int32_t> upstream_term;  ///< The source's TableState::term, if a mirror writes to the source.
-    std::int64_t upstream_lag_us = 0;           ///< how much earlier the recovery point of the whole chain is
+    std::optional<std::int32_t> upstream_term;  ///< The source's promotion term, if it is itself a mirror target.
+    std::int64_t upstream_lag_us = 0;           ///< The lag that the earlier mirrors of the chain add.
     bool is_upstream_unknown = false;           ///< The chain has no recovery point.
-    /// Set to the source's TableState::term if it was demoted before the recovery point and no mirror writes to it.
+    /// The source's promotion term, set if the source takes no more writes: it was demoted and no mirror feeds it.
     std::optional<std::int32_t> closed_term;
 };
 
@@ -79,7 +79,7 @@ Result<std::vector<Record>> read_records(Link& link);
 Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& store);
 /// Returns the age of the table's recovery point, or nothing if some keys have none.
 std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target);
-/// Fails if one of the records shows that the target is already mirrored from another source, or is another table.
+/// Fails if the records show that the target mirrors another source, or has since been dropped and recreated.
 Result<Done> check_same_link(const std::vector<Record>& records, const Record& own, const TableState& target);
 /// Returns the command that makes a cluster of any version forget that a table is a mirror.
 std::string forget_command(const std::string& table);

@@ -17,7 +17,7 @@ constexpr std::int32_t api_version_of_states = 10;
 /// The largest CRDT that is replaced in a single operation. It is a little below the limit that nodes enforce.
 constexpr std::size_t whole_crdt_bytes_max = 4'000'000;
 
-/// Returns the table ID in a causal context, by which each read is checked to come from the expected table.
+/// Extracts the table ID from a causal context. It is used to check that a read came from the expected table.
 std::string table_id_in(const std::string& context) {
     return std::string(opened_context(context).value_or(OpenedContext{}).table_id);
 }
@@ -163,10 +163,10 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
                                     const std::string& request_id) {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
-    // In a last-write-wins table, only a conditional put keeps --copy-back from replacing a write made after its read.
+    // --copy-back must not overwrite a concurrent write. In a last-write-wins table, that needs a conditional put.
     rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
-    // --copy-back into a promoted table replaces a CRDT in one step. If it were interrupted after removing the key, a
-    // failback would mistake the tombstone for an application's removal.
+    // In a promoted table, --copy-back replaces a CRDT atomically instead of removing and rebuilding it. An interrupted
+    // rebuild would leave a tombstone, which a failback would mistake for an application's removal.
     if (is_promoted_) rules.replacement_bytes_max = entry_bytes_max_;
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {

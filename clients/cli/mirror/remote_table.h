@@ -1,5 +1,5 @@
-// A table of a real cluster that a mirror reads or writes. Its calls fail if the name or the addresses lead to another
-// table than the one that was identified.
+// Reads and writes a mirror's source or target table in a real cluster. After identify(), calls fail if they reach a
+// different table, for example because the table was dropped and recreated.
 #pragma once
 
 #include "connection/session.h"
@@ -46,8 +46,8 @@ private:
     std::uint32_t probes_ = 0;
 };
 
-/// The records of the mirrors into one table, or into all tables if the name is empty. There are none while the table
-/// of the records does not exist.
+/// Accesses the records of the mirrors that write to the table `target`, or to any table if `target` is empty. A read
+/// returns no records if the table that stores them does not exist yet.
 class RemoteRecords final : public RecordStore {
 public:
     RemoteRecords(Session& session, std::string target);

@@ -14,11 +14,11 @@ namespace {
 
 using Phase = Status::Phase;
 
-/// A report shows a lag of 0 only if the target was up to date this recently. The second limit applies if the mirror
-/// has only just found that out, and is longer because its requests may be slow.
+/// A report shows a lag of 0 only if the target was up to date within the last 300 ms. The limit is 2 s if the mirror
+/// has only just learnt that it is up to date, because its requests may be slow.
 constexpr std::chrono::milliseconds level_age_most(300), new_level_age_most(2000);
 
-/// Returns the time that a report describes.
+/// Returns the time at which to measure the lag: now, or the recovery point if the target was just up to date.
 Time moment_of(const Status& status, std::chrono::milliseconds age_most) {
     const Time now = client::Clock::now();
     const bool is_level = status.is_level && status.synced && status.problem().empty();

@@ -221,7 +221,7 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     auto done = reach_cluster(link, Side::target, target.session);
     if (done) done = identify_if_present(link, target);
     if (!done) return done.failure();
-    // Look for keys before records. A mirror stores its record first, so the record of any mirrored key is then found.
+    // Look for keys before reading the records. A mirror stores its record before any key, so no record is missed.
     const auto is_filled = inspect_target(remotes, link);
     if (!is_filled) return is_filled.failure();
     // A source without a feed should be reported before anything is created at the target.
