@@ -21,7 +21,7 @@ KINDS = {
     "conflict_resolver": ["conflict_resolver.h"],
     "storage_engine": ["storage_engine.h"],
 }
-# Packages of plugins for earlier revisions depend on a name with the contract's hash and the compiler's version.
+# The first revision whose virtual package is named by number. Earlier names contain the contract's hash and the compiler's version.
 FIRST_NUMBERED = 5
 
 

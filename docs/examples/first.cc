@@ -15,7 +15,7 @@ using namespace apache::thrift::protocol;
 using namespace apache::thrift::transport;
 using namespace ashlar::thrift;
 
-/// Also works if authority.crt contains only an intermediate CA.
+/// A TLS socket factory that also accepts an intermediate CA in authority.crt, without its root.
 struct Factory : TSSLSocketFactory {
     Factory() : TSSLSocketFactory(TLSv1_2) {
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ctx_->get()), X509_V_FLAG_PARTIAL_CHAIN);

@@ -1,5 +1,5 @@
-// The values of Descriptor::contract and Descriptor::compiler. Servers up to 0.9 compared both with their own, and
-// quote them when they reject a newer module. Later servers check Descriptor::revision and Descriptor::abi instead.
+// Placeholder values for the obsolete fields Descriptor::contract and Descriptor::compiler. Only servers up to 0.9
+// check them, and print them when they reject a newer plugin. Later servers check Descriptor::revision and abi.
 #pragma once
 
 namespace ashlar::fingerprint {

@@ -17,7 +17,7 @@ struct ClusterSettings {
     Names admin;
     bool named_only = false;
     bool tables_named_only = false;
-    Names revoked;  ///< The entries are described in kit/revocation.h.
+    Names revoked;  ///< The revoked certificates (kit/revocation.h).
     bool operator==(const ClusterSettings&) const = default;
 };
 

@@ -1,7 +1,7 @@
-// A format number identifies the first version that reads the format, so an older program can say which version to use.
+// Format numbers encode release versions, so that a program that meets a newer format can name the release to use.
 //
-// A new format of a file or of the cluster metadata is numbered after the version that first writes it: major * 10,000
-// + minor * 100 + patch, which is 300 for 0.3.0. Numbers below 100 belong to 0.1.0.
+// A new format of a file or of the cluster metadata is numbered after the release that first writes it, as
+// major * 10,000 + minor * 100 + patch. For example, 300 is 0.3.0. Numbers below 100 belong to 0.1.0.
 #pragma once
 
 #include <cstdint>

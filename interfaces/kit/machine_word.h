@@ -1,5 +1,5 @@
-// Wherever a plan accepts the name of a node, "machine:NAME" stands for all nodes of that machine. The prefix is needed
-// because a machine and its first node often have the same name.
+// In a rebalancing plan, "machine:NAME" can replace a node name, and means all nodes of that machine. The prefix is
+// needed because a machine and its first node often have the same name.
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
 // The capabilities of the plugins that were bundled up to version 0.13.0, by name.
 //
-// Modules of those versions do not declare the capabilities of revision 6, and nodes of those versions report no
-// capabilities at all. This table stands in for both. It is frozen: later plugins declare what they can do.
+// Those plugins declare only some of their capabilities, and nodes of those versions report none, so they are looked
+// up here. The table never changes, because later plugins (contract revision 6 and up) declare all of theirs.
 #pragma once
 
 #include <cstdint>

@@ -28,9 +28,9 @@ struct SigningCa {
     std::string name;
     std::string serial;
     std::string issuer;
-    /// If true, an entry without an issuer does not match this CA. CAs that number their certificates from 1 give a
-    /// client the same serial number as their own certificate has, and revoking that client must not shut out the whole
-    /// cluster.
+    /// If true, only a revocation that names an issuer can match this CA. A CA that numbers its certificates from 1 may
+    /// give a client the CA's own serial number. Revoking that client must not revoke the CA, which would lock out the
+    /// whole cluster.
     bool needs_issuer = false;
     bool operator==(const SigningCa&) const = default;
 };
@@ -40,8 +40,8 @@ struct CertificateId {
     std::string name;
     std::string serial;  ///< In hexadecimal.
     std::string issuer;  ///< In the form of issuer_key() in host/security/certificate.h.
-    /// The first of several common names. Earlier releases used it as the user name, and their revocations stay in
-    /// force.
+    /// The first common name, if the certificate has several. Earlier releases took it as the user name, so existing
+    /// revocations may refer to it.
     std::string first_name{};
     std::vector<SigningCa> chain{};  ///< The CAs from the certificate's issuer towards the root.
     bool operator==(const CertificateId&) const = default;

@@ -1,11 +1,11 @@
 // The stored entry of a key in a serial table. The key's leader creates entries, and the resolver `serial` merges them.
 //
-// It is an ordinary entry (kit/entry.h) with a single version, which is a value or a tombstone. The version's time
-// rises with every change of the key. Its dot has that time as its counter and a hash of the writing request as its
-// node, so two leaders that give the same time to different values still create different dots. `extra` contains:
+// It is an ordinary entry (kit/entry.h) with one version, a value or a tombstone, whose timestamp rises with every
+// change. The version's dot is (hash of the writing request, timestamp), so dots differ even if two leaders choose the
+// same timestamp. The version's `extra` bytes hold fields of SerialEntry, and then a SerialRecord per recent request:
 //
-//   varint term, varint round, u64 node (the ballot), varint step, i64 forgotten, i64 forgotten_repeat, the records:
-//   16 bytes request id, i64 time of its write, u32 fingerprint, u8 flags (bits 0-1 the outcome, 4 repeated, 8 timed)
+//   entry: varint term, varint round, u64 node (the ballot), varint step, i64 forgotten, i64 forgotten_repeat
+//   record: 16 bytes request ID, i64 time, u32 fingerprint, u8 flags (bits 0-1 the outcome, 4 repeated, 8 timed)
 //
 // The types are plain values, and may be used on any thread.
 #pragma once
@@ -87,7 +87,7 @@ struct SerialEntry {
     WallTime time{0};
     WallTime expires{0};
     std::uint64_t writer = 0;      ///< The node field of the version's dot.
-    WallTime forgotten{0};         ///< The time of the latest request ID whose record has been dropped.
+    WallTime forgotten{0};         ///< The newest time_of() among the requests dropped from this entry.
     WallTime forgotten_repeat{0};  ///< Like `forgotten`, but only for records that were `repeated`.
     View records;
 

@@ -1,9 +1,9 @@
-// Describes each setting of a table or cluster in one place. A row gives the setting's name, its member, the release
-// that introduced it and its help text.
+// Each table or cluster setting is described once, by a row in an array of Setting. The row gives the setting's name,
+// the struct member that stores it, the release that introduced it and its help text.
 //
 // The command-line options and their help, the fields of calls, exports and the cluster metadata, the JSON and the
-// manual are all derived from the rows (setting_text.h). A new setting needs a member and a row, and a new type of
-// setting needs a Form.
+// manual are all derived from the rows (setting_text.h). A new setting needs a member and a row, and a new value type
+// needs a specialisation of Form, which parses and formats it.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ using ByteCount = std::uint64_t;
 /// The values of settings as users type them, by setting name.
 using SettingTexts = std::map<std::string, std::string>;
 
-/// The last release (0.3.0) whose settings have dedicated fields. Later ones are stored and sent as name-text pairs.
+/// Settings up to this release (0.3.0) are stored and sent in fields of their own, later ones as (name, text) pairs.
 inline constexpr std::uint32_t last_with_fields = 300;
 
 /// When a setting may be set, and whether exports include it.

@@ -1,8 +1,8 @@
-// Ring walks that stop as soon as the beginning of a preference list is certain, instead of visiting every member.
+// Computes the beginning of a preference list without walking around the whole ring.
 //
-// The kernel reorders each data centre's part of a list so that machines take turns: the first node of each machine,
-// then the second of each, and so on. These walks go far enough that the replicas and the first fallback nodes are then
-// the same as after a complete walk. The code is pure, and may run on any thread.
+// The kernel later reorders each data centre's nodes round-robin by machine: the first node of each machine, then the
+// second of each, and so on. These walks stop once more nodes could not change the replicas or the first fallback nodes
+// in that order. The code is pure, and may run on any thread.
 #pragma once
 
 #include <algorithm>

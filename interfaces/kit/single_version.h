@@ -41,7 +41,7 @@ private:
     static constexpr std::size_t actors_max = 8;
     static constexpr unsigned has_expiry = 4, has_request = 8;
     struct Seen {
-        std::uint64_t node, life;  ///< `life` holds the incarnation in its high half and the slice in its low half.
+        std::uint64_t node, life;  ///< `life` is Actor::incarnation in the high 32 bits, Actor::slice in the low.
         std::uint64_t base;
         bool is_before(const Seen& other) const { return node != other.node ? node < other.node : life < other.life; }
     };
@@ -71,8 +71,8 @@ private:
     bool byte_is(std::uint8_t expected) { return at_ != end_ && static_cast<std::uint8_t>(*at_++) == expected; }
 
     bool read_head() { return byte_is(entry_format) && fixed(head_.tag) && head_.tag != 0 && fixed(head_.format); }
-    /// Parses the causal context. Accepts only a plain version vector, without separate dots and without the
-    /// placeholder node 0 that summarises retired writers.
+    /// Parses the causal context. Accepts only a plain version vector: one counter per writer, with no extra dots, and
+    /// no entry for node 0, which stands for writers that have been pruned from the context.
     bool read_context() {
         if (!fixed(actors_) || actors_ > actors_max) return false;
         for (std::size_t i = 0; i < actors_; ++i) {

@@ -33,7 +33,7 @@ struct TableSettings {
     bool operator==(const TableSettings&) const = default;
 };
 
-/// The settings of formats 100 and 300 are stored in the order of these rows (docs/internals/disk.md).
+/// Do not reorder these rows: formats 100 and 300 store the settings in this order (docs/internals/disk.md).
 inline constexpr Setting<TableSettings> table_settings[] = {
     {"replicas", &TableSettings::replication, 100,
      "Replication factor: a number, or one per data centre (east=3,west=2). Changing it moves data"},

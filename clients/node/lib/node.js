@@ -107,8 +107,8 @@ class Node {
   }
 
   /**
-   * Records a call that ended without a response, but too soon to show that the node hangs. Returns true once a series of such calls has
-   * lasted long enough to show it, so that an application with short timeouts still detects a hang.
+   * Records a call whose timeout was too short to show that the node hangs. Returns true if the node has now been silent through such calls
+   * for long enough to count as hung. Otherwise an application with only short timeouts would never detect a hang.
    */
   unanswered() {
     const now = performance.now()
@@ -181,7 +181,7 @@ class Node {
 
   /** Explains why a call is still waiting for a connection. */
   get busy() {
-    // A connection with room must have become ready just as the call timed out, so it counts as still connecting.
+    // If a ready connection has room, it became ready just as the call timed out, so that is also reported as "still connecting".
     if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'still connecting'
     return `all ${this.options.connections} connections are busy with ${CALLS_MAX} calls each`
   }

@@ -15,7 +15,7 @@ const { valuesOf } = require('./values.js')
 
 const NOTHING = Buffer.alloc(0)
 const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that run even if the `around` hook throws
-const TOUCHES = 3 // the number of attempts to extend a TTL by a conditional write, for nodes that ignore touches
+const TOUCHES = 3 // how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
 
 // The names and the Thrift field IDs of the calls that replace a value.
 const PUT = {
@@ -173,7 +173,8 @@ class Requests {
   }
 
   /**
-   * Ensures that the table has been read once before a write, because only a read reveals whether it is a last_write_wins table.
+   * Reads the key if this client has never read from the table. Only a read reveals the table's kind (serial or last_write_wins), which
+   * decides how a write is sent and retried.
    * @param {Buffer} key
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
@@ -195,9 +196,8 @@ class Requests {
   }
 
   /**
-   * Reads a key and extends its TTL (a touch). A cluster with a node of release 0.6 ignores a read's request to extend the TTL, so the
-   * library extends it with a conditional write. It never does so in a newer cluster, even if the TTL was not extended, because the write
-   * would survive a concurrent remove.
+   * Reads a key and extends its TTL (a touch). If any node runs release 0.6, the cluster ignores touches, so the library extends the TTL
+   * with a conditional write. Newer clusters never get that write, because it could undo a concurrent remove.
    * @param {Buffer} key
    * @param {number} ms
    * @param {CallOptions | undefined} options
@@ -248,8 +248,8 @@ class Requests {
   }
 
   /**
-   * Calls `replace`, which keeps the entry's expiry time unless the options have a TTL. A node rejects an expiry time that has passed by
-   * its own clock, so the write is then retried with a TTL of one second.
+   * Runs the write `replace`, which keeps the entry's expiry time unless the options have a TTL. If the node rejects that time as already
+   * past, the write is retried with a TTL of one second.
    * @template T
    * @param {Entry} entry
    * @param {WriteOptions | undefined} options
@@ -261,8 +261,8 @@ class Requests {
       return await replace(options)
     } catch (why) {
       if (options?.ttl !== undefined || !expires || !(why instanceof Rejected) || why.code !== CODES.INVALID_REQUEST) throw why
-      // In a serial table, the same error can mean that the request ID was too old, so the retry keeps the remaining TTL. If the value has
-      // really expired, the conditional write fails anyway.
+      // A serial table returns the same error for a request ID that is too old, so the value may not have expired. The retry therefore uses
+      // the remaining TTL. If the value has expired after all, the conditional write fails.
       return replace({ ...options, ttl: this.serial ? Number(lifetime(expires).ttl) : 1 })
     }
   }
@@ -328,7 +328,7 @@ class Requests {
     const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit, onlySerial)
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
-    else if (unsure && !this.serial) { // Only a serial table would tell a retry whether the first attempt succeeded.
+    else if (unsure && !this.serial) { // The conflict may be with this call's own first attempt. Only a serial table can tell.
       throw new OutcomeUnknown('the write may or may not have been applied: the response to the first attempt was lost, ' +
         'and the key has changed since', CODES.CONFLICT)
     }

@@ -5,7 +5,7 @@
 
 /** @typedef {Map<string, string>} Parts the keys of a session as JSON, without the cookie */
 
-/** Many applications log out by assigning one of these values, or by removing the key. */
+/** The JSON values that count as a cleared session key. Many applications log out by assigning one, or by removing the key. */
 const EMPTY = new Set([undefined, 'null', 'false', '""', '{}', '[]'])
 
 /** @param {any} data */
@@ -61,9 +61,9 @@ class Predecessor {
   }
 
   /**
-   * Applies to the new session the changes that other requests made to the old one. If another request has already regenerated the old
-   * session, the resulting session is used only to check which copied keys are still valid. No data is taken from it, because someone who
-   * knew the old ID must not get that data.
+   * Updates the new session `data` with the changes that other requests made to the old session. If another request has already regenerated
+   * the old session, copied keys are dropped unless they match that request's new session. Nothing is copied from that session, because its
+   * data would leak to anyone who knew the old ID.
    * @param {any} data
    * @param {(id: string) => Promise<Parts>} successorOf
    */

@@ -65,8 +65,8 @@ const valuesOf = record => Object.fromEntries(Object.entries(record?.keys ?? {})
 const later = (a, b) => a[0] > b[0] || (a[0] === b[0] && JSON.stringify(a) > JSON.stringify(b))
 
 /**
- * Merges the siblings of a session. An end marker wins over a live session, and a logout's marker over other markers. Among live sessions,
- * the latest change of each key wins.
+ * Merges the siblings of a session. A record that marks the session as ended wins over a live one, and a logout wins over other endings.
+ * Among live records, the latest change of each session key wins.
  * @param {SessionRecord[]} all
  * @returns {SessionRecord}
  */

@@ -74,8 +74,8 @@ class Store {
   }
 
   /**
-   * Refuses a new CRDT table with a TTL, which its counters would ignore. Returns false if such a table exists already, so that an
-   * application that creates the table at every start still starts.
+   * Throws on an attempt to create a CRDT table with a TTL, because counters would ignore the TTL. If the table exists already, it returns
+   * false instead, so that an application that calls createTable at every start keeps working.
    * @param {string} name
    * @param {import('./admin.js').TableFacts} facts
    */

@@ -6,8 +6,8 @@ const { check } = require('./options.js')
 const { events } = require('./system.js')
 
 /**
- * Yields the items of the batches that `source` yields. An ordinary generator would queue return() behind a next() that waits; this one
- * interrupts the wait, and that next() then reports the end.
+ * Returns an async iterator over the items in the batches from `source`. Unlike in an ordinary generator, return() does not wait for a
+ * pending next(), but makes that next() report the end at once.
  * @template T
  * @param {import('./requests.js').Requests} requests
  * @param {'read' | 'changes'} kind which options the call accepts

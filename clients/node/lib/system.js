@@ -1,5 +1,5 @@
-// The built-in modules that the library uses. `require` fails in a bundle that is an ES module, so bundled.mjs puts them into `given`
-// first.
+// Loads the Node.js built-in modules that the library uses. `require` does not work in an ES module bundle, so there bundled.mjs imports
+// the modules and stores them in `given`.
 
 /** @type {{ [name: string]: any }} */
 const given = {}

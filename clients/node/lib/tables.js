@@ -1,4 +1,4 @@
-// What a store has learned about its tables.
+// What the client has learned about each table, such as whether it is serial.
 
 const { Contention } = require('./contention.js')
 const { NotAuthorized } = require('./errors.js')

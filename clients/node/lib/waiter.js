@@ -9,9 +9,9 @@ const POLL_FOR_MS = 30_000
 const [OVERDUE_LEAST_MS, OVERDUE_MOST_MS] = [20, 500]
 
 /**
- * Returns the time at which to read again because the first of these versions expires, as performance.now() counts. Expiry is not a write,
- * so it does not end a long poll. In case this machine's clock is wrong, the delay is capped at the version's TTL, and a version that
- * should have expired already is polled.
+ * Returns the performance.now() time at which the first of these versions expires. The key must be read again then, because expiry does not
+ * end a long poll. This machine's clock may be wrong, so the delay is at most the version's TTL, and an overdue version is read again after
+ * a short pause.
  * @param {import('./wire.js').Fields[]} versions
  */
 function expiryOf(versions) {
@@ -46,7 +46,7 @@ class Waiter {
     this.#group = group
   }
 
-  /** Whether the next wait ends as soon as the key is written. */
+  /** Whether a long poll is set up, so that the next wait() returns as soon as the key is written. */
   get isSubscribed() {
     return this.#mark !== undefined && !this.#dedicated.isAdrift
   }

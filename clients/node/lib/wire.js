@@ -11,7 +11,7 @@ const BYTES = 11
 const STRUCT = 12
 const LIST = 15
 
-/** The types of other fields, which are skipped, and their sizes. */
+/** Maps the Thrift types that the API does not use (byte, double, i16) to their sizes, so that such fields can be skipped. */
 const OTHERS = new Map([[3, 1], [4, 8], [6, 2]])
 
 /** @typedef {{ [field: number]: any }} Fields */

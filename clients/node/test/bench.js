@@ -1,5 +1,5 @@
-// Measures the library's CPU time per call, alternating with Thrift's generated code in one run, and then with 1,000 concurrent calls. The
-// library also handles routing, deadlines and retries, while the generated code only calls one node. README.md has the commands.
+// Compares the CPU time per call of this library and of Thrift's generated code, and then measures the library with 1,000 concurrent calls.
+// Unlike the generated code, the library also handles routing, deadlines and retries. README.md has the commands.
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readlinkSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -243,7 +243,7 @@ async function answer(c) {
   }
 }
 
-// JSON.parse rounds whole numbers of more than 53 bits.
+// Parses JSON, but reads integers of 16 or more digits as bigints, because JSON.parse would round them.
 const parse = line => JSON.parse(line.replace(/(?<=[[,:] *)-?\d{16,}(?=[\],}])/g, '"$&n"'),
   (_, one) => typeof one === 'string' && /^-?\d{16,}n$/.test(one) ? BigInt(one.slice(0, -1)) : one)
 

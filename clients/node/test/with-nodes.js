@@ -32,7 +32,7 @@ test('each acquisition of a lock costs few requests, however many waiters and st
 
 test('a lock waiter polls instead of watching only after losing the lock to another client', () => {
   const crowd = new Crowd()
-  // Each letter is the client that holds the lock, and a hyphen is a refused write. In the result, p means pause and w means watch.
+  // The input has a letter for the client that holds the lock, or "-" for a refused write. The output has p for poll and w for watch.
   const holders = [...'aa-b-bcdefghijkll--'].map((store, at) => store === '-' ? undefined : Buffer.from(`"${store.repeat(16)}${at}"`))
   assert.equal(holders.map(one => crowd.pauseAfter(one, true) ? 'p' : 'w').join(''), 'wwwppwpppppppwwpwwp')
 })

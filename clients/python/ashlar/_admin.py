@@ -75,8 +75,8 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
 
 
 def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout: float) -> Steps[bool]:
-    """Refuses a new CRDT table with a TTL, which its counters would ignore. Returns False if such a table exists already, so that an
-    application that creates the table at every start still starts."""
+    """Raises an error on an attempt to create a CRDT table with a TTL, because counters would ignore the TTL. If the table exists already,
+    it returns False instead, so that an application that calls create_table() at every start keeps working."""
     if resolver != "crdt" or not ttl or not ttl_seconds(ttl):
         return True
     calls: Calls[bytes] = Calls(core, name, None, None, timeout, None)

@@ -44,7 +44,7 @@ def observed(core: Core, around: Around, steps: Steps[T], table: str) -> Iterato
         failure = why
         raise
     finally:
-        OBSERVED.set(outer)  # reset() would fail if the garbage collector ends an abandoned task in another context.
+        OBSERVED.set(outer)  # OBSERVED.reset() would fail here if the garbage collector runs this block in another contextvars context.
         try:
             hook.__exit__(type(failure) if failure else None, failure, failure.__traceback__ if failure else None)
         except Exception as why:

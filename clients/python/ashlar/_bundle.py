@@ -90,7 +90,8 @@ def load_bundle(context: ssl.SSLContext, value: str) -> None:
         others = [one for one in certificates if one != own]
         try:
             with as_file("".join([own, *others, *keys])) as path:
-                # An SSLContext keeps a certificate whose key is of another type, so each candidate is tried in a new context.
+                # Check that this certificate matches the key. Use a throwaway context, because a failed load can leave the certificate
+                # behind.
                 ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(path)
                 if not others:
                     raise invalid("has no CA certificate")

@@ -105,8 +105,8 @@ class Cache:
         return self.serializer.loads(data[len(CUSTOM):]) if self.serializer else pickle.loads(data)
 
     def value_of(self, entry: Entry[bytes]) -> Any:
-        """Decodes a value. If the latest sibling expires before an older one, the key is also evicted, because the older value would
-        reappear."""
+        """Decodes a value. If the newest sibling expires before an older sibling, the key is also removed, so that the older value cannot
+        reappear later."""
         if len(entry._versions) > 1 and entry._end() and any(not 0 < one.get(EXPIRES, 0) <= (entry._end() or 0) for one in entry._versions):
             data = entry.value_or(b"")
             with contextlib.suppress(AshlarError):
@@ -132,7 +132,7 @@ class Cache:
 
     @in_outage(lambda *_: False)
     def set(self, key: str, value: Any, life: Life) -> bool:
-        """Returns False if the value is too large for the nodes. The previous value is then removed, because it is out of date."""
+        """Stores a value. If it is too large for the nodes, removes the outdated previous value and returns False."""
         data = self.packed(value)
         if is_over(life):
             self.table.remove(self.prefix + key)
@@ -190,15 +190,16 @@ class Cache:
 
     @in_outage(lambda *_: None)
     def increase(self, key: str, amount: int, new_ttl: Optional[float] = None) -> Optional[int]:
-        """Returns the sum, which keeps the number's expiry, or None if the key is missing. With `new_ttl` (0 for no expiry), an atomic
-        increment creates a missing key instead. One of two concurrent calls may be lost, except in a serial table."""
+        """Adds `amount` to a number, keeps its expiry, and returns the sum, or None if the key is missing. If `new_ttl` is given and the
+        table supports atomic increments, a missing key is created with that TTL (0 for none). Only a serial table never loses concurrent
+        increments."""
         if is_int64(amount) and time.monotonic() >= self.atomic_from:
             try:
                 return self.increase_atomically(self.prefix + key, amount, new_ttl)
             except Missing:
                 return None
             except (NotANumber, Overflow):
-                pass  # Python can still add to a float, or to an integer of any size.
+                pass  # Fall back to reading and rewriting the value, which also works for floats and big integers.
             except Rejected as why:
                 if why.code != UNSUPPORTED:
                     raise
@@ -212,7 +213,7 @@ class Cache:
         try:
             return send()
         except Missing:
-            # The TTL is sent only for a missing key, because it would also be applied to an existing number that should never expire.
+            # Only now send the TTL, which creates the key. In the first attempt, it would have made a number without expiry expire.
             if new_ttl is None:
                 raise
             return send(ttl_of(new_ttl))
@@ -234,7 +235,7 @@ class Cache:
         if type(number) is not int or not is_int64(number):
             return False
         entry.value = b"%d" % number
-        with contextlib.suppress(OutcomeUnknown):  # The number stays the same, so it does not matter whose rewrite is applied, or when.
+        with contextlib.suppress(OutcomeUnknown):  # The rewrite does not change the number, so its outcome does not matter.
             self.table.save_if_unchanged(entry)
         return True
 
@@ -265,7 +266,7 @@ class Cache:
         return True
 
     def not_stored(self, why: Rejected) -> None:
-        """Logs a value that is too large for the cache, so that its page is still served. Raises any other rejection."""
+        """Logs that a value was too large to cache, instead of failing the web request. Raises any other rejection."""
         if not is_too_large(why):
             raise why
         self.warn("a value was not cached in table %s: %s", why)

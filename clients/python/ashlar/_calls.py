@@ -21,10 +21,10 @@ R = TypeVar("R")
 Change = Callable[[Any], Any]
 LIMIT_MAX = 60.0
 UNREAD = 60.0  # seconds for which writes skip the read of the causal context after a read was denied for lack of permission
-# A touch (a read that extends the TTL) sets this multiple of the requested TTL. The library uses the nodes' factor when it emulates a touch
-# for older nodes.
+# A touch (a read that extends the TTL) sets 1.25 times the requested TTL. The library does the same when it emulates a touch for older
+# nodes.
 SPARE = 1.25
-TOUCHES = 3  # the number of attempts to extend a TTL by a conditional write, for nodes that ignore touches
+TOUCHES = 3  # how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
 TIME_MIN = 0.05  # The seconds that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # The table's name has this field ID in every request.
@@ -114,7 +114,8 @@ class Calls(Generic[V]):
         return self.read(key, limits, WITHOUT_VALUES)
 
     def ready(self, key: bytes, limits: Limits) -> Steps[None]:
-        """Ensures that the table has been read once before a write, because only a read reveals whether it is a last_write_wins table."""
+        """Reads the key if this client has never read from the table. Only a read reveals the table's kind (serial or last_write_wins),
+        which decides how a write is sent and retried."""
         if self.table not in self.core.latest_wins:
             yield from self.read_context(key, limits)
 
@@ -167,9 +168,8 @@ class Calls(Generic[V]):
         return entry
 
     def touch(self, key: bytes, seconds: float, limits: Limits) -> Steps[Entry[V]]:
-        """Reads a key and extends its TTL (a touch). A cluster with a node of release 0.6 ignores a read's request to extend the TTL, so
-        the library extends it with a conditional write. It never does so in a newer cluster, even if the TTL was not extended, because the
-        write would survive a concurrent remove."""
+        """Reads a key and extends its TTL (a touch). If any node runs release 0.6, the cluster ignores touches, so the library extends the
+        TTL with a conditional write. Newer clusters never get that write, because it could undo a concurrent remove."""
         for _ in range(TOUCHES):
             # The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
             wanted = time.time() + seconds - min(seconds / 10, 1)
@@ -187,15 +187,15 @@ class Calls(Generic[V]):
         return entry
 
     def write_with_expiry(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[float]], Steps[R]]) -> Steps[R]:
-        """Calls `write` with `ttl`, or with None to keep the entry's expiry time. A node rejects an expiry time that has passed by its own
-        clock, so the write is then retried with a TTL of one second."""
+        """Calls `write` with `ttl`, where None keeps the entry's expiry time. If the node rejects that time as already past, the write is
+        retried with a TTL of one second."""
         try:
             return (yield from write(None if ttl is None else ttl_seconds(ttl)))
         except Rejected as why:
             if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:
                 raise
-            # In a serial table, the same error can mean that the request ID was too old, so the retry keeps the remaining TTL. If the value
-            # has really expired, the conditional write fails anyway.
+            # A serial table returns the same error for a request ID that is too old, so the value may not have expired. The retry therefore
+            # uses the remaining TTL. If the value has expired after all, the conditional write fails.
             return (yield from write(entry._remaining_ttl()[0] if self.serial else 1))
 
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
@@ -261,7 +261,7 @@ class Calls(Generic[V]):
         stored = bool(good.get(api.PUT_IF_RESPONSE_STORED))
         if stored:
             entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl, good.get(api.PUT_IF_RESPONSE_WRITTEN_US))
-        elif request.landed and not self.serial:  # Only a serial table would tell a retry whether the first attempt succeeded.
+        elif request.landed and not self.serial:  # The conflict may be with this call's own first attempt. Only a serial table can tell.
             raise OutcomeUnknown("the write may or may not have been applied: the response to the first attempt was lost, and the key has changed since")
         return stored
 
@@ -372,8 +372,8 @@ class Calls(Generic[V]):
             raise OutcomeUnknown(f"the counter was changed, but its new value could not be read: {why.args[0]}", why.code, why.tries) from why
 
     def merged(self, kind: str, key: Key, path: Path, limits: Limits, end_of: int = READ) -> Steps[Any]:
-        """Reads a counter, a set, a register or a map, or such a field of a map. Pass WRITE as `end_of` if the read completes a write, so
-        that a caller that cancels the read learns that something was written."""
+        """Reads a CRDT, or a field of a CRDT map. Pass WRITE as `end_of` if this read follows a write in the same call. Cancelling the read
+        then tells the application that the write may have been applied."""
         entry = yield from self.read(key_bytes(key), limits, kind=end_of)
         found, whole = entry._versions, "map" if path else kind
         other = [kind for kind in (one.get(api.VERSION_VALUE_KIND, b"plain").decode() for one in found) if kind != whole]
@@ -391,8 +391,8 @@ class Calls(Generic[V]):
 
 
 def is_crowded(why: AshlarError) -> bool:
-    """Whether a write that had read nothing was refused because others have since filled the key with siblings. The write can succeed after
-    a new read, whose causal context covers those siblings."""
+    """Whether a write was rejected because the key has too many siblings. It can succeed after a new read, because it then replaces those
+    siblings."""
     return isinstance(why, Rejected) and why.code == INVALID_REQUEST and " siblings" in str(why)
 
 

@@ -64,8 +64,8 @@ def ready(plug: socket.socket, writing: bool, seconds: float) -> bool:
 
 
 class Connection:
-    """A connection to a node, which calls `on_close` when it is closed. The pool holds only a weak reference to a connection that is in
-    use, so if an exception makes a call lose its connection, the garbage collector closes it."""
+    """A connection to a node. It calls `on_close` when it is closed. While a call uses it, the pool holds only a weak reference, so the
+    garbage collector closes a connection that an interrupted call never returned."""
 
     __slots__ = ("on_close", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "since", "left", "__weakref__")
 
@@ -169,8 +169,8 @@ class Connection:
         return data
 
     def late(self, why: OSError, until: float, midway: bool = False) -> NoReturn:
-        """Raises Late for a timeout, or BadFrame if it came `midway` through a frame, which leaves the connection unusable. A TimeoutError
-        from the application's signal handler is re-raised. It is recognised by having no errno and arriving before the deadline."""
+        """Turns a socket timeout into Late, or into BadFrame if it came `midway` through a frame. A TimeoutError from the application's
+        signal handler is re-raised instead; such an error has no errno and comes before the deadline."""
         if why.errno is None and (self.system or time.monotonic() < until - 0.01):
             raise why
         raise (codec.BadFrame("timed out waiting for a response") if midway else Late()) from None

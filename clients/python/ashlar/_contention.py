@@ -21,7 +21,7 @@ REMEMBERED_MAX = 1024  # the maximum number of keys whose backoff window is reme
 
 
 class Wait(NamedTuple):
-    """A step that waits until `future` is done, but for at most `seconds`."""
+    """A call yields this to make the client wait until `future` is done, but for at most `seconds`."""
 
     future: "Future[None]"
     seconds: float

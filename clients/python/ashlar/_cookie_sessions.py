@@ -98,9 +98,9 @@ def load(sessions: Sessions, names: Sequence[str], life: Life) -> Steps[Loaded]:
 
 
 def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modified: bool) -> Steps[Outcome]:
-    """Stores the session at the end of a request. It gets a new ID if the request may have been a login or a logout, that is, if it called
-    renew() or clear() or removed the last key. `modified` restarts the lifetime of a non-sliding session even if its values are
-    unchanged."""
+    """Stores the session at the end of a request. After renew(), clear() or the removal of the last key, the session gets a new ID, because
+    the request may have been a login or a logout. With `modified`, a session with a fixed lifetime is rewritten even if it is unchanged,
+    which restarts that lifetime."""
     found, name = session.found, session.before
     if not found or session.cleared:
         if found:
@@ -120,7 +120,7 @@ def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modif
         stored = yield from sessions.lengthen(name, found, lambda _: life)
     else:
         stored = found
-    if not stored:  # Another request has ended this ID, and the browser may have a new cookie by now.
+    if not stored:  # Another request has ended the session. Send no cookie, because it could replace a newer one in the browser.
         return Outcome("", {})
     return Outcome(name, stored.values, written=stored is not found)
 
@@ -130,7 +130,7 @@ def save_changes(request: Request) -> Steps[Optional[Found]]:
     entry = yield from sessions.read(request.name)
     stored = yield from sessions.save(request.name, request.was, request.now, request.lifetime, entry=entry)
     if stored:
-        with contextlib.suppress(AshlarError):  # This read only detects a concurrent move to a new ID, so its failure does not fail the write.
+        with contextlib.suppress(AshlarError):  # The write has succeeded, so a failure of this check for a concurrent change of ID is ignored.
             entry = yield from sessions.calls.get(request.name, None, None, None)
     if entry.value and entry.value.get("ended"):
         yield from request.forward(entry.value)

@@ -17,7 +17,7 @@ V = TypeVar("V")
 Kind = Literal["change", "snapshot_begin", "snapshot_end", "progress"]
 Share = Optional[Tuple[int, int]]
 SHARES_MAX = 65536
-LACKING_MAX = 10.0  # seconds for which a feed is read from a node that delivers changes but cannot reach the change logs of all other nodes
+LACKING_MAX = 10.0  # seconds after which a feed switches to another node, if its current node cannot reach the change logs of all nodes
 QUORUM, LOCAL_QUORUM = level("quorum"), level("local_quorum")
 
 
@@ -70,16 +70,16 @@ class Feed(Generic[V]):
         self.position = None if since is None else bytes(since)
         inherited = calls._level if calls._level in (QUORUM, LOCAL_QUORUM) else b""  # A change feed supports only these two consistency levels.
         self.level = inherited if consistency is None else level(consistency)
-        # Unless the level is explicitly quorum, the table's default may be local_quorum. Other data centres reject a feed position that was
-        # issued at that level, so the requests stay in this data centre.
+        # Keep the requests in this data centre unless the level is explicitly quorum. The table's default may be local_quorum, and a feed
+        # position issued at that level is valid only in its own data centre.
         self.polls, self.backoff = LongPolls(calls, timeout, None, stays_local=self.level != QUORUM), Backoff()
         self.ready: Deque[Change[V]] = collections.deque()
         self.ended = False
         self.lacking_since: Optional[float] = None
 
     def request(self) -> Try:
-        # A request without a feed position is never a long poll. If a from_now request failed after waiting, its retry would start later
-        # and miss changes.
+        # The first request does not wait for changes, so that the feed gets a position at once. Otherwise the retry of a failed from_now
+        # request would start from a later time and miss changes.
         wait = WAIT if self.follow and self.position else 0.0
         fields = b"".join((self.calls._name, text(api.CHANGES_REQUEST_POSITION, self.position) if self.position else b"",
                            i32(api.CHANGES_REQUEST_LIMIT, 0), self.share, i32(api.CHANGES_REQUEST_WAIT_MS, int(wait * 1000)),

@@ -58,8 +58,8 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
     except OutcomeUnknown as unknown:
         if unknown.code != UNSUPPORTED:
             raise
-        # One attempt was lost, and the retry reached a node too old for increments. Such a node can still report whether the first attempt
-        # was applied.
+        # The first attempt got no response, and the retry reached a node too old for increments. That node can still report whether the
+        # first attempt was applied, so ask for the outcome.
         if not (yield from calls.settle(raw, request.rid, limits, unknown)):
             raise Rejected("the increment was not applied, because a node does not support it", UNSUPPORTED, unknown.tries) from None
         if unknown.value is None:

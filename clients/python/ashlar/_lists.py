@@ -61,8 +61,8 @@ class Cursor(Generic[V]):
         self.sifts = False  # whether the node returns keys outside the range, as older nodes do
 
     def scan(self, exact: bool = False) -> Steps[List[Entry[V]]]:
-        """Fetches the next page, which may be empty. With `exact`, the page token `place` resumes the scan directly after the last entry
-        returned."""
+        """Fetches the next page, which may be empty. With `exact`, it never fetches more entries than it returns, so that the page token
+        (`place`) can resume the scan without a gap."""
         calls, keys = self.calls, self.keys
         asked = 0 if self.left is None or self.sifts and not exact else min(self.left, ASKED_MAX)
         before = b"".join((calls._name, text(api.SCAN_REQUEST_PAGE, self.place) if self.place else b"", i32(api.SCAN_REQUEST_LIMIT, asked),

@@ -132,8 +132,8 @@ class Lease:
             looks = True
 
     def look(self, waiter: LockWaiter, limits: Limits) -> Steps[Entry[Any]]:
-        """Reads the lock. A waiter that polls makes no long poll that could reveal a node that hangs, so its read uses a short timeout to
-        fail over early."""
+        """Reads the lock's key. While the waiter polls, this read is its only way to notice a node that hangs, so the read first uses a
+        short timeout."""
         if waiter.is_polling:
             grace = min(waiter.polls.grace, self.timeout)
             with contextlib.suppress(Unavailable):  # The nodes may only be slow or distant, so fall back to the full timeout.

@@ -239,7 +239,7 @@ class Place:
         if not re.fullmatch(rb"0|-?[1-9][0-9]{0,18}", digits) or int(digits) not in INT64:
             return response(api.INCREMENT_NOT_A_NUMBER)
         value = int(digits)
-        # An existing counter gets the TTL even if the increment is then refused.
+        # A counter without an expiry time gets the request's TTL, even if the increment then fails its bounds check.
         if held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S):
             self.write(table, key, digits, b"", end)
             held = table.cell(key).alive()

@@ -40,8 +40,8 @@ def saw_nothing(context: bytes) -> bool:
 
 
 class Cell:
-    """The versions of a key. As on a node, tombstones and expired values stay until a write replaces them. A causal context consists of the
-    number of the last change, followed by the numbers of the earlier changes that the client has not seen."""
+    """The versions of a key. As on a node, tombstones and expired values stay until a write replaces them. The key's changes are numbered.
+    A causal context holds the highest number that the client has seen, followed by any lower numbers that it has not seen."""
 
     __slots__ = ("last", "versions")
 

@@ -86,7 +86,8 @@ class ChangeLog:
         return found._replace(share=share, shares=shares)
 
     def page(self, begin: Position) -> Tuple[List[bytes], Position]:
-        """Returns the next changed keys in the part of the table that the position follows, and the position after them."""
+        """Returns the next keys that changed after the position `begin`, and the new position. A feed that is split gets only its own
+        keys."""
         newer = list(itertools.takewhile(lambda key: self.keys[key] > begin.number, reversed(self.keys)))
         some = newer[:-PAGE_MAX - 1:-1]
         number = self.keys[some[-1]] if some else begin.number

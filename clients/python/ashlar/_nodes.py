@@ -11,8 +11,8 @@ REST, REST_MAX = 1.0, 30.0  # the first and the longest pause after a failure, i
 # The shortest and longest backoff, in seconds, after a timeout at an address that has never responded. Such an address may never be
 # reachable, as when the nodes run in containers and advertise their internal addresses.
 FAR, FAR_MAX = 30.0, 600.0
-# The seconds that a call waits to connect to an address that has never responded, after one such address has timed out. The time is short
-# because the others are probably unreachable too. The wait grows with each failure.
+# The connection timeout, in seconds, for an address that has never responded. It applies once another such address has timed out, which
+# suggests that all of them are unreachable. It grows with each failure.
 FAR_OPENING = 0.1
 PATIENCE = 0.25             # the shortest timeout of an attempt, in seconds
 NEVER = float("inf")
@@ -44,8 +44,7 @@ class Nodes:
         self.resting: Dict[str, Rest] = {}
         self.quiet_until: Dict[str, float] = {}  # for each node, the time until which further failures are not logged
         self.logged_as_failing: Set[str] = set()  # the nodes that were logged as failing and have not recovered
-        # For each node, when calls first began to give up on it without a response. Each call alone was too short to show that the node
-        # hangs.
+        # For each node, since when it has answered no call. This detects a hang even if each call's timeout is too short to do so.
         self.silent: Dict[str, float] = {}
         self.names: Dict[str, str] = {}  # the host name that each address was resolved from, which its certificate must match
         self.looked = -NEVER
@@ -133,8 +132,8 @@ class Nodes:
         return FAR_OPENING * max(rest.pause / FAR if rest else 1.0, 1.0)
 
     def unanswered(self, node: str) -> None:
-        """Records a call that ended without a response, but too soon to show that the node hangs. If such calls continue, the node counts
-        as failed, because otherwise an application that uses only short timeouts would never detect a node that hangs."""
+        """Records a call whose timeout was too short to show that the node hangs. If the node stays silent through a series of such calls,
+        it counts as failed. Otherwise an application with only short timeouts would never detect a hang."""
         now = self.clock()
         if now - self.silent.setdefault(node, now) >= PATIENCE:
             self.failed(node, "timed out waiting for a response", silent=True)

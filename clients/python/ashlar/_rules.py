@@ -23,8 +23,8 @@ from .errors import (CLOSED, CORRUPT, IO, NO_SPACE, NOT_AUTHORIZED, NOT_FOUND, O
                      Rejected, Unavailable, rejection)
 
 T = TypeVar("T")
-# The kinds of request differ in how they may be retried. Only the node that received a CRDT OPERATION recognises its retry. An OVERWRITE
-# has no causal context, so its retry could replace what others have written since the first attempt.
+# The kinds of request, which differ in how they may be retried. A CRDT OPERATION may be retried only at the same node, which recognises the
+# duplicate. An OVERWRITE has no causal context, so its retry could replace what others have written since the first attempt.
 READ, WRITE, OPERATION, OVERWRITE = 0, 1, 2, 3
 LATER, ELSEWHERE = (UNAVAILABLE, TIMED_OUT, OVERLOADED), (IO, CORRUPT, CLOSED)
 RETRY_BUDGET = 1000.0      # The number of retries that all calls of a store share. Each successful call adds 0.1 back.
@@ -53,7 +53,7 @@ class Event(NamedTuple):
 
 
 class Lost(Exception):
-    """An attempt got no response. `sent` means that the node may have received the request, and `busy` that the node is not at fault."""
+    """An attempt got no response. With `sent`, the node may have received the request. With `busy`, the node does not count as failed."""
 
     def __init__(self, why: str, sent: bool, failure: Optional[Fields] = None, busy: bool = False) -> None:
         super().__init__(why)
@@ -109,7 +109,7 @@ class Try:
         self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
         self.opening = NEVER  # the longest wait for a connection, in seconds
-        self.wait = 0.0  # the part of `span` for which the node may hold a long poll
+        self.wait = 0.0  # the seconds for which the node may hold this request, if it is a long poll
 
     def frame(self, span: float) -> bytes:
         """Encodes the request. The node gets a shorter timeout than the socket's `span`, so that its own timeout error still arrives."""
@@ -135,8 +135,8 @@ class Core(Nodes):
         super().__init__(nodes, timeout, clock)
         self.centre, self.on_call, self.trace, self.reached = centre, on_call, trace, reached
         self.mapped = False
-        self.asking = 0.0  # While another call is fetching the ring for the first time, the deadline of that call.
-        self.learning = 0.0  # While another call is refreshing the ring, the deadline of that refresh.
+        self.asking = 0.0  # the deadline of the call that is fetching the ring for the first time, if there is one
+        self.learning = 0.0  # the deadline of the refresh of the ring that is in progress, if there is one
         self.later = LATER_MIN
         self.budget, self.numbers = RETRY_BUDGET, itertools.count(1)
         self.closed = False
@@ -284,8 +284,8 @@ class Core(Nodes):
             wait = max(retry_after, wait)
             why = self.reason_to_stop(code, left - wait, request, key) or ("" if limited else self.spend_retry())
             if why:
-                # This write skipped its read for lack of the read permission, and was denied too. The client may be granted both
-                # permissions later, so its next write should try the read again.
+                # The client may neither read nor write this table. Forget the denied read, so that writes read the causal context again
+                # once the permissions have been granted.
                 if code == NOT_AUTHORIZED and request.kind == OVERWRITE:
                     self.unread.pop(request.table, None)
                 raise self.failure(why, code, request.landed, tries) from None
@@ -293,8 +293,8 @@ class Core(Nodes):
                 yield wait
                 if self.closed:
                     raise self.failure("the store was closed during the call", code, request.landed, tries) from None
-            # If no attempt was applied, retry with a new request ID, because a serial table rejects old IDs for a key that is written
-            # often.
+            # No attempt was applied, so the retry can have a new request ID. A serial table might reject the old ID as too old if the key
+            # is written often.
             if request.settle and not request.landed:
                 request.rid = new_id()
 
@@ -365,15 +365,15 @@ class Core(Nodes):
             self.adopt_ring((yield from self.call(Try(b"ring", "", b"", 0), None, limits)))
             self.mapped = True
         except NotAuthorized:
-            raise  # Fetching the ring needs no permission, so the node rejects this client altogether.
+            raise  # Fetching the ring needs no permission, so every other call of this client would be denied too.
         except Rejected:
             self.mapped = True  # The node is too old to report the ring, but any node accepts any request.
         finally:
             self.asking = 0.0
 
     def turn(self, what: str, end: float) -> bool:
-        """Returns True if this call should fetch the ring, because no other call is doing so. The attribute named `what` then reserves the
-        fetch until `end`. The reservation expires by itself, because an exception may keep the call from clearing it."""
+        """Reserves the fetching of the ring for this call until `end`, and returns False if another call has reserved it. `what` names the
+        attribute that holds the reservation. It has a deadline because an interrupted call may never clear it."""
         with self.lock:
             if getattr(self, what) > self.clock():
                 return False
@@ -381,8 +381,8 @@ class Core(Nodes):
             return True
 
     def renew(self, node: str, end: float, kind: int) -> Steps[None]:
-        """Fetches the ring from the node that has just responded, unless another call is already doing so. `kind` is that of the calling
-        request, so that a write that is cancelled now still reports an unknown outcome."""
+        """Refreshes the ring from the node that has just responded, unless another call is already doing so. `kind` is the kind of the
+        request that was just answered. If that was a write, cancelling the refresh tells the application that it may have been applied."""
         began = self.clock()
         span = max(min(self.timeout / 4, end - began), 0.05)
         if not self.turn("learning", began + span + TAIL):

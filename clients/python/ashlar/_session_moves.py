@@ -1,8 +1,8 @@
 """Moves a session to a new ID, as at a login, and decides what becomes of the changes of concurrent requests that use the old ID.
 
-The old ID's record is replaced by an end marker that names the new ID. Only requests that were already in progress follow that reference,
-and they learn neither the new ID nor anything that was stored after the move. Someone who knows the old ID therefore cannot read a later
-login.
+The old ID's record is replaced by an end marker, a record that says that the session has ended and names the new ID. Only requests that
+were already in progress follow the marker, and they never see the new ID or data stored after the move. An attacker who knows the old ID
+therefore cannot read the logged-in session.
 """
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ READS_MAX = 8  # the maximum number of records to read when following a session 
 class Successor(NamedTuple):
     entry: Entry[Record]
     record: Record
-    is_open: bool  # whether every move since the old ID was caused by emptying the session, and none by a login
+    is_open: bool  # False if any change of ID on the way to this session was a login, rather than the removal of the last key.
 
 
 def successors(sessions: Sessions, marker: Record) -> Steps[List[Successor]]:
@@ -51,9 +51,9 @@ class Request:
         return key in self.was and key in values and self.was[key] == self.sessions.snapshot(values[key])
 
     def move(self, name: str, emptied: bool = False) -> Steps[Optional[Found]]:
-        """Stores the session under the new ID `name`, including the changes of concurrent requests, and only then ends the old ID. Returns
-        None if the old session had already ended and there is nothing to store. If another request has logged out, only the keys that this
-        request has added are kept."""
+        """Moves the session to the new ID `name`, including the changes of concurrent requests. The old ID is ended only after the new
+        record is stored. If another request has logged out, only the session keys that this request has added are kept. Returns None if the
+        old session had already ended and there is nothing to store."""
         sessions = self.sessions
         old = yield from sessions.read(self.name)
         record = old.value or {}
@@ -81,8 +81,8 @@ class Request:
         return stored
 
     def left_after(self, marker: Record) -> Steps[Tuple[Values, Values]]:
-        """Handles an old ID that another request has already ended, as when a login is sent twice. Returns the values that this request may
-        inherit from the successor session, and those that it may replace."""
+        """Handles a session that another request has already moved to a new ID, as when a login is sent twice. Returns two subsets of that
+        new session's values: those that this request may copy, and those that it may overwrite."""
         for entry, record, _ in (yield from successors(self.sessions, marker)):
             values, is_next = values_of(record), entry.key in marker["next"]
             known = {key: value for key, value in values.items() if is_next and record["keys"][key][0] == INHERITED or self.is_as_loaded(key, values)}

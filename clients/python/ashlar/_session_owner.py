@@ -1,7 +1,8 @@
-"""Binds sessions to the secret key and the cookie path of the application that created them, so that applications can share a table.
+"""Binds each session to the application that created it, so that several applications can share a table.
 
-A new session ID ends with a mark, an HMAC that identifies the application. The mark is part of the ID so that older libraries cannot drop
-it when they rewrite the record. After the secret key has changed, the record's "owner" field overrides the mark in the ID.
+A new session ID ends with a "mark", an HMAC made from the application's secret key and cookie path. The mark is in the ID because older
+libraries would drop it from the record when they write. If the secret key changes, the new mark is stored in the record's "owner" field,
+which overrides the mark in the ID.
 """
 from __future__ import annotations
 

@@ -79,8 +79,9 @@ class Sessions:
 
     def merge_marker_siblings(self, entry: Entry[Record]) -> Steps[None]:
         if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
-            with contextlib.suppress(AshlarError):  # The next reader tries again.
-                # Write the merged end marker back, so that no sibling of the session outlives it.
+            with contextlib.suppress(AshlarError):  # If this write fails, the next read of the session repeats it.
+                # The session has ended, but has siblings. Replace them all with the end marker, so that no live sibling outlasts the
+                # marker.
                 yield from self.calls.save(entry, None, None, None)
 
     def exists(self, name: str) -> Steps[bool]:
@@ -99,19 +100,19 @@ class Sessions:
         # If siblings have different TTLs, the changes in the shorter-lived one would be lost when it expires, so they are merged now.
         is_uneven = len(entry._versions) > 1 and len({one.get("life") for one in entry.siblings}) > 1
         if is_uneven or self.owner.has_key and mark != self.owner.mark(name):
-            with contextlib.suppress(AshlarError):  # The next request tries again.
+            with contextlib.suppress(AshlarError):  # If this write fails, the next request repeats it.
                 yield from self.write(entry, {}, (), lifetime)
         found = self.found(entry)
         return found if found and lifetime(found.values).seconds > 0 else None
 
     def adopter(self, name: str, record: Record) -> Steps[str]:
-        """Returns the mark (see _session_owner.py) of the application that has adopted a session whose ID contains no mark. It is stored
-        under a separate key, because libraries before 0.13.0 drop the record's "owner" when they write."""
+        """Returns the mark (see _session_owner.py) of the application that owns an old session whose ID has no mark. The first application
+        to adopt the session stores its mark under a separate key, because libraries before 0.13.0 would drop it from the record."""
         if not self.owner.has_key:
             return ""
         entry = yield from self.calls.get(ADOPTED + name, None, None, None)
         if not entry.exists and self.owner.adopts:
-            with contextlib.suppress(AshlarError):  # The next request tries again.
+            with contextlib.suppress(AshlarError):  # If this write fails, the next request repeats it.
                 entry.value = {"owner": self.owner.mark(name)}
                 yield from self.calls.save(entry, 2 * record.get("life", 0) + MARGIN, None, None)
             return ""
@@ -152,8 +153,8 @@ class Sessions:
         yield from self.write(entry, self.changes(was or {}, now, current), [key for key in (current if was is None else was) if key not in now], lifetime)
         stored = self.found(entry) or Found({}, {}, 0, 0)
         if not new and stored.given != there.get("life"):
-            # The TTL has changed, so load() merges any concurrent sibling or marker that has the old TTL. The write is valid even if that
-            # fails.
+            # The TTL has changed, so a concurrent write may have left a sibling with the old TTL. load() merges such siblings. The write
+            # above stands even if load() fails.
             with contextlib.suppress(AshlarError):
                 yield from self.load(name, lifetime)
         return stored
@@ -162,14 +163,14 @@ class Sessions:
         """Restarts the lifetime of a sliding session that the request has not changed. Returns `found` itself if nothing had to be done."""
         life = lifetime(found.values)
         entry = None
-        # If the lifetime has changed, extending the TTL is not enough. The record must be rewritten, because an end marker takes its TTL
-        # from the lifetime in the record.
+        # If the lifetime is unchanged, extending the TTL is enough. Otherwise the record must be rewritten, because it stores the lifetime,
+        # from which the TTL of its end marker is later computed.
         if life.ttl == found.given:
             if found.left >= life.seconds:
                 return found
             entry = yield from self.read(name, touch=life.seconds)
             touched = self.found(entry)
-            # If another request has just shortened the lifetime, the write below must undo the read's extension of the TTL.
+            # Done, unless another request has just shortened the lifetime. The TTL is then too long, and the write below corrects it.
             if not touched or touched.given >= found.given:
                 return touched
         return (yield from self.save(name, {}, {}, lifetime, entry=entry))

@@ -253,7 +253,7 @@ class Pool:
         except Late:
             assert connection
             connection.user, connection.owed = None, request.number
-            # If the attempt was cut short, the node may be healthy, so keep the connection and discard the response when it arrives.
+            # If the attempt had less than its usual time, the node may be healthy. Keep the connection, and discard the late response.
             if span < 0.9 * request.whole:
                 connection.begun = time.monotonic()
                 peer.parked.append(connection)
@@ -287,7 +287,7 @@ class Pool:
         return self.acquire(peer, request)
 
     def acquire(self, peer: Peer, request: Try) -> Connection:
-        """Returns a parked connection or a new one. At the connection limit, it waits for one to become free."""
+        """Returns a connection that a timed-out call has left behind, or a new one. At the connection limit, it waits for a free one."""
         turn: Optional[Turn] = None
         try:
             while True:

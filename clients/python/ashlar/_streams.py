@@ -25,7 +25,7 @@ class Connection(asyncio.Protocol):
         self.waiting: Dict[int, "asyncio.Future[bytes]"] = {}
         self.given_up: Set[int] = set()  # the sequence numbers of abandoned calls whose responses are outstanding
         self.load, self.closed, self.heard = 0, False, 0.0
-        self.asked = 0.0  # when the first request was sent after the last data arrived from the node
+        self.asked = 0.0  # when the client began to wait for the node, which is the time of the first request since data last arrived
         self.transport: Optional[asyncio.Transport] = None
         self.plug: Optional[socket.socket] = None
         self.ready: Optional["asyncio.Task[Optional[Exception]]"] = None  # the task that opens the connection, until it has succeeded
@@ -209,8 +209,8 @@ class Streams:
         STREAMS.add(self)
 
     def after_fork(self) -> None:
-        """Detaches the child from the parent's loops and sockets. A daemon closes inherited descriptors itself, and the garbage collector
-        would otherwise close whatever files have since reused their numbers."""
+        """Makes a forked child forget the parent's event loops and sockets without closing them. A daemon closes its inherited descriptors
+        itself, so closing them again could close other files that have reused their numbers."""
         for one in self.loops.values():
             INHERITED.append(one)
             for connection in (connection for peer in one.peers.values() for connection in peer.connections):

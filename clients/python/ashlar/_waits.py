@@ -25,8 +25,8 @@ RING_AGE = 60.0  # seconds between checks for a new ring, because the response t
 OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that has expired by this machine's clock but not by the node's
 # The longest pause of a lock waiter, in seconds, after it has lost the race for the lock once, twice, and more often.
 CROWD_PAUSES = (0.05, 0.3, 0.65)
-WATCH_EVERY = 12  # After this many lost races, a polling lock waiter watches the key once, so that waiters that watch cannot starve it.
-NEXT_WRITE = -1  # The in-memory store cannot hold a long poll, so it returns a future under this field ID, which no real node can send.
+WATCH_EVERY = 12  # A polling lock waiter makes one long poll after this many lost races, so that waiters with long polls cannot starve it.
+NEXT_WRITE = -1  # A made-up response field. The in-memory store cannot hold a long poll, so it puts a future for the next write here.
 
 
 class Backoff:
@@ -44,9 +44,8 @@ class Backoff:
 
 
 class LongPolls:
-    """Sends the long polls of one watch, change feed or lock waiter. They go to the same node until it fails, because the mark from which a
-    long poll continues is valid only at the node that issued it. They do not use the store's retry budget, which endless retries would
-    exhaust."""
+    """Sends the long polls of one watch, change feed or lock waiter. They go to one node until it fails, because each long poll resumes
+    from a token (the mark) that only this node understands. They are retried indefinitely, and so are not charged to the retry budget."""
 
     def __init__(self, calls: Calls[Any], timeout: Optional[float], key: Optional[bytes], stays_local: bool = False) -> None:
         self.calls, self.core, self.key, self.stays_local = calls, calls.core, key, stays_local
@@ -175,7 +174,7 @@ class Waiter:
             yield min(max(self.backoff.pause(), polls.retry_after), seconds)
             return True
         has_waited = self.marked_at == request.node
-        if has_waited:  # Only a second response from the same node shows that long polls work, because the first request never waits.
+        if has_waited:  # A node answers the first request at once, so only a later response shows that its long polls work.
             self.backoff.reset()
         self.mark, self.marked_at = good.get(api.WAIT_RESPONSE_MARK, b""), request.node
         return bool(good.get(api.WAIT_RESPONSE_CHANGED)) or not has_waited

@@ -232,8 +232,8 @@ class Table(Generic[V]):
         return self._subscribe(KeyWatch(self._calls, key, timeout, consistency))
 
     def watch_group(self, prefix: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[List[Entry[V]]]:
-        """Like watch(), for the keys with a prefix that lies within one key group. It yields a list of all their entries, and then lists of
-        those that differ, including removed ones. Every write lists the keys again, so use changes() for large groups."""
+        """Like watch(), for all keys with a prefix, which must lie within one key group. It first yields a list of all entries, and then
+        lists of the changed or removed ones. Every write causes a new scan of the prefix, so use changes() for large groups."""
         return self._subscribe(GroupWatch(self._calls, prefix, timeout, consistency))
 
     def changes(self, since: Optional[bytes] = None, *, share: Share = None, from_now: bool = False, follow: bool = True,

@@ -65,9 +65,8 @@ class SessionStore(SessionBase):  # type: ignore
         return self._found.values
 
     def get_expire_at_browser_close(self) -> bool:
-        """Also adopts an expiry that a concurrent request has set, such as "remember me", which this response's cookie would otherwise
-        undo. This is done here because Django's middleware calls this method before it computes the cookie's expiry and saves the
-        session."""
+        """Django's middleware calls this just before it sets the cookie and saves the session. The override first picks up any expiry that
+        a concurrent request has set, such as "remember me", so that this response's cookie does not undo it."""
         values = self._get_session()
         found, (run, sessions) = self._found, self._opened()
         if (found and self.session_key and (self.modified or time.monotonic() - self._loaded_at > SLOW)
@@ -116,8 +115,8 @@ class SessionStore(SessionBase):  # type: ignore
         self._found = stored._replace(parts=parts)
 
     def cycle_key(self) -> None:
-        """Moves the session to a new key, together with what other requests have changed since this one loaded it. If one of them has
-        logged out, only the keys that this request has added remain."""
+        """Moves the session to a new ID, including what other requests have changed since this request loaded it. If another request has
+        logged out, only the items that this request has added remain."""
         values = self._get_session()
         old, found, (run, sessions) = self.session_key, self._found, self._opened()
         if not (old and found):

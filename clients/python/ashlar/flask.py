@@ -34,7 +34,7 @@ class Sessions(SessionInterface):  # type: ignore
     one of its SECRET_KEY_FALLBACKS.
 
     store          defaults to that of `ashlar.connect()`
-    adopt_unbound  also accepts sessions that belong to no key, such as those from before 0.13.0, and binds them to SECRET_KEY
+    adopt_unbound  also accepts sessions created without a secret key or before 0.13.0, and binds them to SECRET_KEY
     """
 
     def __init__(self, store: Optional[Store] = None, table: str = "sessions", *, adopt_unbound: bool = False) -> None:

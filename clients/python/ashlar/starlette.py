@@ -34,7 +34,7 @@ class Session(_cookie_sessions.Tracked):
         self.modified = False
 
     def mark_modified(self) -> None:
-        """Restarts the lifetime even if nothing has changed. Changes themselves are found without this call."""
+        """Restarts the session's lifetime even if its values are unchanged. Changed values are saved without this call."""
         self.mark_accessed()
         self.modified = True
 
@@ -53,8 +53,8 @@ def has_static(app: object) -> bool:
 
 
 def leads_to_static(app: object, scope: Message) -> bool:
-    """Whether the request is routed to StaticFiles. It matches routes as Starlette does, because StaticFiles at the root get only the
-    requests that no other route matches."""
+    """Whether the request will be served by StaticFiles. This repeats Starlette's route matching, because a path prefix is not enough:
+    StaticFiles mounted at "/" get only the requests that no other route matches."""
     for route in getattr(app, "routes", ()):
         match, changes = route.matches(dict(scope))
         if match.name == "FULL":
@@ -67,8 +67,8 @@ class SessionMiddleware:
 
     store          defaults to that of `ashlar.aio.connect()`
     secret_key     only sessions that were created under this key are accepted, so changing it logs everybody out
-    adopt_unbound  also accepts sessions that belong to no key, such as those from before 0.13.0, and binds them to `secret_key`
-    max_age        seconds after its last change until a session ends. With None the cookie ends with the browser, and the session after `ttl`
+    adopt_unbound  also accepts sessions created without a secret key or before 0.13.0, and binds them to `secret_key`
+    max_age        seconds from a session's last change to its expiry. With None, `ttl` applies, and the cookie lasts until the browser closes
     rolling        counts that time from the last request instead
     exclude        paths at and below which the session is not read in advance, in addition to those of mounted StaticFiles
     """
@@ -94,8 +94,9 @@ class SessionMiddleware:
                             + ("; Secure" if https_only or partitioned else "") + ("; Partitioned" if partitioned else ""))
 
     def _names_in(self, scope: Message) -> List[str]:
-        """Returns the session IDs in the request's cookies. If this application is mounted in another, the outer application's session ID
-        is left out, unless it has a mark that identifies its application (see _session_owner.py)."""
+        """Returns the session IDs in the request's cookies. If this application is mounted in another, it must not use the outer
+        application's session. That ID is therefore left out, unless it ends with an HMAC that identifies its application (see
+        _session_owner.py)."""
         pairs = (pair.partition("=") for header, value in scope["headers"] if header == b"cookie" for pair in value.decode("latin-1").split(";"))
         outer = scope.get("session")
         taken = outer.before if isinstance(outer, Session) and self._sessions.owner.path and not mark_in(outer.before) else ""
@@ -142,7 +143,7 @@ class SessionMiddleware:
         if session.accessed:
             outcome = await self._run(steps)
         elif self._life.slides:
-            with contextlib.suppress(AshlarError):  # The response does not depend on the session.
+            with contextlib.suppress(AshlarError):  # The request did not use the session, so a failure to extend it is ignored.
                 outcome = await self._run(steps)
         if outcome.ended:
             return f"{self._cookie}=; Max-Age=0; Expires=Thu, 01 Jan 1970 00:00:00 GMT{self._attributes}"

@@ -45,7 +45,7 @@ public:
         });
         const auto same_place = [](const Claim& a, const Claim& b) { return a.first == b.first; };
         ring.claims.erase(std::unique(ring.claims.begin(), ring.claims.end(), same_place), ring.claims.end());
-        // The claims must begin at token 0, so the last virtual node's range wraps around to the first.
+        // The token ranges must start at 0, so the tokens before the first virtual node go to the last one.
         if (ring.claims.front().first != 0) ring.claims.insert(ring.claims.begin(), {0, ring.claims.back().owner});
         return ring;
     }

@@ -1,6 +1,6 @@
-// A replicator that puts the replicas of a key on different racks, wherever the partitioner has placed the claims.
+// A replicator that puts the replicas of a key on different racks, however the partitioner has divided the ring.
 //
-// It walks clockwise from the key's claim, and chooses one node of each rack before any others. The loss of a rack
+// It walks clockwise from the key's token, and chooses one node of each rack before any others. The loss of a rack
 // therefore takes two replicas of a key only if there are fewer racks than replicas. It accepts a single replica count,
 // for all data centres together.
 //

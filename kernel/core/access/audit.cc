@@ -12,7 +12,7 @@ namespace {
 constexpr Duration audit_minute = seconds(60);
 constexpr Duration audit_day = seconds(86'400);
 
-/// Truncates and sanitises text that may come from a client. The ledger accepts at most 1,024 bytes per text.
+/// Truncates and sanitises text that may come from a client. A text in the metadata may have at most 1,024 bytes.
 std::string clipped(View text, std::size_t most = 1000) {
     if (text.size() > most)
         while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;  // Keeps UTF-8 valid.

@@ -30,8 +30,8 @@ public:
 
     Audit(const ledger::Changes& changes, Log& log) : changes_(changes), log_(log) {}
 
-    /// Wraps the `edit` and the completion callback `then` of an operator's change to the cluster metadata, so that the
-    /// edit also records the change and its author in the cluster's history, and `then` also logs the outcome.
+    /// Makes an operator's change to the cluster metadata auditable. It wraps `edit` to add the change and its author
+    /// to the cluster's history, and wraps the completion callback `then` to log the outcome.
     void follow(const port::Turn& turn, const port::AdminRequest& request, Edit& edit, ledger::Changes::Then& then);
     /// Logs the new changes in `now` that other members made, and this node's own whose outcome was still unknown.
     void learned(const ledger::Agreed& before, const ledger::Agreed& now);

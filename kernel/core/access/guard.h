@@ -51,7 +51,7 @@ public:
     }
     /// Makes the full check. Returns nothing if the request may proceed.
     std::optional<port::Failure> judge(const Now& now, const port::Request& request, std::size_t position);
-    /// Charges the keys of a page of the change feed to the table's rate limit for followers.
+    /// Charges the keys in a change feed page to the table's separate rate limit for watches and change feeds.
     void charge(TableId table, std::size_t keys);
     /// Checks an admin call. Fails with not_authorized.
     Result<void> admit(const Now& now, const port::User& user, const port::Need& need);
@@ -70,7 +70,7 @@ public:
 private:
     /// An extra bit in a user's mask of missing permissions. It is set if the table has a rate limit.
     static constexpr kit::Rights limited = 0x80;
-    /// An extra bit that is set in every such mask, so that lets() fails for audited scans and judge() logs them.
+    /// An extra bit that is set in every user's mask. It sends audited scans past lets() to judge(), which logs them.
     static constexpr kit::Rights audited = 0x40;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
     /// The permissions for each port::Call. put_if and increment also need `read`, because they reveal stored data.
@@ -109,8 +109,8 @@ private:
     struct RateLimit {
         std::uint32_t per_second;
         std::int64_t used_until_ns;  ///< Earlier requests have used up the budget until this time.
-        /// The calls of watchers and followers have an equal budget of their own, so that they cannot make a write
-        /// fail.
+        /// The same for watches and change feeds. They have a separate budget of the same size, so that they cannot
+        /// cause writes to be rate-limited.
         std::int64_t followed_until_ns = used_until_ns;
     };
     std::map<TableId, RateLimit> limits_;

@@ -5,7 +5,7 @@
 namespace ashlar::access {
 namespace {
 
-/// Nodes accept each other's certificates for 14 days after expiry, and clocks differ, so revocations are kept longer.
+/// A revocation is kept this long after its certificate expires, as nodes accept expired node certificates for 14 days.
 constexpr std::int64_t kept_after_end_s = std::int64_t{30} * 86'400;
 
 /// Calls `visit` with each list of users that hold a permission.

@@ -13,7 +13,7 @@ inline constexpr std::size_t names_bytes_max = 256 * 1024;
 
 /// Returns the user's grants on the cluster and on all tables, plus those on `table` unless it is nullptr.
 kit::Rights granted(const ledger::Agreed& state, const port::User& user, const port::Table* table);
-/// Whether the table is restricted to users with a grant. If `table` is nullptr, the same for the admin calls.
+/// Whether only users with a grant may use the table or, if `table` is nullptr, make admin calls.
 bool is_closed(const ledger::Agreed& state, const port::Table* table);
 bool allows(const ledger::Agreed& state, const port::User& user, kit::Rights rights, const port::Table* table);
 /// Whether the user may learn that the table exists, which takes `status` or any permission on the table.
@@ -26,7 +26,7 @@ kit::Names named_users(const ledger::Agreed& state);
 bool has_rules(const ledger::Agreed& state);
 /// Returns nullptr if there is no such table.
 const port::Table* table_named(const ledger::Agreed& state, View name);
-/// Finds `table`, taken from another version of the metadata, in `state`, even if it was renamed. Else returns nullptr.
+/// Returns the table in `state` that corresponds to `table` from another epoch, even if it was renamed, or nullptr.
 const port::Table* same_table(const ledger::Agreed& state, const port::Table& table);
 /// Removes the revocations of certificates that expired long ago. Fails with invalid_request if a revocation is
 /// malformed, or if the grants and revocations exceed names_bytes_max.

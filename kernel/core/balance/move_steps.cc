@@ -12,8 +12,8 @@
 namespace ashlar::balance {
 namespace {
 
-/// At most joint_most partitions are in the joint stage (writing to old and new replicas) at a time, or 1/joint_part of
-/// all if that is more. Smaller batches would need more epochs, each of which costs a round of consensus.
+/// Limits how many partitions write to both old and new replicas at once (the joint stage): 256, or an eighth of all
+/// partitions if that is more. Smaller batches would need more epochs, each of which costs a round of consensus.
 constexpr std::size_t joint_most = 256, joint_part = 8;
 
 constexpr const char* refused_words = " is running with incompatible plugins or an incompatible protocol version";
@@ -98,8 +98,8 @@ private:
                     span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::settled;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
                 }
-                // If a later plan has superseded this move, the new replicas may already have served reads. The move
-                // can then be undone only after a comparison, which shows that all replicas know those reads are over.
+                // Fall back to the old replicas if the comparison is stuck. A move that a later plan has superseded
+                // must wait for the comparison instead, because its new replicas may already have served reads.
                 else if (span.towards == port::RingSpan::wanted && (give_up_joint_ || !all_up(holders)))
                     span.stage = port::MoveStage::settled;
                 return;
@@ -185,7 +185,7 @@ private:
 
     bool is_dead(NodeId node) const { return std::ranges::binary_search(state_.move.dead, node); }
 
-    /// Whether all old and new replicas of the token, except force-removed ones, report `progress` up to its last step.
+    /// Whether each old and new replica of the token, unless force-removed, reports a `progress` of at least span.term.
     bool owners_have_reached(const port::RingSpan& span, Token token, Epoch MemberReport::*progress) const {
         for (const ring::Placement* placement : placements_)
             for (const std::size_t layout : {std::size_t{span.layout}, state_.move.next_of(span)})

@@ -6,10 +6,10 @@
 //   settled on the target ring  The old replicas are no longer needed.
 //
 // Each step takes one epoch, and can advance any number of partitions. A partition's *term* is the epoch of its last
-// step. Reads switch only after the old and new replicas were verified in sync in the joint stage. Every replica that
-// took part knew of that stage and so rejects writes from earlier stages, and the comparison covered those it had
-// accepted. The old replicas are released only when all of them know of the switch, and so serve no more reads. Each
-// member gossips its own progress (wire::RosterEntry). These functions are pure.
+// step. Reads switch only after the old and new replicas were verified in sync in the joint stage. No write can escape
+// that comparison, because a replica that knows of the joint stage rejects writes sent in earlier stages. The old
+// replicas are released only when all of them know of the switch, and so serve no more reads. Each member gossips its
+// own progress (wire::RosterEntry). These functions are pure.
 #pragma once
 
 #include <map>

@@ -24,8 +24,8 @@ public:
     std::vector<NodeId> members_on(View machine) const;
     /// Whether every node that is configured on this entry's machine is either a member or in `waiting`.
     bool is_complete(const wire::RosterEntry& entry, const Entries& waiting) const;
-    /// Adds to the edit the machines of its new and changed members. Existing members that report one of these machines
-    /// are also assigned to it, because they joined while they were still its only node.
+    /// Adds to the edit the machines of its new and changed members. It also assigns existing members to these
+    /// machines, because a member that joined as the only node of its machine has no machine recorded in the ring.
     void add_machines(RingEdit& edit) const;
 
 protected:

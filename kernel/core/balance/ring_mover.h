@@ -21,7 +21,7 @@ namespace ashlar::balance {
 
 /// The progress of a rebalancing, as the status shows it.
 struct MoveProgress {
-    std::uint32_t partitions = 0;  ///< The moving partitions whose writes need a quorum of old and of new replicas.
+    std::uint32_t partitions = 0;  ///< The partitions that have yet to reach their new replicas.
     std::uint32_t joint = 0;       ///< The moving partitions whose writes currently need both quorums.
     bool paused = false;
     std::uint64_t plan = 0;

@@ -205,8 +205,8 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
 
 namespace {
 
-/// Drops the earlier rings that no partition uses or is moving to. Their members may hold hints, and so stay as leaving
-/// members, unless the last epoch in which a partition advanced (`steps`) is not after that ring's.
+/// Drops the earlier rings that no partition uses or is moving to. If a partition has advanced since such a ring was
+/// planned (`steps` is the epoch of the last advance), its members may hold hints, and so stay on as leaving members.
 void drop_unused(port::RingMove& move, Epoch steps) {
     for (std::size_t at = move.former.size(); at-- > 0;) {
         const auto uses = [at](const port::RingSpan& span) { return span.layout == at || span.towards == at; };
@@ -249,7 +249,7 @@ void name_replicators(ledger::Agreed& state, const std::string& usual) {
     for (port::FormerRing& former : state.move.former) former.replicator = usual;
 }
 
-/// Adjusts a range in mid-handover when a new plan supersedes its target ring, which gets the index `overtaken`.
+/// Updates a moving range when a new plan replaces the ring it was moving to. `overtaken` is that ring's new index.
 void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     const bool was_read_there = span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
     if (!was_read_there && !gives_up) {
@@ -261,8 +261,8 @@ void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     if (gives_up) span.stage = port::MoveStage::joint;
 }
 
-/// Returns, for each range, the epoch of the ring whose replicas serve its reads. Unlike an index, the epoch survives
-/// the removal of other rings. With `undoes_switches`, a range whose reads have switched counts with its old ring.
+/// Returns, for each range, the ring whose replicas serve its reads. Rings are identified by epoch, because indices
+/// shift when rings are dropped. With `undoes_switches`, ranges that read from new replicas report their old ring.
 std::vector<Epoch> rings_being_read(const ledger::Agreed& state, bool undoes_switches) {
     const port::RingMove& move = state.move;
     std::vector<Epoch> out;

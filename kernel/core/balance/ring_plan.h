@@ -80,10 +80,10 @@ std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted)
 /// Returns whether plan_ring() would produce the same plan from this metadata, without computing it again.
 bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted);
 
-/// Edits the metadata so that partitions begin to move to the target ring. Partitions whose reads have already switched
-/// to new replicas first finish that move. After a force-removal, the survivors compare all moving partitions again.
-/// `may_overtake` means that all members support superseding a move (protocol 5). Without it, the call fails with
-/// conflict while any partition has switched its reads. It also fails with conflict if too many plans are running.
+/// Edits the metadata so that partitions begin to move to the target ring. A partition that already reads from new
+/// replicas finishes that earlier move first, which requires `may_overtake` (all members support protocol 5). After a
+/// force-removal, the surviving replicas of all moving partitions are compared again. Fails with conflict if
+/// `may_overtake` is required but false, or if too many plans are running.
 Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake);
 
 }  // namespace ashlar::balance

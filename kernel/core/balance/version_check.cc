@@ -34,10 +34,10 @@ std::vector<NodeId> VersionCheck::below(std::uint8_t protocol, const RingEdit& e
 
 Result<void> VersionCheck::all_can_read(const RingEdit& edit) const {
     std::vector<NodeId> older = below(protocol_of_moves, edit), unheard;
-    // If a rebalancing is already in progress, every member must support it.
+    // A member of unknown version is assumed to support rebalancing if one is already in progress.
     const ledger::Agreed& agreed = changes_.state().agreed;
-    // This node records protocol versions only after it has reached every member. A member without a record must have
-    // joined later, through a rebalancing, and therefore supports rebalancing.
+    // The same holds if this node has stored the versions of other members. It does that only after reaching all of
+    // them, so a member without a stored version joined later, which itself took a rebalancing.
     const bool has_notes = std::ranges::any_of(changes_.state().addresses,
                                                [](const ledger::Address& noted) { return noted.protocol != 0; });
     std::erase_if(older, [&](NodeId node) {

@@ -6,7 +6,7 @@
 namespace ashlar::base {
 namespace {
 
-/// The bytes per second allowed at the highest pressure. The rate doubles whenever pressure falls by `doubling_milli`.
+/// The bytes per second allowed at maximum throttling. The rate doubles for each `doubling_milli` of less pressure.
 constexpr std::uint64_t rate_least = 2 << 20;
 constexpr std::uint32_t doubling_milli = 64;
 /// Background work that has paused for `rest_after` starts at this pressure, and speeds up from there.
@@ -52,9 +52,9 @@ Duration Throttle::pause_after(Instant now, std::uint64_t cost, std::uint32_t pr
     return free_at_ - now;
 }
 
-/// A measurement window counts as quiet if the node did little background work in it, or ran that work at its minimum
-/// rate. The second case lets the quiet p99 follow changes in traffic during a long rebalancing. The quiet p99 is the
-/// 33rd percentile of the recent quiet windows, so it falls faster than it rises.
+/// A window counts as quiet if background work was light or ran at its minimum rate, or if latency was lower than the
+/// current estimate. Counting the minimum rate lets the estimate follow the traffic during a long rebalancing. The
+/// estimate is the 33rd percentile of the p99s of recent quiet windows, so it falls faster than it rises.
 void QuietLevel::pump(Instant now, std::uint64_t cost, bool has_yielded) {
     has_yielded_ = has_yielded_ && has_yielded;
     const Duration lasted = now - window_began_;

@@ -1,4 +1,4 @@
-// Wraps a function as a Work that has nothing to do on the event loop when it finishes.
+// Builds a background task (Work) from one function that runs on a worker thread.
 #pragma once
 
 #include <functional>

@@ -27,7 +27,7 @@ inline constexpr std::uint64_t round_leap_max = std::uint64_t{1} << 24;
 std::uint64_t voters_hash(std::uint64_t origin, std::span<const NodeId> voters);
 bool is_voter(const ledger::Agreed& agreed, NodeId node);
 /// Returns the hash of the voters for the next epoch, or 0 if this node is not a voter. Before the cluster has formed,
-/// it returns the list that this node has already voted for, or else `founders`, the hash of the nodes that it sees.
+/// the result is `founders` (the hash of the initial nodes seen now), unless this node already voted for a list.
 std::uint64_t mark_of(const ledger::State& state, std::uint64_t founders);
 
 struct VoteResult {

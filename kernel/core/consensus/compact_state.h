@@ -12,7 +12,7 @@ namespace ashlar::consensus {
 /// Whether a node can read format 1000, judging by its protocol version in gossip or else by the last stored one.
 bool reads_newest_format(const ledger::State& state, const ClusterView& view, NodeId node);
 
-/// Whether members times partitions in `next` is at least `least`, and all members can read the compact format.
+/// Whether to encode `next` compactly: members * partitions must reach `least`, and all members must read the format.
 bool should_be_compact(const ledger::State& state, const ledger::Agreed& next, const ClusterView& view,
                        std::uint64_t least);
 

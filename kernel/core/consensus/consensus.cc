@@ -98,7 +98,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Prepare& a
         // This promise is already durable, so the earlier response must have been lost.
         return send_to_peer(turn, from, promise_for(asked, vote.accepted, vote.value));
     }
-    if (!preparing_.insert(from).second) return;  // Its last request is still pending, and it will retry.
+    if (!preparing_.insert(from).second) return;  // The sender's previous request is still pending. It will retry.
     auto verdict = std::make_shared<VoteResult>();
     parts_.changes.ask(
         turn,

@@ -41,7 +41,7 @@ struct Rules {
     /// After this time, a node that returns with an empty disk replaces the member of its name. 0 disables this.
     Duration replace_dead_node_after{0};
     Duration usual_deadline = seconds(10);  ///< For a proposal that has no deadline of its own.
-    /// The metadata uses the compact format once members times partitions reach this, which saves 16 MiB per epoch.
+    /// The compact format is used once members * partitions reaches this. It then saves 16 MiB of traffic per epoch.
     std::uint64_t compact_from = 1 << 20;
     std::size_t bytes_per_window = 4 << 20;  ///< The limit of the SendBudget, a little less than 1 Gbit/s.
     std::uint32_t leap = recovery_leap;      ///< Epochs skipped after a lost majority. Only tests lower it.
@@ -85,8 +85,8 @@ public:
     /// unavailable (no vote was taken), or timed_out (the change may still be decided). `dead` lists the members that
     /// the change force-removes. If they leave no majority, the survivors decide alone (recovery.h).
     void propose(const port::Turn& turn, Edit edit, Instant deadline, Then then, std::vector<NodeId> dead = {});
-    /// Whether this node should now propose a change that any member could propose, and that is needed since `since`.
-    /// To avoid conflicts, the k-th live member waits 2 s times log2(k), and all wait while another one proposes.
+    /// Staggers a proposal that every member could make, and that became necessary at `since`. Returns true once it is
+    /// this node's turn: the k-th live member waits 2 s * log2(k), and longer while another node is proposing.
     bool has_turn(Instant now, Instant since) const;
     void hear(const port::Turn& turn, NodeId from, const wire::Prepare& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::Promise& promise);
@@ -147,7 +147,7 @@ private:
         Meter::Counter& broken;
     } counters_;
     std::vector<NodeId> founders_;  ///< The nodes that will form the cluster, once all of them are known.
-    Since<std::uint64_t> settled_;  ///< The hash of that list, once all of those nodes report it.
+    Since<std::uint64_t> settled_;  ///< The hash of `founders_`, once every node in it gossips the same hash.
     Since<bool> disagreeing_;       ///< All initial nodes are known, but some report a different list.
     Since<wire::Ballot> old_vote_;  ///< A ballot for which this node has voted without learning the outcome.
     Since<std::optional<NodeReplacement>> replacement_;
@@ -167,7 +167,7 @@ private:
     Epoch encoded_epoch_;
     Bytes encoded_;                    ///< The encoded metadata of `encoded_epoch_`.
     std::size_t living_before_ = 0;    ///< The number of members that are up and have a lower ID than this node.
-    std::size_t next_stranger_ = 0;    ///< Rotates through the running non-members to ask for their metadata.
+    std::size_t next_stranger_ = 0;    ///< The index of the next non-member to ask for its metadata, round-robin.
     Instant rival_at_{INT64_MIN / 2};  ///< When another node last asked for a vote on the next epoch.
     Instant look_at_;
     Instant asked_at_{INT64_MIN / 2};

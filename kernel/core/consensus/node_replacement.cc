@@ -96,7 +96,7 @@ std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& s
 bool joins_without_data(const ledger::State& at, const ledger::Agreed& now) {
     const bool takes_part = now.members().size() > 1 && now.member(at.node) != nullptr;
     if (!takes_part || now.epoch().value == 1 || at.agreed.member(at.node) != nullptr) return false;
-    // A promise to itself does not make the node an initial member: a wiped node may make one before finding its peers.
+    // An initial member has voted on epoch 1. A promise to itself does not count, as a wiped node can make one too.
     const bool founder = at.agreed.epoch().value == 0 && at.vote.epoch.value == 1 &&
                          (at.vote.accepted.round != 0 || at.vote.promised.node != at.node);
     return !founder;
@@ -123,7 +123,7 @@ Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who) {
     std::erase(state.move.dead, who.was);
     // The hints that the old node still had to deliver are gone with its disk.
     std::erase_if(state.move.leaving, [&who](const Member& member) { return member.node == who.was; });
-    // Replicas change all over the ring, so every range gets the new epoch, and replicas reject older requests.
+    // Stamp every token range with the new epoch, so that replicas reject requests that were routed by the old ring.
     const Epoch next{state.epoch().value + 1};
     for (port::RingSpan& span : state.move.spans) span.term = next;
     port::join_spans(state.move);

@@ -28,8 +28,8 @@ std::optional<NodeReplacement> find_replacement(const ledger::Agreed& held, cons
 /// Rules::replace_dead_node_after.
 std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& sightings, const wire::RosterEntry& self,
                       Duration after);
-/// Whether the metadata `now` makes this node a member of a cluster that may already hold data. All its ranges are then
-/// marked as missing. This does not apply to an initial node that merely learns late that the cluster has formed.
+/// Whether `now` adds this node to a cluster that may already hold data, so that the node must treat all its ranges as
+/// not yet copied. Returns false for an initial member that only learns late that the cluster has formed.
 bool joins_without_data(const ledger::State& at, const ledger::Agreed& now);
 /// Applies the replacement. Fails with conflict if another member has already made it.
 Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who);

@@ -22,7 +22,7 @@ Epoch record_recovery(const ledger::Agreed& held, std::vector<NodeId> dead, std:
     // Resume a paused rebalancing, because partitions lack a quorum until they have moved off the removed nodes.
     next.move.paused = false;
     const Epoch epoch{held.epoch().value + 1 + leap};
-    // Requests carry the epoch of their partition's last change, so use an epoch that the removed nodes cannot reach.
+    // Stamp every token range with the new epoch, so that replicas reject the older requests of the removed nodes.
     for (port::RingSpan& span : next.move.spans) span.term = epoch;
     port::join_spans(next.move);
     return epoch;
@@ -38,10 +38,10 @@ std::optional<ledger::Recovery> recovery_in(const ledger::Agreed& held, View val
 
 bool has_split(const ledger::Agreed& held, const ledger::Agreed& offered) {
     const auto [own, other] = std::ranges::mismatch(held.recoveries, offered.recoveries);
-    // `offered` lacks a recovery that this node knows. That is a split unless `offered` simply predates the recovery.
+    // `offered` lacks a recovery that `held` has. That is a split, unless `offered` is older than the recovery.
     if (own != held.recoveries.end()) return other != offered.recoveries.end() || offered.epoch() > own->after;
     if (other == offered.recoveries.end() || held.epoch() <= other->after) return false;
-    // This node's side went on without the recovery. That is a split only if this side has removed a survivor.
+    // This node's metadata advanced without the recovery in `offered`. That is a split only if it removed a survivor.
     return std::ranges::any_of(other->survivors, [&held](NodeId node) {
         return held.member(node) == nullptr || std::ranges::binary_search(held.move.dead, node);
     });

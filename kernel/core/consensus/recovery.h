@@ -32,7 +32,7 @@ bool leaves_no_majority(const std::vector<NodeId>& voters, const std::vector<Nod
 /// loss of their majority. Returns the epoch that `next` must get.
 Epoch record_recovery(const ledger::Agreed& held, std::vector<NodeId> dead, std::uint32_t leap, ledger::Agreed& next);
 
-/// If the proposed metadata `value` recovers from a lost majority, returns its record of that. Otherwise it is cheap.
+/// Returns the recovery from a lost majority that the proposal `value` makes, if any. Other proposals are not decoded.
 std::optional<ledger::Recovery> recovery_in(const ledger::Agreed& held, View value);
 
 /// Whether the two versions of the metadata come from parts of one cluster that have force-removed each other. A node

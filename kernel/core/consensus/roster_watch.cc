@@ -18,8 +18,8 @@ constexpr Duration challenge_pause = seconds(60);
 /// A proposer gets this long, plus the time to send its value, before another node makes a competing proposal.
 constexpr Duration proposer_time = seconds(2);
 
-/// Returns how long a node lets the `nodes` with lower IDs propose first: about proposer_time times log2 of its
-/// position. The wait thus stays short even if only the last of many nodes has something to propose.
+/// Returns how long this node waits before it proposes, if `nodes` nodes with lower IDs may propose first. The wait is
+/// about proposer_time * log2(nodes + 1), so it stays short even in a large cluster.
 Duration wait_behind(std::size_t nodes) {
     const std::size_t place = nodes + 1, floor = std::bit_floor(place);
     const std::size_t steps = static_cast<std::size_t>(std::countr_zero(floor)) * floor + place - floor;

@@ -15,7 +15,7 @@ public:
 
     explicit SendBudget(std::size_t bytes_per_window) : bytes_per_window_(bytes_per_window) {}
 
-    /// Charges a message to the budget, or returns false if it must wait until renewed(). Each window allows one.
+    /// Charges a message of any size, or returns false if this window's budget is used up until renewed().
     bool take(Instant now, std::size_t bytes) {
         if (now >= renewed_) {
             renewed_ = now + window;

@@ -59,7 +59,7 @@ void Consensus::receive_state(const port::Turn& turn, NodeId from, View bytes) {
                       " belongs to a different cluster with the same cluster.name: rename one of the two "
                       "clusters, or start that node with an empty data directory"));
     }
-    // A force-removed sender that will adopt this node's newer metadata is not reported as a split cluster.
+    // A force-removed sender with older metadata is no sign of a split, as long as it will accept this node's metadata.
     const bool gives_way = epoch < held.epoch() && !has_split(*agreed, held);
     if (has_split(held, *agreed) && !gives_way) {
         counters_.refused.add();

@@ -38,10 +38,10 @@ void subtract_hint(Hints::Account& account, std::uint64_t bytes) {
     account.bytes -= std::min(account.bytes, bytes);
 }
 
-/// Whether every replica that serves reads of the hint's key was force-removed, or the table has no replicas left. The
-/// hint may then be the only copy of an acknowledged write, and it stays here until a live node has taken the partition
-/// over. A future replica must not get the hint earlier, because a later plan may choose other nodes, and that replica
-/// would then discard the write.
+/// Whether the hint must stay here because its key has no usable replica: all that serve reads were force-removed, or
+/// the table has none. The hint may then be the only copy of an acknowledged write. It is delivered only once a live
+/// node has taken the partition over. A node that is merely planned as a replica would discard the write if a later
+/// plan chose other nodes.
 bool awaits_owner(tables::Catalogue& catalogue, const OpenHint& hint) {
     tables::ServedTable* table = catalogue.find(hint.table);
     if (table == nullptr || hint.entry.empty()) return false;
@@ -371,8 +371,8 @@ void Hints::hear(const port::Turn& turn, NodeId from, const wire::HintAck& ackno
     if (in_flight == queue.in_flight.end()) return;
     if (acknowledged.fault.none()) {
         in_flight->second.acknowledged_by = from;
-        // Even if the engine cannot record the delivery, the hint is not sent again. That would cost the replica
-        // another write, which matters when two nodes with full disks hold hints for each other.
+        // If the delivery cannot be recorded on disk, remember it in memory instead of sending the hint again.
+        // Otherwise two nodes with full disks would keep sending each other the same hints.
         if (!close_record(in_flight->second)) queue.acknowledged.push_back(in_flight->second);
         queue.answer_by = turn.now.steady + answer_within;
         // This node has clients too, so its own load also slows the delivery.

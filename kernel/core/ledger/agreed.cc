@@ -39,7 +39,7 @@ constexpr auto has_format = [](const auto& row) {
 static_assert(std::ranges::all_of(kit::table_settings, has_format) &&
               std::ranges::all_of(kit::cluster_settings, has_format));
 
-/// The highest valid Agreed::named_from, which must fit into the 32 bits of Actor::slice.
+/// The highest valid Agreed::named_from. Writer IDs in vector clocks store that epoch in 32 bits (Actor::slice).
 constexpr std::uint64_t slice_max = 0xffff'ffff;
 
 // From format 300 on, one byte says whether a rebalancing is in progress, and whether it supersedes an earlier one.
@@ -126,7 +126,7 @@ bool owners_alike(const Agreed& a, const Agreed& b) {
     return rest_on_one_ring(a, b) && std::ranges::all_of(a.tables, keeps_replicas);
 }
 
-/// Counts force-removed and replaced members in each mirror target, so that its mirror checks the table for lost data.
+/// Adds newly force-removed or replaced members to each mirror target's count, which makes its mirror check for losses.
 void note_lost_nodes(const Agreed& before, Agreed& next) {
     if (std::ranges::none_of(next.tables, &port::Table::mirror_target)) return;
     const auto is_replaced = [&next](const Member& member) { return next.member(member.node) == nullptr; };

@@ -55,18 +55,18 @@ struct Agreed {
     /// The name of the replicator plugin for `ring`. Until an operator changes the replicator it is empty, and each
     /// node uses its configured one (State::replicator). If it is set, each ring in `move` also names a replicator.
     std::string replicator;
-    /// The epoch that nodes include in their writer ID in vector clocks (Actor::slice), or 0 if none was chosen yet.
+    /// An epoch that is part of every node's writer ID in vector clocks (Actor::slice), or 0 if none was chosen yet.
     Epoch named_from;
     kit::ClusterSettings settings;
     /// If the latest epochs changed only settings, such as permissions, this is the epoch before them. Otherwise 0.
     Epoch placed;
-    /// The latest changes by operators, oldest first. They are dropped while the metadata fits a format before 700.
+    /// The latest changes by operators, oldest first. Formats before 700 have no history, so it is empty in those.
     std::vector<NotedChange> history;
     /// The sorted names of the members' machines. They are kept here because gossip omits members that are down.
     std::vector<std::string> machines;
     // The next two fields are 0 unless some table is serial.
     Epoch owned_since;       ///< Since this epoch, the keys of serial tables have had their current replicas.
-    WallTime purged_before;  ///< Serial tombstones up to this time may be purged, and all new writes are later.
+    WallTime purged_before;  ///< Serial tables may purge tombstones up to this time. New writes get later times.
     /// Whether the metadata is so large that it uses the compact format 1000 (consensus/compact_state.h).
     bool is_compact = false;
     std::vector<Recovery> recoveries;  ///< All recoveries from a lost majority, oldest first.
@@ -79,8 +79,8 @@ struct Agreed {
     const Member* member(NodeId node) const;
     /// Returns all members, including those that are joining or leaving, sorted by node ID.
     std::vector<Member> members() const;
-    /// Returns the sorted nodes that vote on the next epoch, normally all members. Force-removed nodes have no vote.
-    /// Nor do joining nodes until their ring serves reads, so that their failure cannot cost the cluster its majority.
+    /// Returns the sorted nodes that vote on the next epoch: all members except force-removed ones. A joining node
+    /// votes only once its ring serves reads, so that a failed join cannot cost the cluster its majority.
     std::vector<NodeId> voters() const;
     /// Whether the node was force-removed when the cluster recovered from the loss of its majority.
     bool has_lost(NodeId node) const {
